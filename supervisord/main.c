@@ -324,7 +324,7 @@ static int import_keepalived_files(struct options *options)
         err_set_from_errno(&err, "cannot run %s", path);
     }
     fprintf(stderr, "reghad: %s\n", err.text);
-    return IMPORT_FAILED;
+    return IMPORT_EXIT_FAILED;
 }
 
 int main(int argc, char **argv)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SUBJECT_MAX 72 /* Maximum characters of a line that are shown. */
+#define SUBJECT_CHARS_MAX 72 /* Maximum characters of a line that are shown. */
 
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
                      struct import_location loc, const char *subject, const char *reason)
@@ -14,11 +14,11 @@ void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
     struct import_diag *diag = NULL;
 
     diags->count_by_kind[kind]++;
-    if (diags->count < IMPORT_DIAG_MAX)
+    if (diags->count < IMPORT_DIAG_COUNT_MAX)
         diag = arena_allocate(diags->arena, 1, sizeof(*diag));
     if (diag == NULL)
         return;
-    *diag = (struct import_diag){.kind = kind, .loc = loc, .serial = diags->count};
+    *diag = (struct import_diag){.kind = kind, .loc = loc, .sequence_number = diags->count};
     diag->subject = arena_strdup(diags->arena, subject);
     diag->reason = arena_strdup(diags->arena, reason);
     if (diags->last != NULL)
@@ -29,7 +29,8 @@ void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
     diags->count++;
 }
 
-bool import_diag_has(const struct import_diag_list *diags, const char *subject, const char *reason)
+bool import_diag_exists(const struct import_diag_list *diags, const char *subject,
+                        const char *reason)
 {
     const struct import_diag *diag = diags->first;
 
@@ -50,7 +51,7 @@ static int compare_by_location(const void *a, const void *b)
         return file_order;
     if (left->loc.line != right->loc.line)
         return left->loc.line > right->loc.line ? 1 : -1;
-    return left->serial > right->serial ? 1 : -1;
+    return left->sequence_number > right->sequence_number ? 1 : -1;
 }
 
 /* Duplicate diagnostics occur if the same keepalived.conf is imported for several nodes. */
@@ -80,7 +81,7 @@ static void write_diag(const struct import_diag *diag, const char *prefix, FILE 
         write_shortened(diag->loc.file, SIZE_MAX, out);
         fprintf(out, ":%u: ", diag->loc.line);
     }
-    write_shortened(diag->subject, SUBJECT_MAX, out);
+    write_shortened(diag->subject, SUBJECT_CHARS_MAX, out);
     if (diag->subject != NULL && diag->subject[0] != '\0')
         fputs(": ", out);
     write_shortened(diag->reason, SIZE_MAX, out);

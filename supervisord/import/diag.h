@@ -13,7 +13,7 @@
 
 #include "base/arena.h"
 
-#define IMPORT_DIAG_MAX 20000
+#define IMPORT_DIAG_COUNT_MAX 20000
 
 /* Compares two strings; NULL equals only NULL. */
 static inline bool import_diag_streq(const char *a, const char *b)
@@ -27,11 +27,11 @@ struct import_location {
 };
 
 enum import_diag_kind {
-    IMPORT_DIAG_LEFT_OUT, /* Dropped: there is no equivalent, or none is needed. */
-    IMPORT_DIAG_CHANGED,  /* Converted, but not exactly. */
-    IMPORT_DIAG_MANUAL,   /* Needs manual completion or a decision. */
-    IMPORT_DIAG_REFUSED,  /* reghad -t would reject the output. */
-    IMPORT_DIAG_INVALID,  /* Invalid even for keepalived. */
+    IMPORT_DIAG_LEFT_OUT,     /* Dropped: there is no equivalent, or none is needed. */
+    IMPORT_DIAG_CHANGED,      /* Converted, but not exactly. */
+    IMPORT_DIAG_NEEDS_REVIEW, /* Needs manual completion or a decision. */
+    IMPORT_DIAG_BAD_OUTPUT,   /* reghad -t would reject the output. */
+    IMPORT_DIAG_INVALID,      /* Invalid even for keepalived. */
     IMPORT_DIAG_KIND_COUNT,
 };
 
@@ -40,7 +40,7 @@ struct import_diag {
     struct import_location loc;
     const char *subject; /* The affected line, shortened. */
     const char *reason;
-    size_t serial;
+    size_t sequence_number;
     struct import_diag *next;
 };
 
@@ -59,7 +59,8 @@ void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
                      struct import_location loc, const char *subject, const char *reason);
 
 /* Returns true if a diagnostic with this subject and reason exists at any location. */
-bool import_diag_has(const struct import_diag_list *diags, const char *subject, const char *reason);
+bool import_diag_exists(const struct import_diag_list *diags, const char *subject,
+                        const char *reason);
 
 /*
  * Writes the diagnostics of `kind` as "PREFIX file:line: subject: reason", sorted by location and

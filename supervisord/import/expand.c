@@ -16,35 +16,35 @@
  * See "Sequence blocks" and "List blocks" in keepalived.conf(5) of version 2.2.7.
  */
 
-#define IMPORT_SEQUENCE_NAMES_MAX 8
-#define IMPORT_SEQUENCE_BYTES     64 /* Maximum size of a name or value. */
+#define SEQUENCE_NAMES_MAX  8
+#define SEQUENCE_ITEM_BYTES 64 /* Maximum size of a name or value. */
 
 /* One iteration: the names and values to define before `line` is expanded. */
-struct import_sequence_step {
+struct sequence_iteration {
     size_t count;
-    char names[IMPORT_SEQUENCE_NAMES_MAX][IMPORT_SEQUENCE_BYTES];
-    char values[IMPORT_SEQUENCE_NAMES_MAX][IMPORT_SEQUENCE_BYTES];
+    char names[SEQUENCE_NAMES_MAX][SEQUENCE_ITEM_BYTES];
+    char values[SEQUENCE_NAMES_MAX][SEQUENCE_ITEM_BYTES];
     const char *line;
     unsigned depth;
 };
 
-struct import_sequence_sink {
+struct sequence_callback {
     void *owner;
-    void (*on_step)(void *owner, const struct import_sequence_step *step);
+    void (*on_step)(void *owner, const struct sequence_iteration *step);
     const bool *is_aborted; /* Iteration stops when this becomes true. */
     unsigned depth;
 };
 
-#define NUMBERS_MAX        3
-#define NUMBER_MAX         0xffffff /* Larger than any VRID or address component. */
-#define INVALID_NAME_CHARS " \t,(){}"
+#define RANGE_ARGUMENTS_MAX 3
+#define RANGE_VALUE_MAX     0xffffff /* Larger than any VRID or address component. */
+#define INVALID_NAME_CHARS  " \t,(){}"
 
 /*
  * Copies the text up to one of `delimiters`, trimming whitespace. Returns NULL if it is empty, too
  * long or unterminated.
  */
-static const char *read_part(const char *text, const char *delimiters,
-                             char part[IMPORT_SEQUENCE_BYTES])
+static const char *read_argument(const char *text, const char *delimiters,
+                                 char part[SEQUENCE_ITEM_BYTES])
 {
     text = import_token_skip_blanks(text);
     const size_t untrimmed_bytes = strcspn(text, delimiters);
@@ -52,7 +52,7 @@ static const char *read_part(const char *text, const char *delimiters,
 
     while (part_bytes > 0 && (text[part_bytes - 1] == ' ' || text[part_bytes - 1] == '\t'))
         part_bytes--;
-    if (text[untrimmed_bytes] == '\0' || part_bytes == 0 || part_bytes >= IMPORT_SEQUENCE_BYTES)
+    if (text[untrimmed_bytes] == '\0' || part_bytes == 0 || part_bytes >= SEQUENCE_ITEM_BYTES)
         return NULL;
     memcpy(part, text, part_bytes);
     part[part_bytes] = '\0';
@@ -60,20 +60,20 @@ static const char *read_part(const char *text, const char *delimiters,
 }
 
 /* Parses "a" or "{a, b}". Returns NULL on a syntax error. */
-static const char *read_parts(const char *text, char parts[][IMPORT_SEQUENCE_BYTES],
-                              size_t *ret_count)
+static const char *read_argument_list(const char *text, char parts[][SEQUENCE_ITEM_BYTES],
+                                      size_t *ret_count)
 {
     size_t count = 0;
 
     text = import_token_skip_blanks(text);
     if (*text != '{') {
         *ret_count = 1;
-        return read_part(text, ",)", parts[0]);
+        return read_argument(text, ",)", parts[0]);
     }
     do {
-        if (count == IMPORT_SEQUENCE_NAMES_MAX)
+        if (count == SEQUENCE_NAMES_MAX)
             return NULL;
-        text = read_part(text + 1, ",}", parts[count++]);
+        text = read_argument(text + 1, ",}", parts[count++]);
     } while (text != NULL && *text == ',');
     *ret_count = count;
     return text != NULL ? import_token_skip_blanks(text + 1) : NULL;
@@ -87,7 +87,7 @@ static const char *find_sequence_body(const char *text)
     return end != NULL ? import_token_skip_blanks(end + 1) : NULL;
 }
 
-static bool has_valid_names(const struct import_sequence_step *step)
+static bool has_valid_names(const struct sequence_iteration *step)
 {
     for (size_t i = 0; i < step->count; i++)
         if (strpbrk(step->names[i], INVALID_NAME_CHARS) != NULL)
@@ -95,19 +95,19 @@ static bool has_valid_names(const struct import_sequence_step *step)
     return true;
 }
 
-static bool expand_list_sequence(const char *text, const struct import_sequence_sink *sink)
+static bool expand_list_sequence(const char *text, const struct sequence_callback *callback)
 {
-    struct import_sequence_step step = {.line = find_sequence_body(text), .depth = sink->depth};
-    const char *cursor = read_parts(text, step.names, &step.count);
+    struct sequence_iteration step = {.line = find_sequence_body(text), .depth = callback->depth};
+    const char *cursor = read_argument_list(text, step.names, &step.count);
     size_t count = 0;
 
     if (step.line == NULL || cursor == NULL || *cursor != ',' || !has_valid_names(&step))
         return false;
-    while (cursor != NULL && *cursor == ',' && !*sink->is_aborted) {
-        cursor = read_parts(cursor + 1, step.values, &count);
+    while (cursor != NULL && *cursor == ',' && !*callback->is_aborted) {
+        cursor = read_argument_list(cursor + 1, step.values, &count);
         if (cursor == NULL || count != step.count)
             return false;
-        sink->on_step(sink->owner, &step);
+        callback->on_step(callback->owner, &step);
     }
     return cursor != NULL;
 }
@@ -118,7 +118,7 @@ static bool read_number(const char *text, int64_t *ret_number)
     const long long number = strtoll(text, &end, 0);
 
     *ret_number = number;
-    return *end == '\0' && number >= -NUMBER_MAX && number <= NUMBER_MAX;
+    return *end == '\0' && number >= -RANGE_VALUE_MAX && number <= RANGE_VALUE_MAX;
 }
 
 /*
@@ -131,12 +131,12 @@ struct range {
 
 static bool parse_range(const char *cursor, struct range *ret_range)
 {
-    char part[IMPORT_SEQUENCE_BYTES];
-    int64_t numbers[NUMBERS_MAX] = {0};
+    char part[SEQUENCE_ITEM_BYTES];
+    int64_t numbers[RANGE_ARGUMENTS_MAX] = {0};
     size_t count = 0;
 
-    while (*cursor == ',' && count < NUMBERS_MAX) {
-        cursor = read_part(cursor + 1, ",)", part);
+    while (*cursor == ',' && count < RANGE_ARGUMENTS_MAX) {
+        cursor = read_argument(cursor + 1, ",)", part);
         if (cursor == NULL || !read_number(part, &numbers[count++]))
             return false;
     }
@@ -150,11 +150,11 @@ static bool parse_range(const char *cursor, struct range *ret_range)
 }
 
 static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
-                                    const struct import_sequence_sink *sink)
+                                    const struct sequence_callback *callback)
 {
-    struct import_sequence_step step = {
-        .count = 1, .line = find_sequence_body(text), .depth = sink->depth};
-    const char *const cursor = read_part(text, ",)", step.names[0]);
+    struct sequence_iteration step = {
+        .count = 1, .line = find_sequence_body(text), .depth = callback->depth};
+    const char *const cursor = read_argument(text, ",)", step.names[0]);
     struct range range;
 
     if (step.line == NULL || cursor == NULL || !has_valid_names(&step) ||
@@ -162,11 +162,11 @@ static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
         return false;
     for (int64_t value = range.from; range.step > 0 ? value <= range.to : value >= range.to;
          value += range.step) {
-        if (*sink->is_aborted)
+        if (*callback->is_aborted)
             break;
-        snprintf(step.values[0], IMPORT_SEQUENCE_BYTES, is_hexadecimal ? "%" PRIx64 : "%" PRId64,
+        snprintf(step.values[0], SEQUENCE_ITEM_BYTES, is_hexadecimal ? "%" PRIx64 : "%" PRId64,
                  value);
-        sink->on_step(sink->owner, &step);
+        callback->on_step(callback->owner, &step);
     }
     return true;
 }
@@ -175,13 +175,13 @@ static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
  * Calls on_step() for each iteration of the ~SEQ() or ~LST() at the start of `text`. Returns false
  * on a syntax error.
  */
-static bool import_sequence_run(const char *text, const struct import_sequence_sink *sink)
+static bool iterate_sequence(const char *text, const struct sequence_callback *callback)
 {
     if (strncmp(text, "~LST(", 5) == 0)
-        return expand_list_sequence(text + 5, sink);
+        return expand_list_sequence(text + 5, callback);
     if (strncmp(text, "~SEQ(", 5) == 0)
-        return expand_numeric_sequence(text + 5, false, sink);
-    return strncmp(text, "~SEQx(", 6) == 0 && expand_numeric_sequence(text + 6, true, sink);
+        return expand_numeric_sequence(text + 5, false, callback);
+    return strncmp(text, "~SEQx(", 6) == 0 && expand_numeric_sequence(text + 6, true, callback);
 }
 
 /* Expansion of lines. */
@@ -222,10 +222,10 @@ static char *copy_string(struct import_expand *expand, const char *text, size_t 
     return buffer;
 }
 
-static struct import_expand_name *find_name(const struct import_expand *expand, const char *name,
-                                            size_t name_bytes)
+static struct import_expand_definition *find_definition(const struct import_expand *expand,
+                                                        const char *name, size_t name_bytes)
 {
-    struct import_expand_name *found = expand->names;
+    struct import_expand_definition *found = expand->definitions;
 
     while (found != NULL &&
            (strncmp(found->name, name, name_bytes) != 0 || found->name[name_bytes] != '\0'))
@@ -235,23 +235,23 @@ static struct import_expand_name *find_name(const struct import_expand *expand, 
 
 void import_expand_define(struct import_expand *expand, const char *name, const char *value)
 {
-    struct import_expand_name *entry = find_name(expand, name, strlen(name));
+    struct import_expand_definition *entry = find_definition(expand, name, strlen(name));
 
     if (entry == NULL) {
-        if (++expand->name_count <= IMPORT_EXPAND_NAMES_MAX)
+        if (++expand->definition_count <= IMPORT_EXPAND_DEFINITIONS_MAX)
             entry = arena_allocate(expand->arena, 1, sizeof(*entry));
         if (entry == NULL) {
             abort_expansion(expand, "more than 1000 definitions: what follows is not read");
             return;
         }
-        *entry = (struct import_expand_name){.name = name, .next = expand->names};
-        expand->names = entry;
+        *entry = (struct import_expand_definition){.name = name, .next = expand->definitions};
+        expand->definitions = entry;
     }
     entry->value = value;
 }
 
 /* Returns the length of NAME if `text` starts with "$NAME=", otherwise 0. */
-static size_t defined_name_bytes(const char *text)
+static size_t get_definition_name_length(const char *text)
 {
     const size_t name_bytes = *text == '$' ? strspn(text + 1, NAME_CHARACTERS) : 0;
 
@@ -265,12 +265,12 @@ bool import_expand_is_definition(const char *line)
     line = import_token_skip_blanks(line);
     while (*line == '@')
         line = import_token_skip_blanks(line + strcspn(line, BLANKS));
-    return defined_name_bytes(line) > 0;
+    return get_definition_name_length(line) > 0;
 }
 
 static bool parse_definition(struct import_expand *expand, const char *text)
 {
-    const size_t name_bytes = defined_name_bytes(text);
+    const size_t name_bytes = get_definition_name_length(text);
 
     if (name_bytes == 0)
         return false;
@@ -290,12 +290,13 @@ static bool parse_definition(struct import_expand *expand, const char *text)
  */
 static const char *evaluate_condition(const struct import_expand *expand, const char *text)
 {
-    const bool is_negative = text[1] == '^';
-    const char *id = text + 1 + is_negative;
+    const bool is_negated = text[1] == '^';
+    const char *id = text + 1 + is_negated;
     const size_t id_bytes = strcspn(id, BLANKS);
-    const bool id_matches = strlen(expand->id) == id_bytes && memcmp(expand->id, id, id_bytes) == 0;
+    const bool id_matches =
+        strlen(expand->config_id) == id_bytes && memcmp(expand->config_id, id, id_bytes) == 0;
 
-    return id_matches != is_negative ? import_token_skip_blanks(id + id_bytes) : NULL;
+    return id_matches != is_negated ? import_token_skip_blanks(id + id_bytes) : NULL;
 }
 
 /* A $NAME or ${NAME} in a line: the position of its '$', its length and its value. */
@@ -317,7 +318,7 @@ static bool parse_reference(const struct import_expand *expand, const char *star
 
     if (name_bytes == 0 || !is_terminated)
         return false;
-    const struct import_expand_name *const found = find_name(expand, name, name_bytes);
+    const struct import_expand_definition *const found = find_definition(expand, name, name_bytes);
     if (found == NULL)
         return false;
     *ret_reference =
@@ -334,8 +335,8 @@ static bool find_reference(const struct import_expand *expand, const char *text,
     return false;
 }
 
-static char *substitute(struct import_expand *expand, const char *text,
-                        const struct reference *reference)
+static char *substitute_reference(struct import_expand *expand, const char *text,
+                                  const struct reference *reference)
 {
     const size_t prefix_bytes = (size_t)(reference->start - text);
     const size_t value_bytes = strlen(reference->value);
@@ -358,7 +359,7 @@ static void expand_lines(struct import_expand *expand, char *text, unsigned dept
         expand_text(expand, line, depth);
 }
 
-static void expand_step(void *owner, const struct import_sequence_step *step)
+static void expand_iteration(void *owner, const struct sequence_iteration *step)
 {
     struct import_expand *const expand = owner;
 
@@ -373,9 +374,10 @@ static void expand_step(void *owner, const struct import_sequence_step *step)
 
 static void expand_sequence(struct import_expand *expand, const char *text, unsigned depth)
 {
-    const struct import_sequence_sink sink = {expand, expand_step, &expand->is_aborted, depth + 1};
+    const struct sequence_callback callback = {expand, expand_iteration, &expand->is_aborted,
+                                               depth + 1};
 
-    if (!import_sequence_run(text, &sink))
+    if (!iterate_sequence(text, &callback))
         import_diag_add(expand->diags, IMPORT_DIAG_INVALID, expand->loc, text,
                         "must be ~SEQ(name, from, step, to) or ~LST(name, values), and is not "
                         "carried");
@@ -412,7 +414,7 @@ static void expand_text(struct import_expand *expand, const char *text, unsigned
             emit_expanded_line(expand, text);
             return;
         } else {
-            char *const expanded = substitute(expand, text, &reference);
+            char *const expanded = substitute_reference(expand, text, &reference);
             if (expanded != NULL && strchr(expanded, '\n') != NULL) {
                 expand_lines(expand, expanded, depth + 1);
                 return;

@@ -14,25 +14,25 @@
 
 #include "supervisord/import/diag.h"
 
-#define IMPORT_EXPAND_LINES_MAX 20000
-#define IMPORT_EXPAND_BYTES_MAX (8 * 1024 * 1024) /* Total size of all intermediate strings. */
-#define IMPORT_EXPAND_DEPTH_MAX 16
-#define IMPORT_EXPAND_NAMES_MAX 1000
+#define IMPORT_EXPAND_LINES_MAX       20000
+#define IMPORT_EXPAND_BYTES_MAX       (8 * 1024 * 1024) /* Total size of all intermediate strings. */
+#define IMPORT_EXPAND_DEPTH_MAX       16
+#define IMPORT_EXPAND_DEFINITIONS_MAX 1000
 
-struct import_expand_name {
+struct import_expand_definition {
     const char *name;
     const char *value; /* May contain newlines. */
-    struct import_expand_name *next;
+    struct import_expand_definition *next;
 };
 
 struct import_expand {
     struct arena *arena;
     struct import_diag_list *diags;
-    const char *id; /* Identifier that "@" conditionals compare with. */
+    const char *config_id; /* Identifier that "@" conditionals compare with. */
     void *owner;
     void (*emit_line)(void *owner, struct import_location loc, const char *line);
-    struct import_expand_name *names;
-    size_t name_count;
+    struct import_expand_definition *definitions;
+    size_t definition_count;
     struct import_location loc; /* Location of the line being expanded. */
     size_t line_count;
     size_t allocated_bytes;

@@ -15,7 +15,7 @@
 static int read_file(void *owner, const char *path, struct file *ret_file, struct err *err)
 {
     (void)owner;
-    return file_read(path, IMPORT_HOST_FILE_BYTES, ret_file, err);
+    return file_read(path, IMPORT_HOST_FILE_BYTES_MAX, ret_file, err);
 }
 
 static int find_files(void *owner, const char *pattern,
@@ -92,6 +92,6 @@ struct import_host import_host_local(void)
     if (gethostname(host.name, sizeof(host.name) - 1) < 0)
         host.name[0] = '\0';
     host.name[strcspn(host.name, ".")] = '\0';
-    host.has_script_user = getpwnam("keepalived_script") != NULL;
+    host.has_keepalived_script_user = getpwnam("keepalived_script") != NULL;
     return host;
 }

@@ -12,15 +12,15 @@
 #include "base/file.h"
 #include "base/net/address.h"
 
-#define IMPORT_HOST_FILE_BYTES 1048576
-#define IMPORT_HOST_NAME_BYTES 64
-#define IMPORT_HOST_PATH_BYTES 256
+#define IMPORT_HOST_FILE_BYTES_MAX 1048576
+#define IMPORT_HOST_NAME_BYTES     64
+#define IMPORT_HOST_PATH_BYTES     256
 
 /* The functions return 0 or a negative errno. */
 struct import_host {
     void *owner;
     char name[IMPORT_HOST_NAME_BYTES]; /* Host name up to the first dot. */
-    bool has_script_user;              /* The user keepalived_script exists. */
+    bool has_keepalived_script_user;   /* The user keepalived_script exists. */
     int (*read_file)(void *owner, const char *path, struct file *ret_file, struct err *err);
     /* Calls `on_match` for each file that matches the glob pattern, in sorted order. */
     int (*find_files)(void *owner, const char *pattern,
@@ -33,7 +33,7 @@ struct import_host {
      * Writes the errors that reghad -t finds in a configuration, one per line. NULL skips the
      * validation.
      */
-    void (*find_errors)(void *owner, const char *text, FILE *out);
+    void (*validate_config)(void *owner, const char *text, FILE *out);
 };
 
 /* Returns the implementation for the real machine. */

@@ -23,7 +23,7 @@ struct writer {
  * Names of the virtual router keys in regha.conf. write_announce() writes the keys of the announce
  * group.
  */
-static const char *const keys[IMPORT_KEY_COUNT] = {
+static const char *const key_names[IMPORT_KEY_COUNT] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
     [IMPORT_KEY_ADVERT_INTERVAL] = "advert_interval",
@@ -39,7 +39,7 @@ static const char *const keys[IMPORT_KEY_COUNT] = {
 static void write_list(const struct writer *writer, const struct import_list *list)
 {
     fputs("( ", writer->out);
-    for (const struct import_item *item = list->first; item != NULL; item = item->next)
+    for (const struct import_list_item *item = list->first; item != NULL; item = item->next)
         fprintf(writer->out, "%s%s", item->text, item->next ? ", " : "");
     fputs(" );\n", writer->out);
 }
@@ -51,7 +51,8 @@ static void write_node(const struct writer *writer, const struct import_cluster_
     fprintf(
         out, "  { name = %s; address = %s;", import_model_quote(writer->arena, node->name),
         import_model_quote(writer->arena, node->address.text ? node->address.text : "COMPLETE"));
-    for (const struct import_item *item = node->addresses.first; item != NULL; item = item->next)
+    for (const struct import_list_item *item = node->addresses.first; item != NULL;
+         item = item->next)
         fprintf(out, "%s%s%s", item == node->addresses.first ? " addresses = ( " : ", ",
                 import_model_quote(writer->arena, item->text), item->next ? "" : " );");
     if (node->link_local.text != NULL)
@@ -63,7 +64,7 @@ static void write_node(const struct writer *writer, const struct import_cluster_
     fprintf(out, " }%s\n", node->next ? "," : "");
 }
 
-static void write_announce(const struct writer *writer, const struct import_router *router)
+static void write_announce_settings(const struct writer *writer, const struct import_router *router)
 {
     const struct import_value *const repeat = &router->values[IMPORT_KEY_ANNOUNCE_REPEAT];
     const struct import_value *const refresh = &router->values[IMPORT_KEY_ANNOUNCE_REFRESH];
@@ -89,12 +90,12 @@ static void write_router(const struct writer *writer, const struct import_router
     write_list(writer, &router->addresses);
     for (size_t key = 0; key < IMPORT_KEY_ANNOUNCE_REPEAT; key++)
         if (router->values[key].text != NULL)
-            fprintf(out, "    %s = %s;\n", keys[key], router->values[key].text);
-    if (router->priorities.count > 0) {
+            fprintf(out, "    %s = %s;\n", key_names[key], router->values[key].text);
+    if (router->node_priorities.count > 0) {
         fputs("    priorities = ", out);
-        write_list(writer, &router->priorities);
+        write_list(writer, &router->node_priorities);
     }
-    write_announce(writer, router);
+    write_announce_settings(writer, router);
     if (router->required_probes.count > 0) {
         fputs("    requires = ", out);
         write_list(writer, &router->required_probes);
@@ -119,12 +120,12 @@ static void write_probe(const struct writer *writer, const struct import_probe *
         write_list(writer, &probe->arguments);
     }
     fprintf(out, "    interval = %s;\n    timeout = %s;\n    rise = %d;\n    fall = %d;\n  }%s\n",
-            import_model_duration(writer->arena, probe->interval_us),
-            import_model_duration(writer->arena, probe->timeout_us), (int)probe->rise,
+            import_model_format_duration(writer->arena, probe->interval_us),
+            import_model_format_duration(writer->arena, probe->timeout_us), (int)probe->rise,
             (int)probe->fall, probe->next ? "," : "");
 }
 
-static void write_lists(const struct writer *writer)
+static void write_config_lists(const struct writer *writer)
 {
     const struct import_config *const config = writer->config;
 
@@ -144,33 +145,35 @@ static void write_lists(const struct writer *writer)
 }
 
 /* Prints the wrappers that call the per-state notify scripts. */
-static void write_wrappers(const struct writer *writer)
+static void write_notify_wrappers(const struct writer *writer)
 {
     for (const struct import_router *router = writer->config->routers; router != NULL;
          router = router->next)
-        import_notify_write(router, writer->out);
+        import_notify_write_wrapper(router, writer->out);
 }
 
 static const struct {
     enum import_diag_kind kind;
     const char *heading;
-} sections[] = {
-    {IMPORT_DIAG_MANUAL, "To be completed or decided by hand"},
-    {IMPORT_DIAG_REFUSED, "Refused by reghad -t until it is mended"},
+} diagnostic_sections[] = {
+    {IMPORT_DIAG_NEEDS_REVIEW, "To be completed or decided by hand"},
+    {IMPORT_DIAG_BAD_OUTPUT, "Refused by reghad -t until it is mended"},
     {IMPORT_DIAG_INVALID, "Not understood"},
     {IMPORT_DIAG_CHANGED, "Carried in other words"},
     {IMPORT_DIAG_LEFT_OUT, "Not carried"},
 };
 
-static void write_sections(const struct import_diag_list *diags, const char *prefix, FILE *out)
+static void write_diagnostic_sections(const struct import_diag_list *diags, const char *prefix,
+                                      FILE *out)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
-        if (diags->count_by_kind[sections[i].kind] == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(diagnostic_sections); i++) {
+        if (diags->count_by_kind[diagnostic_sections[i].kind] == 0)
             continue;
-        fprintf(out, "%s%s%s:\n", i > 0 && *prefix ? "#\n" : "", prefix, sections[i].heading);
+        fprintf(out, "%s%s%s:\n", i > 0 && *prefix ? "#\n" : "", prefix,
+                diagnostic_sections[i].heading);
         char indented_prefix[8];
         snprintf(indented_prefix, sizeof(indented_prefix), "%s  ", prefix);
-        import_diag_write(diags, sections[i].kind, indented_prefix, out);
+        import_diag_write(diags, diagnostic_sections[i].kind, indented_prefix, out);
     }
 }
 
@@ -188,8 +191,8 @@ static void import_write_config(const struct import_config *config, struct arena
     if (has_password)
         fputs("# There is a password in it: mode 0640, root and group regha.\n", out);
     fputc('\n', out);
-    write_lists(&writer);
-    write_wrappers(&writer);
+    write_config_lists(&writer);
+    write_notify_wrappers(&writer);
 }
 
 /* Prints all diagnostics, as comments or as plain text. */
@@ -197,12 +200,12 @@ static void import_write_diags(const struct import_diag_list *diags, bool as_com
 {
     if (as_comments && diags->first != NULL)
         fputc('\n', out);
-    write_sections(diags, as_comments ? "# " : "", out);
+    write_diagnostic_sections(diags, as_comments ? "# " : "", out);
 }
 
 /* One command-line argument: a node's name, its address and the path of its keepalived.conf. */
 
-struct request {
+struct input_file {
     const char *node;
     const char *address;
     const char *path;
@@ -213,52 +216,52 @@ struct request {
  * Names the node after the file, without directory and extension. A plain keepalived.conf gets this
  * host's name.
  */
-static void derive_node_name(struct arena *arena, const struct import_host *host,
-                             struct request *request)
+static void set_node_name_from_path(struct arena *arena, const struct import_host *host,
+                                    struct input_file *input)
 {
-    const char *const slash = strrchr(request->path, '/');
-    char *const stem = arena_strdup(arena, slash ? slash + 1 : request->path);
+    const char *const slash = strrchr(input->path, '/');
+    char *const stem = arena_strdup(arena, slash ? slash + 1 : input->path);
 
     if (stem == NULL)
         return;
     if (strchr(stem, '.') != NULL)
         *strchr(stem, '.') = '\0';
-    request->is_local = strcmp(stem, "keepalived") == 0;
-    request->node = request->is_local && host->name[0] != '\0' ? host->name : stem;
+    input->is_local = strcmp(stem, "keepalived") == 0;
+    input->node = input->is_local && host->name[0] != '\0' ? host->name : stem;
 }
 
 /*
  * A path may contain '=', so the text before the first '=' counts as a node name only if it has no
  * '/'.
  */
-static bool parse_request(struct arena *arena, const struct import_host *host, const char *text,
-                          struct request *ret_request)
+static bool parse_input_argument(struct arena *arena, const struct import_host *host,
+                                 const char *text, struct input_file *ret_input)
 {
     char *const copy = arena_strdup(arena, text);
-    char *const equals = copy != NULL ? strchr(copy, '=') : NULL;
+    char *const equals_sign = copy != NULL ? strchr(copy, '=') : NULL;
 
-    *ret_request = (struct request){.path = copy};
+    *ret_input = (struct input_file){.path = copy};
     if (copy == NULL)
         return false;
-    if (equals != NULL && memchr(copy, '/', (size_t)(equals - copy)) == NULL) {
-        *equals = '\0';
+    if (equals_sign != NULL && memchr(copy, '/', (size_t)(equals_sign - copy)) == NULL) {
+        *equals_sign = '\0';
         char *const at_sign = strchr(copy, '@');
         if (at_sign != NULL) {
             *at_sign = '\0';
-            ret_request->address = at_sign + 1;
+            ret_input->address = at_sign + 1;
         }
-        ret_request->node = copy;
-        ret_request->path = equals + 1;
+        ret_input->node = copy;
+        ret_input->path = equals_sign + 1;
     } else {
-        derive_node_name(arena, host, ret_request);
+        set_node_name_from_path(arena, host, ret_input);
     }
-    return ret_request->node != NULL;
+    return ret_input->node != NULL;
 }
 
 static bool is_duplicate_name(const struct import_source *sources, size_t i)
 {
     for (size_t j = 0; j < i; j++)
-        if (strcmp(sources[j].node, sources[i].node) == 0)
+        if (strcmp(sources[j].node_name, sources[i].node_name) == 0)
             return true;
     return false;
 }
@@ -267,29 +270,30 @@ static bool is_duplicate_name(const struct import_source *sources, size_t i)
  * Reads one node's keepalived.conf into sources[i]. On failure, prints the reason and returns
  * false.
  */
-static bool read_source(struct import_source *sources, size_t i, const struct request *request,
+static bool read_source(struct import_source *sources, size_t i, const struct input_file *input,
                         FILE *err)
 {
     struct import_source *const source = &sources[i];
-    const struct import_text_params params = {.path = request->path,
-                                              .id = request->node,
+    const struct import_text_params params = {.path = input->path,
+                                              .config_id = input->node,
                                               .host = source->host,
                                               .arena = source->arena,
                                               .diags = source->diags};
     struct err read_err;
 
-    source->node = import_model_name(source->arena, request->node);
-    source->address = request->address;
-    source->is_local = request->is_local;
-    if (source->node == NULL)
+    source->node_name = import_model_sanitize_name(source->arena, input->node);
+    source->address = input->address;
+    source->is_local = input->is_local;
+    if (source->node_name == NULL)
         return false;
     if (is_duplicate_name(sources, i)) {
-        fprintf(err, "reghad: two nodes are called %s: say --import NAME=FILE\n", source->node);
+        fprintf(err, "reghad: two nodes are called %s: say --import NAME=FILE\n",
+                source->node_name);
         return false;
     }
-    const struct import_node *const root = import_text_read(&params, &read_err);
+    const struct import_statement *const root = import_text_read(&params, &read_err);
     if (root == NULL) {
-        fprintf(err, "reghad: %s: %s\n", request->path, read_err.text);
+        fprintf(err, "reghad: %s: %s\n", input->path, read_err.text);
         return false;
     }
     import_translate_all(source, root);
@@ -297,7 +301,8 @@ static bool read_source(struct import_source *sources, size_t i, const struct re
 }
 
 /* Returns the input file paths as " a, b, c", with a leading space. */
-static const char *list_files(struct arena *arena, const struct request *requests, size_t count)
+static const char *format_file_list(struct arena *arena, const struct input_file *requests,
+                                    size_t count)
 {
     const char *list = "";
 
@@ -316,40 +321,42 @@ static void validate_output(const struct import_host *host, const char *text,
 {
     char *errors = NULL, *line;
     size_t errors_bytes = 0;
-    FILE *const out = host->find_errors ? open_memstream(&errors, &errors_bytes) : NULL;
+    FILE *const out = host->validate_config ? open_memstream(&errors, &errors_bytes) : NULL;
 
     if (out == NULL)
         return;
-    host->find_errors(host->owner, text, out);
+    host->validate_config(host->owner, text, out);
     fclose(out);
     for (char *rest = errors; (line = strsep(&rest, "\n")) != NULL;)
         if (*line != '\0')
-            import_diag_add(diags, IMPORT_DIAG_REFUSED, (struct import_location){NULL, 0}, "",
+            import_diag_add(diags, IMPORT_DIAG_BAD_OUTPUT, (struct import_location){NULL, 0}, "",
                             line);
     free(errors);
 }
 
-static int write_all(const struct import_config *config, struct import_diag_list *diags,
-                     const struct import_host *host, const char *file_list, FILE *streams[2])
+static int write_config_and_diagnostics(const struct import_config *config,
+                                        struct import_diag_list *diags,
+                                        const struct import_host *host, const char *file_list,
+                                        FILE *streams[2])
 {
     char *text = NULL;
     size_t text_bytes = 0;
     FILE *const out = open_memstream(&text, &text_bytes);
 
     if (out == NULL)
-        return IMPORT_FAILED;
+        return IMPORT_EXIT_FAILED;
     import_write_config(config, diags->arena, file_list, out);
     if (fclose(out) != 0)
-        return IMPORT_FAILED;
+        return IMPORT_EXIT_FAILED;
     validate_output(host, text, diags);
     fputs(text, streams[0]);
     free(text);
     import_write_diags(diags, true, streams[0]);
     import_write_diags(diags, false, streams[1]);
-    const size_t unresolved_count = diags->count_by_kind[IMPORT_DIAG_MANUAL] +
-                                    diags->count_by_kind[IMPORT_DIAG_REFUSED] +
+    const size_t unresolved_count = diags->count_by_kind[IMPORT_DIAG_NEEDS_REVIEW] +
+                                    diags->count_by_kind[IMPORT_DIAG_BAD_OUTPUT] +
                                     diags->count_by_kind[IMPORT_DIAG_INVALID];
-    return unresolved_count > 0 ? IMPORT_INCOMPLETE : IMPORT_DONE;
+    return unresolved_count > 0 ? IMPORT_EXIT_INCOMPLETE : IMPORT_EXIT_OK;
 }
 
 static int run_import(struct arena *arena, const struct import_host *host, const char *const *args,
@@ -357,20 +364,21 @@ static int run_import(struct arena *arena, const struct import_host *host, const
 {
     struct import_diag_list diags = {.arena = arena};
     struct import_source *const sources = arena_allocate(arena, count, sizeof(*sources));
-    struct request *const requests = arena_allocate(arena, count, sizeof(*requests));
+    struct input_file *const requests = arena_allocate(arena, count, sizeof(*requests));
     struct import_config config;
 
     if (sources == NULL || requests == NULL)
-        return IMPORT_FAILED;
+        return IMPORT_EXIT_FAILED;
     for (size_t i = 0; i < count; i++) {
         sources[i] = (struct import_source){.arena = arena, .diags = &diags, .host = host};
-        if (!parse_request(arena, host, args[i], &requests[i]) ||
+        if (!parse_input_argument(arena, host, args[i], &requests[i]) ||
             !read_source(sources, i, &requests[i], streams[1]))
-            return IMPORT_FAILED;
+            return IMPORT_EXIT_FAILED;
     }
     import_merge_all(sources, count, &config);
-    import_notify_check(&config, host, &diags);
-    return write_all(&config, &diags, host, list_files(arena, requests, count), streams);
+    import_notify_check_wrappers(&config, host, &diags);
+    return write_config_and_diagnostics(&config, &diags, host,
+                                        format_file_list(arena, requests, count), streams);
 }
 
 int import_run(const struct import_host *host, const char *const *requests, size_t count,
@@ -381,7 +389,7 @@ int import_run(const struct import_host *host, const char *const *requests, size
     if (arena == NULL || count == 0 || count > IMPORT_SOURCES_MAX) {
         fprintf(streams[1], "reghad: --import takes 1 to %d files\n", IMPORT_SOURCES_MAX);
         arena_free(arena);
-        return IMPORT_FAILED;
+        return IMPORT_EXIT_FAILED;
     }
     const int status = run_import(arena, host, requests, count, streams);
     arena_free(arena);

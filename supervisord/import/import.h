@@ -16,9 +16,9 @@
 
 #define IMPORT_SOURCES_MAX 32 /* Maximum number of files, one per node. */
 
-#define IMPORT_DONE       0
-#define IMPORT_INCOMPLETE 1  /* Output was printed but needs manual completion or review. */
-#define IMPORT_FAILED     78 /* Nothing was printed because a file cannot be read. */
+#define IMPORT_EXIT_OK         0
+#define IMPORT_EXIT_INCOMPLETE 1  /* Output was printed but needs manual completion or review. */
+#define IMPORT_EXIT_FAILED     78 /* Nothing was printed because a file cannot be read. */
 
 /*
  * `requests` has one FILE, NAME=FILE or NAME@ADDRESS=FILE per node. The configuration goes to

@@ -16,13 +16,13 @@ static const struct option {
     size_t value_count;
     enum import_diag_kind kind;
     const char *reason;
-} options[] = {
+} address_options[] = {
     {"brd", 1, IMPORT_DIAG_LEFT_OUT, "brd: a virtual address needs no broadcast address"},
     {"broadcast", 1, IMPORT_DIAG_LEFT_OUT, "brd: a virtual address needs no broadcast address"},
     {"label", 1, IMPORT_DIAG_LEFT_OUT,
      "label: there are none, \"reghactl show vips\" names the addresses"},
     {"scope", 1, IMPORT_DIAG_LEFT_OUT, "scope: always global"},
-    {"peer", 1, IMPORT_DIAG_MANUAL, "peer: no point-to-point addresses"},
+    {"peer", 1, IMPORT_DIAG_NEEDS_REVIEW, "peer: no point-to-point addresses"},
     {"home", 0, IMPORT_DIAG_LEFT_OUT, "home: not set"},
     {"-nodad", 0, IMPORT_DIAG_LEFT_OUT, "-nodad: virtual addresses never wait for DAD"},
     {"mngtmpaddr", 0, IMPORT_DIAG_LEFT_OUT, "mngtmpaddr: not set"},
@@ -34,34 +34,35 @@ static const struct option {
     {"track_group", 1, IMPORT_DIAG_LEFT_OUT, "track_group: no such groups"},
 };
 
-static const struct option *find_option(const char *token)
+static const struct option *find_address_option(const char *token)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(options); i++)
-        if (strcmp(options[i].name, token) == 0)
-            return &options[i];
+    for (size_t i = 0; i < ARRAY_SIZE(address_options); i++)
+        if (strcmp(address_options[i].name, token) == 0)
+            return &address_options[i];
     return NULL;
 }
 
 /* regha keeps all addresses of a virtual router on a single interface. */
-static void check_address_interface(struct import_source *source, const struct import_node *line,
+static void check_address_interface(struct import_source *source,
+                                    const struct import_statement *line,
                                     const struct import_router *router, const char *interface)
 {
-    const char *const quoted = import_model_quote(source->arena, interface);
+    const char *const quoted_interface = import_model_quote(source->arena, interface);
     const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
 
-    if (router_interface == NULL || strcmp(router_interface, quoted) != 0)
+    if (router_interface == NULL || strcmp(router_interface, quoted_interface) != 0)
         import_rule_report(
-            source, IMPORT_DIAG_MANUAL, line,
+            source, IMPORT_DIAG_NEEDS_REVIEW, line,
             "dev: addresses are on the interface of the adverts; on another one they "
             "need a virtual router of their own, in the same group");
 }
 
-static void check_address_options(struct import_source *source, const struct import_node *line,
+static void check_address_options(struct import_source *source, const struct import_statement *line,
                                   size_t i, const struct import_router *router)
 {
     while (i < line->token_count) {
         const char *const token = line->tokens[i++];
-        const struct option *const option = find_option(token);
+        const struct option *const option = find_address_option(token);
         if (option != NULL) {
             import_rule_report(source, option->kind, line, option->reason);
             i += option->value_count;
@@ -75,7 +76,7 @@ static void check_address_options(struct import_source *source, const struct imp
 }
 
 /* keepalived accepts an address with an invalid prefix length and treats it as a host address. */
-static bool read_address(struct import_source *source, const struct import_node *line,
+static bool read_address(struct import_source *source, const struct import_statement *line,
                          struct address *ret_address)
 {
     const char *const token = line->tokens[0];
@@ -94,7 +95,7 @@ static bool read_address(struct import_source *source, const struct import_node 
     return true;
 }
 
-static void handle_address_line(struct import_source *source, const struct import_node *line,
+static void handle_address_line(struct import_source *source, const struct import_statement *line,
                                 struct import_router *router)
 {
     char text[ADDRESS_TEXT_BYTES];
@@ -107,26 +108,27 @@ static void handle_address_line(struct import_source *source, const struct impor
     if (!is_excluded && router->family == 0)
         router->family = address.family;
     if (!is_excluded && router->family != address.family) {
-        import_rule_report(source, IMPORT_DIAG_MANUAL, line,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, line,
                            "left out, as by keepalived: an instance has the family of its first "
                            "address; add it to the addresses once no keepalived is left");
         return;
     }
     struct import_list *const list = is_excluded ? &router->excluded_addresses : &router->addresses;
     router->has_ipv6 = router->has_ipv6 || (!is_excluded && address.family == AF_INET6);
-    const char *const formatted = address_format(&address, text);
-    if (!import_model_append(source->arena, list, import_model_quote(source->arena, formatted),
+    const char *const address_text = address_format(&address, text);
+    if (!import_model_append(source->arena, list, import_model_quote(source->arena, address_text),
                              line->loc))
-        import_rule_report(source, IMPORT_DIAG_MANUAL, line,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, line,
                            "is there already: keepalived names it twice, and drops adverts that do "
                            "not; take it out of every keepalived.conf before you migrate");
     check_address_options(source, line, 1, router);
 }
 
-static void handle_virtual_addresses(struct import_source *source, const struct import_node *node,
-                                     void *target)
+static void handle_virtual_addresses(struct import_source *source,
+                                     const struct import_statement *statement, void *target)
 {
-    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+    for (const struct import_statement *line = statement->first_child; line != NULL;
+         line = line->next)
         handle_address_line(source, line, target);
 }
 
@@ -142,147 +144,153 @@ static void handle_virtual_addresses(struct import_source *source, const struct 
 #define PRIORITY_OWNER       255
 #define PRIORITY_DEFAULT     100
 
-static void handle_vrid(struct import_source *source, const struct import_node *node, void *target)
+static void handle_vrid(struct import_source *source, const struct import_statement *statement,
+                        void *target)
 {
     struct import_router *const router = target;
     int64_t vrid;
 
-    if (!import_rule_parse_number(source, node, &vrid))
+    if (!import_rule_parse_number(source, statement, &vrid))
         return;
     if (vrid < 1 || vrid > VRID_MAX)
-        import_rule_report(source, IMPORT_DIAG_INVALID, node, "must be 1 to 255");
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement, "must be 1 to 255");
     else
-        import_model_set(&router->vrid, import_model_number(source->arena, vrid), node->loc);
+        import_model_set_value(&router->vrid, import_model_format_number(source->arena, vrid),
+                               statement->loc);
 }
 
 /*
  * Clamps the priority: lower values are reserved for degraded nodes, and 255 for the address owner.
  */
-static void handle_priority(struct import_source *source, const struct import_node *node,
+static void handle_priority(struct import_source *source, const struct import_statement *statement,
                             void *target)
 {
     struct import_router *const router = target;
     int64_t priority;
 
     /* Keepalived uses this default regardless of the "state" setting. */
-    if (!import_rule_parse_number(source, node, &priority))
+    if (!import_rule_parse_number(source, statement, &priority))
         priority = PRIORITY_DEFAULT;
     router->original_priority = priority;
-    router->is_owner = priority == PRIORITY_OWNER;
-    if (router->is_owner) {
+    router->is_address_owner = priority == PRIORITY_OWNER;
+    if (router->is_address_owner) {
         import_rule_report(
-            source, IMPORT_DIAG_CHANGED, node,
+            source, IMPORT_DIAG_CHANGED, statement,
             "254: 255 says that the node owns the addresses and takes them whenever it starts; "
             "write 255 if it does");
         priority = VRRP_PRIORITY_MAX;
     }
     if (priority < 1 || priority > PRIORITY_OWNER) {
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "100: it must be 1 to 255, and keepalived takes its default instead");
         router->original_priority = priority = PRIORITY_DEFAULT;
     }
     if (priority < VRRP_PRIORITY_MIN) {
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "9: lower ones say that a node is degraded");
         priority = VRRP_PRIORITY_MIN;
     }
-    import_model_set(&router->priority, import_model_number(source->arena, priority), node->loc);
+    import_model_set_value(&router->priority, import_model_format_number(source->arena, priority),
+                           statement->loc);
 }
 
-static void handle_interval(struct import_source *source, const struct import_node *node,
-                            void *target)
+static void handle_advert_interval(struct import_source *source,
+                                   const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t interval_us;
 
-    if (!import_rule_parse_seconds(source, node, &interval_us))
+    if (!import_rule_parse_seconds(source, statement, &interval_us))
         return;
     if (interval_us < INTERVAL_MIN_US || interval_us > INTERVAL_MAX_US) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
                            "it must be 0.01 to 255 seconds, and keepalived ignores it");
         return;
     }
     router->interval_us = interval_us;
-    router->values[IMPORT_KEY_ADVERT_INTERVAL].loc = node->loc;
+    router->values[IMPORT_KEY_ADVERT_INTERVAL].loc = statement->loc;
 }
 
-static void handle_nopreempt(struct import_source *source, const struct import_node *node,
+static void handle_nopreempt(struct import_source *source, const struct import_statement *statement,
                              void *target)
 {
     struct import_router *const router = target;
 
     (void)source;
-    import_model_set(&router->values[IMPORT_KEY_PREEMPT], "false", node->loc);
+    import_model_set_value(&router->values[IMPORT_KEY_PREEMPT], "false", statement->loc);
 }
 
-static void handle_preempt(struct import_source *source, const struct import_node *node,
+static void handle_preempt(struct import_source *source, const struct import_statement *statement,
                            void *target)
 {
     struct import_router *const router = target;
 
     (void)source;
-    (void)node;
+    (void)statement;
     router->values[IMPORT_KEY_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
 }
 
-static void handle_preempt_delay(struct import_source *source, const struct import_node *node,
-                                 void *target)
+static void handle_preempt_delay(struct import_source *source,
+                                 const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t delay_us;
 
-    if (import_token_parse_seconds(import_tree_token(node, 1) ? node->tokens[1] : "", &delay_us) &&
+    if (import_token_parse_seconds(import_tree_token(statement, 1) ? statement->tokens[1] : "",
+                                   &delay_us) &&
         delay_us > PREEMPT_DELAY_MAX_US)
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
                            "keepalived ignores more than 1000 seconds");
     else
-        import_rule_read_delay(source, node, &router->values[IMPORT_KEY_PREEMPT_DELAY]);
+        import_rule_read_delay(source, statement, &router->values[IMPORT_KEY_PREEMPT_DELAY]);
 }
 
 /* In keepalived, a later "state BACKUP" does not override MASTER, but any other value does. */
-static void handle_state(struct import_source *source, const struct import_node *node, void *target)
+static void handle_state(struct import_source *source, const struct import_statement *statement,
+                         void *target)
 {
     struct import_router *const router = target;
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     (void)source;
     router->has_state = true;
-    router->is_master = token != NULL && (strcmp(token, "MASTER") == 0 ||
-                                          (router->is_master && strcmp(token, "BACKUP") == 0));
+    router->is_state_master =
+        token != NULL &&
+        (strcmp(token, "MASTER") == 0 || (router->is_state_master && strcmp(token, "BACKUP") == 0));
 }
 
-static void handle_strict(struct import_source *source, const struct import_node *node,
-                          void *target)
+static void handle_strict_mode(struct import_source *source,
+                               const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     (void)source;
     router->has_strict_mode = true;
-    router->is_strict = import_token_is_on(import_tree_token(node, 1));
+    router->is_strict = import_token_is_on(import_tree_token(statement, 1));
 }
 
-static void handle_password(struct import_source *source, const struct import_node *node,
+static void handle_password(struct import_source *source, const struct import_statement *statement,
                             void *target)
 {
     struct import_router *const router = target;
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     if (token == NULL)
         return;
     if (strlen(token) > PASSWORD_LENGTH_MAX)
-        import_rule_report_secret(source, IMPORT_DIAG_CHANGED, node,
-                                  "cut to the 8 characters that were ever sent");
-    import_model_set(
+        import_rule_report_redacted(source, IMPORT_DIAG_CHANGED, statement,
+                                    "cut to the 8 characters that were ever sent");
+    import_model_set_value(
         &router->values[IMPORT_KEY_LEGACY_PASSWORD],
         import_model_quote(source->arena, import_model_format(source->arena, "%.8s", token)),
-        node->loc);
+        statement->loc);
 }
 
-static void handle_auth_type(struct import_source *source, const struct import_node *node,
+static void handle_auth_type(struct import_source *source, const struct import_statement *statement,
                              void *target)
 {
     struct import_router *const router = target;
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     if (token == NULL)
         return;
@@ -290,18 +298,18 @@ static void handle_auth_type(struct import_source *source, const struct import_n
         router->auth_type = token;
     if (strcmp(token, "AH") == 0)
         import_rule_report(
-            source, IMPORT_DIAG_MANUAL, node,
+            source, IMPORT_DIAG_NEEDS_REVIEW, statement,
             "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
             "change every keepalived.conf to PASS or to none before you migrate, else "
             "two nodes are Active");
     else if (strcmp(token, "PASS") != 0)
         import_rule_report(
-            source, IMPORT_DIAG_LEFT_OUT, node,
+            source, IMPORT_DIAG_LEFT_OUT, statement,
             "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
 }
 
-static void handle_authentication(struct import_source *source, const struct import_node *node,
-                                  void *target)
+static void handle_authentication(struct import_source *source,
+                                  const struct import_statement *statement, void *target)
 {
     static const struct import_rule rules[] = {
         {"auth_type", .handle = handle_auth_type},
@@ -309,29 +317,31 @@ static void handle_authentication(struct import_source *source, const struct imp
         {.keyword = NULL},
     };
 
-    import_rule_apply_all(rules, source, node, target);
+    import_rule_apply_all(rules, source, statement, target);
 }
 
 /*
  * Checks auth_type and auth_pass together, because they may be in different authentication blocks.
  * Diagnostics point to the last such block.
  */
-static void check_authentication(struct import_source *source, const struct import_node *instance,
+static void check_authentication(struct import_source *source,
+                                 const struct import_statement *instance,
                                  struct import_router *router)
 {
     const char *const type = router->auth_type;
-    const struct import_node *node = instance;
+    const struct import_statement *statement = instance;
 
-    for (const struct import_node *line = instance->first; line != NULL; line = line->next)
+    for (const struct import_statement *line = instance->first_child; line != NULL;
+         line = line->next)
         if (strcmp(line->tokens[0], "authentication") == 0)
-            node = line;
+            statement = line;
     if (type == NULL && router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL)
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
                            "its password: without an auth_type keepalived sends none");
     if (type == NULL || strcmp(type, "PASS") != 0)
         router->values[IMPORT_KEY_LEGACY_PASSWORD].text = NULL;
     if (router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL && !source->is_strict)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "legacy_password, in clear as it was: it travels in clear, too, and "
                            "protects from nothing; leave it out once no keepalived is left");
 }
@@ -341,21 +351,23 @@ static void check_authentication(struct import_source *source, const struct impo
  * a vrrp_instance, even a peer's, sets the instance's address family. If keepalived would ignore
  * the address, adds a diagnostic and returns NULL.
  */
-static const char *parse_host_address(struct import_source *source, const struct import_node *node,
-                                      size_t i, struct import_router *router)
+static const char *parse_host_address(struct import_source *source,
+                                      const struct import_statement *statement, size_t i,
+                                      struct import_router *router)
 {
-    const char *const token = import_tree_token(node, i);
+    const char *const token = import_tree_token(statement, i);
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
 
     if (token == NULL || address_parse(token, &address) < 0) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, node, "is no address, and is left out");
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
+                           "is no address, and is left out");
         return NULL;
     }
     if (router->family == 0)
         router->family = address.family;
     if (router->family != address.family) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, node,
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
                            "left out, as by keepalived: it is not of the family of the instance's "
                            "first address");
         return NULL;
@@ -363,65 +375,68 @@ static const char *parse_host_address(struct import_source *source, const struct
     return arena_strdup(source->arena, address_format_host(&address, text));
 }
 
-static void handle_unicast_peers(struct import_source *source, const struct import_node *node,
-                                 void *target)
+static void handle_unicast_peers(struct import_source *source,
+                                 const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
-    for (const struct import_node *peer = node->first; peer != NULL; peer = peer->next) {
+    for (const struct import_statement *peer = statement->first_child; peer != NULL;
+         peer = peer->next) {
         const char *const host = parse_host_address(source, peer, 0, router);
         if (host == NULL)
             continue;
-        import_model_append(source->arena, &router->peers, host, peer->loc);
+        import_model_append(source->arena, &router->unicast_peers, host, peer->loc);
         if (peer->token_count > 1)
             import_rule_report(source, IMPORT_DIAG_LEFT_OUT, peer,
                                "what follows the address: packets must have TTL 255");
     }
-    if (router->peers.count > 0)
-        import_model_set(&router->values[IMPORT_KEY_TRANSPORT], "\"unicast\"", node->loc);
+    if (router->unicast_peers.count > 0)
+        import_model_set_value(&router->values[IMPORT_KEY_TRANSPORT], "\"unicast\"",
+                               statement->loc);
 }
 
-static void handle_unicast_ttl(struct import_source *source, const struct import_node *node,
-                               void *target)
+static void handle_unicast_ttl(struct import_source *source,
+                               const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     /* An invalid number has already produced a diagnostic. */
-    (void)import_rule_parse_number(source, node, &router->unicast_ttl);
+    (void)import_rule_parse_number(source, statement, &router->unicast_ttl);
 }
 
-static void handle_source_address(struct import_source *source, const struct import_node *node,
-                                  void *target)
+static void handle_source_address(struct import_source *source,
+                                  const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
-    import_model_set(&router->address, parse_host_address(source, node, 1, router), node->loc);
+    import_model_set_value(&router->source_address,
+                           parse_host_address(source, statement, 1, router), statement->loc);
 }
 
-static void handle_virtual_mac(struct import_source *source, const struct import_node *node,
-                               void *target)
+static void handle_virtual_mac(struct import_source *source,
+                               const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
-    import_model_set(&router->values[IMPORT_KEY_VIRTUAL_MAC], "true", node->loc);
-    if (node->token_count > 1)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+    import_model_set_value(&router->values[IMPORT_KEY_VIRTUAL_MAC], "true", statement->loc);
+    if (statement->token_count > 1)
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "virtual_mac: the interface and its MAC have fixed names");
 }
 
-static void handle_garp_repeat(struct import_source *source, const struct import_node *node,
-                               void *target)
+static void handle_garp_repeat(struct import_source *source,
+                               const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t repeat;
 
-    if (!import_rule_parse_number(source, node, &repeat))
+    if (!import_rule_parse_number(source, statement, &repeat))
         return;
     if (repeat < 1 || repeat > GARP_REPEAT_MAX)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node, "must be 1 to 20");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement, "must be 1 to 20");
     repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
-    import_model_set(&router->values[IMPORT_KEY_ANNOUNCE_REPEAT],
-                     import_model_number(source->arena, repeat), node->loc);
+    import_model_set_value(&router->values[IMPORT_KEY_ANNOUNCE_REPEAT],
+                           import_model_format_number(source->arena, repeat), statement->loc);
 }
 
 static const struct import_rule instance_rules[] = {
@@ -429,29 +444,29 @@ static const struct import_rule instance_rules[] = {
     {"interface", .read = import_rule_read_text, .key = IMPORT_KEY_INTERFACE},
     {"virtual_router_id", .handle = handle_vrid},
     {"priority", .handle = handle_priority},
-    {"advert_int", .handle = handle_interval},
+    {"advert_int", .handle = handle_advert_interval},
     {"version", .read = import_rule_read_version, .key = IMPORT_KEY_VERSION},
     {"nopreempt", .handle = handle_nopreempt},
     {"preempt", .handle = handle_preempt},
     {"preempt_delay", .handle = handle_preempt_delay},
-    {"authentication", .handle = handle_authentication, .has_block = true},
+    {"authentication", .handle = handle_authentication, .requires_block = true},
     {"auth_hmac*", .handle = import_rule_handle_hmac, .may_have_block = true},
     {"virtual_ipaddress virtual_ipaddress_excluded", .handle = handle_virtual_addresses,
-     .has_block = true},
-    {"no_virtual_ipaddress", .kind = IMPORT_DIAG_MANUAL,
+     .requires_block = true},
+    {"no_virtual_ipaddress", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "a virtual router has one address at least"},
-    {"unicast_peer", .handle = handle_unicast_peers, .has_block = true},
+    {"unicast_peer", .handle = handle_unicast_peers, .requires_block = true},
     {"unicast_src_ip", .handle = handle_source_address},
     {"unicast_ttl", .handle = handle_unicast_ttl},
     {"mcast_src_ip", .handle = handle_source_address},
     {"mcast_dst_ip", .handle = import_rule_handle_multicast_group},
-    {"track_interface", .handle = import_track_interfaces, .has_block = true},
-    {"track_script track_process", .handle = import_track_scripts, .has_block = true},
-    {"track_file", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"track_interface", .handle = import_track_interfaces, .requires_block = true},
+    {"track_script track_process", .handle = import_track_scripts, .requires_block = true},
+    {"track_file", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason =
          "no number in a file changes a priority: a probe of type file looks at a file's age, one "
          "of type exec at anything"},
-    {"track_bfd", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"track_bfd", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "no BFD: a short advert_interval finds a silent node as fast"},
     {"track_src_ip", .reason = "always: without its address a node is no candidate"},
     {"dont_track_primary", .kind = IMPORT_DIAG_CHANGED,
@@ -459,7 +474,8 @@ static const struct import_rule instance_rules[] = {
     {"use_vmac", .handle = handle_virtual_mac},
     {"use_vmac_addr", .reason = "with virtual_mac all addresses are on the virtual MAC"},
     {"vmac_xmit_base", .reason = "adverts choose their way by themselves"},
-    {"use_ipvlan", .kind = IMPORT_DIAG_MANUAL, .reason = "no ipvlan: virtual_mac is the nearest"},
+    {"use_ipvlan", .kind = IMPORT_DIAG_NEEDS_REVIEW,
+     .reason = "no ipvlan: virtual_mac is the nearest"},
     {"garp_master_repeat", .handle = handle_garp_repeat},
     {"garp_master_refresh", .read = import_rule_read_duration, .key = IMPORT_KEY_ANNOUNCE_REFRESH},
     {"garp_*", .reason = "announcements are repeated and paced by themselves"},
@@ -471,20 +487,20 @@ static const struct import_rule instance_rules[] = {
     {"lower_prio_no_advert",
      .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
     {"higher_prio_send_advert", .reason = "always, so that the winner announces last"},
-    {"strict_mode", .handle = handle_strict,
+    {"strict_mode", .handle = handle_strict_mode,
      .reason = "RFC 9568 is kept, and addresses are always answered for"},
     {"accept", .reason = "always"},
-    {"no_accept", .kind = IMPORT_DIAG_MANUAL,
+    {"no_accept", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "addresses are always answered for: filter in the firewall what is to be refused"},
-    {"down_timer_adverts", .kind = IMPORT_DIAG_MANUAL,
+    {"down_timer_adverts", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason =
          "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
-    {"virtual_routes", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"virtual_routes", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "no routes are moved: set them from an on_transition program"},
-    {"virtual_rules", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"virtual_rules", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "no rules are moved: set them from an on_transition program"},
     {"promote_secondaries", .reason = "addresses of /32 and /128 never take others away"},
-    {"lvs_sync_daemon_interface", .kind = IMPORT_DIAG_MANUAL,
+    {"lvs_sync_daemon_interface", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "no LVS: leave it to keepalived"},
     {"native_ipv6", .reason = "the addresses say it"},
     {"debug", .reason = "reghad --log-level"},
@@ -503,73 +519,79 @@ static bool is_name_taken(const struct import_source *source, const char *name)
 }
 
 /* Returns regha's default name for a router, which is based on its VRID. */
-static const char *default_name(const struct import_source *source, const struct import_node *node)
+static const char *format_default_name(const struct import_source *source,
+                                       const struct import_statement *statement)
 {
-    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+    for (const struct import_statement *line = statement->first_child; line != NULL;
+         line = line->next)
         if (strcmp(line->tokens[0], "virtual_router_id") == 0 && line->token_count > 1)
-            return import_model_name(source->arena,
-                                     import_model_format(source->arena, "vr%s", line->tokens[1]));
+            return import_model_sanitize_name(
+                source->arena, import_model_format(source->arena, "vr%s", line->tokens[1]));
     return "vr";
 }
 
-static const char *choose_name(struct import_source *source, const struct import_node *node)
+static const char *choose_name(struct import_source *source,
+                               const struct import_statement *statement)
 {
-    const char *const original_name = node->tokens[1];
-    const char *const name = import_model_has_name(original_name)
-                                 ? import_model_name(source->arena, original_name)
-                                 : default_name(source, node);
+    const char *const original_name = statement->tokens[1];
+    const char *const name = import_model_is_usable_name(original_name)
+                                 ? import_model_sanitize_name(source->arena, original_name)
+                                 : format_default_name(source, statement);
 
     if (name != NULL && strcmp(name, original_name) != 0)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "a name has 31 letters, digits, '.', '_' and '-' at most");
     if (name != NULL && is_name_taken(source, name))
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "another one has this name");
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                           "another one has this name");
     return name;
 }
 
 /*
  * keepalived ignores an instance that does not have exactly one name, or whose name is a duplicate.
  */
-static bool is_accepted_instance(struct import_source *source, const struct import_node *node)
+static bool is_accepted_by_keepalived(struct import_source *source,
+                                      const struct import_statement *statement)
 {
     const struct import_router *other = source->routers;
 
-    if (node->token_count != 2) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, node,
+    if (statement->token_count != 2) {
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
                            "left out, as by keepalived: an instance has a name of one word");
         return false;
     }
-    while (other != NULL && strcmp(other->original_name, node->tokens[1]) != 0)
+    while (other != NULL && strcmp(other->original_name, statement->tokens[1]) != 0)
         other = other->next;
     if (other != NULL)
         import_rule_report(
-            source, IMPORT_DIAG_INVALID, node,
+            source, IMPORT_DIAG_INVALID, statement,
             "left out, as by keepalived: there is an instance of this name before it");
     return other == NULL;
 }
 
-void import_instance_handle(struct import_source *source, const struct import_node *node,
-                            void *target)
+void import_instance_handle_block(struct import_source *source,
+                                  const struct import_statement *statement, void *target)
 {
     struct import_router *const router = arena_allocate(source->arena, 1, sizeof(*router));
     size_t count = 0;
 
     (void)target;
-    if (!is_accepted_instance(source, node))
+    if (!is_accepted_by_keepalived(source, statement))
         return;
     for (const struct import_router *other = source->routers; other != NULL; other = other->next)
         count++;
     if (router == NULL || count == ROUTERS_MAX) {
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "more than 255 instances: left out");
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                           "more than 255 instances: left out");
         return;
     }
-    router->name = choose_name(source, node);
-    router->original_name = node->tokens[1];
-    router->loc = node->loc;
+    router->name = choose_name(source, statement);
+    router->original_name = statement->tokens[1];
+    router->loc = statement->loc;
     if (router->name == NULL)
         return;
-    import_rule_apply_all(instance_rules, source, node, router);
-    check_authentication(source, node, router);
-    import_resolve_instance(source, router, node);
+    import_rule_apply_all(instance_rules, source, statement, router);
+    check_authentication(source, statement, router);
+    import_resolve_instance(source, router, statement);
     import_model_add_router(&source->routers, router);
 }

@@ -24,7 +24,7 @@ static const char usage[] =
  * Validates like reghad -t, but without warnings. This machine does not have to be one of the
  * nodes.
  */
-static void find_errors(void *owner, const char *text, FILE *out)
+static void validate_config(void *owner, const char *text, FILE *out)
 {
     struct host *host;
     struct err err;
@@ -57,7 +57,7 @@ int main(int argc, char **argv)
     for (; optind < argc; optind++, count++)
         if (count < IMPORT_SOURCES_MAX)
             requests[count] = argv[optind];
-    host.find_errors = find_errors;
+    host.validate_config = validate_config;
     const int status = import_run(&host, requests, count, streams);
     return fflush(stdout) == 0 ? status : EXIT_FAILURE;
 }

@@ -70,9 +70,9 @@ static void add_node_address(const struct import_source *source, struct import_c
  * Adds the node that `source` describes. A machine may send from one address in each of its
  * networks; all of them identify the same node.
  */
-static void import_nodes_add(struct import_config *config, const struct import_source *source)
+static void add_source_node(struct import_config *config, const struct import_source *source)
 {
-    struct import_cluster_node *const node = add_node(config, source->arena, source->node);
+    struct import_cluster_node *const node = add_node(config, source->arena, source->node_name);
 
     if (node == NULL)
         return;
@@ -80,9 +80,9 @@ static void import_nodes_add(struct import_config *config, const struct import_s
         node->priority = source->routers->priority;
     node->address.text = source->address;
     for (const struct import_router *router = source->routers; router; router = router->next)
-        add_node_address(source, node, router->address);
+        add_node_address(source, node, router->source_address);
     for (const struct import_router *router = source->routers; router; router = router->next)
-        if (router->address.text == NULL && !router->has_ipv6)
+        if (router->source_address.text == NULL && !router->has_ipv6)
             add_node_address(
                 source, node,
                 (struct import_value){find_local_address(source, router), router->loc});
@@ -93,15 +93,15 @@ static bool is_known_node_address(const struct import_config *config, const char
     for (const struct import_cluster_node *node = config->nodes; node != NULL; node = node->next)
         if ((node->address.text != NULL && strcmp(node->address.text, address) == 0) ||
             (node->link_local.text != NULL && strcmp(node->link_local.text, address) == 0) ||
-            import_model_contains(&node->addresses, address))
+            import_model_list_contains(&node->addresses, address))
             return true;
     return false;
 }
 
-static bool is_peer_of(const struct import_source *source, const char *address)
+static bool has_unicast_peer(const struct import_source *source, const char *address)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
-        if (import_model_contains(&router->peers, address))
+        if (import_model_list_contains(&router->unicast_peers, address))
             return true;
     return false;
 }
@@ -120,8 +120,9 @@ static struct import_value infer_node_address(const struct import_config *config
     for (size_t i = 0; i < count; i++)
         for (const struct import_router *router = sources[i].routers; i != own_index && router;
              router = router->next)
-            for (const struct import_item *peer = router->peers.first; peer; peer = peer->next) {
-                if (is_peer_of(&sources[own_index], peer->text) ||
+            for (const struct import_list_item *peer = router->unicast_peers.first; peer;
+                 peer = peer->next) {
+                if (has_unicast_peer(&sources[own_index], peer->text) ||
                     is_known_node_address(config, peer->text) ||
                     (found.text != NULL && strcmp(found.text, peer->text) == 0))
                     continue;
@@ -136,8 +137,8 @@ static struct import_value infer_node_address(const struct import_config *config
  * Fills in missing node addresses from the unicast_peer lists of the other nodes. Adds a diagnostic
  * if an address cannot be inferred.
  */
-static void import_nodes_complete(struct import_config *config, const struct import_source *sources,
-                                  size_t count)
+static void infer_missing_node_addresses(struct import_config *config,
+                                         const struct import_source *sources, size_t count)
 {
     struct import_cluster_node *node = config->nodes;
 
@@ -145,23 +146,23 @@ static void import_nodes_complete(struct import_config *config, const struct imp
         if (node->address.text == NULL)
             node->address = infer_node_address(config, sources, count, i);
         if (node->address.text == NULL)
-            import_diag_add(sources->diags, IMPORT_DIAG_MANUAL, node->address.loc, node->name,
+            import_diag_add(sources->diags, IMPORT_DIAG_NEEDS_REVIEW, node->address.loc, node->name,
                             "its address is not in the file: complete it, or say "
                             "NAME@ADDRESS=FILE");
     }
 }
 
-static void add_peer(struct import_config *config, const struct import_source *source,
-                     const struct import_item *peer)
+static void add_unicast_peer_node(struct import_config *config, const struct import_source *source,
+                                  const struct import_list_item *peer)
 {
     const char *const name = import_model_format(source->arena, "node-%s", peer->text);
-    struct import_cluster_node *const node =
-        add_node(config, source->arena, name ? import_model_name(source->arena, name) : NULL);
+    struct import_cluster_node *const node = add_node(
+        config, source->arena, name ? import_model_sanitize_name(source->arena, name) : NULL);
 
     if (node == NULL)
         return;
     node->address = (struct import_value){peer->text, peer->loc};
-    import_diag_add(source->diags, IMPORT_DIAG_MANUAL, peer->loc, peer->text,
+    import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, peer->loc, peer->text,
                     "a node of which this file says no more: complete its name and its "
                     "priority, or give its file, too");
 }
@@ -170,29 +171,31 @@ static void add_peer(struct import_config *config, const struct import_source *s
  * Warns about a unicast peer that only some instances list. The peer may be a second address of a
  * known node.
  */
-static void check_peer(const struct import_source *source, const struct import_router *router,
-                       const struct import_item *peer)
+static void warn_if_peer_not_in_all_instances(const struct import_source *source,
+                                              const struct import_router *router,
+                                              const struct import_list_item *peer)
 {
     const struct import_router *other = source->routers;
 
-    while (other != NULL && (other->peers.count == 0 || other->family != router->family ||
-                             import_model_contains(&other->peers, peer->text)))
+    while (other != NULL && (other->unicast_peers.count == 0 || other->family != router->family ||
+                             import_model_list_contains(&other->unicast_peers, peer->text)))
         other = other->next;
     if (other != NULL)
-        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, peer->loc, peer->text,
+        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, peer->loc, peer->text,
                         "is not a peer of every instance, but each node runs all virtual routers: "
                         "if it is a further address of another node, move it to the addresses of "
                         "that one");
 }
 
 /* Adds nodes that appear only as unicast peers, for which only an address is known. */
-static void import_nodes_add_peers(struct import_config *config, const struct import_source *source)
+static void add_unicast_peer_nodes(struct import_config *config, const struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
-        for (const struct import_item *peer = router->peers.first; peer; peer = peer->next)
+        for (const struct import_list_item *peer = router->unicast_peers.first; peer;
+             peer = peer->next)
             if (!is_known_node_address(config, peer->text)) {
-                add_peer(config, source, peer);
-                check_peer(source, router, peer);
+                add_unicast_peer_node(config, source, peer);
+                warn_if_peer_not_in_all_instances(source, router, peer);
             }
 }
 
@@ -207,7 +210,7 @@ struct merge {
     bool has_interface_conflict; /* Some node would need more than one interface override. */
 };
 
-static const char *const key_keywords[IMPORT_KEY_COUNT] = {
+static const char *const keepalived_keywords[IMPORT_KEY_COUNT] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
     [IMPORT_KEY_ADVERT_INTERVAL] = "advert_int",
@@ -237,19 +240,19 @@ static void report_difference(struct merge *merge, const char *keyword,
                          : "differs from %s:%u, and must be the same on every node: that one's is "
                            "taken",
              first.file ? first.file : "", first.line);
-    import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, other, keyword, reason);
+    import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, other, keyword, reason);
 }
 
 /* Adds a diagnostic if two nodes have different values for `keyword`. */
-static void compare_value(struct merge *merge, const char *keyword, struct import_value first,
-                          struct import_value other)
+static void report_if_value_differs(struct merge *merge, const char *keyword,
+                                    struct import_value first, struct import_value other)
 {
     if (!import_diag_streq(first.text, other.text))
         report_difference(merge, keyword, first.loc, other.loc, first.text == NULL);
 }
 
-static struct import_value value_with_location(const struct import_router *router,
-                                               const struct import_value *value)
+static struct import_value get_value_with_location(const struct import_router *router,
+                                                   const struct import_value *value)
 {
     return (struct import_value){value->text, value->loc.file ? value->loc : router->loc};
 }
@@ -258,30 +261,32 @@ static struct import_value value_with_location(const struct import_router *route
  * Reports each setting in which two nodes' copies of a virtual router differ. The first node's
  * values are used. The interface may differ.
  */
-static void compare_values(struct merge *merge, const struct import_router *first,
-                           const struct import_router *other)
+static void report_setting_differences(struct merge *merge, const struct import_router *first,
+                                       const struct import_router *other)
 {
     for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
         if (key != IMPORT_KEY_INTERFACE)
-            compare_value(merge, key_keywords[key], value_with_location(first, &first->values[key]),
-                          value_with_location(other, &other->values[key]));
+            report_if_value_differs(merge, keepalived_keywords[key],
+                                    get_value_with_location(first, &first->values[key]),
+                                    get_value_with_location(other, &other->values[key]));
     for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
-        compare_value(merge, import_notify_keyword((enum import_state)state),
-                      value_with_location(first, &first->scripts[state]),
-                      value_with_location(other, &other->scripts[state]));
+        report_if_value_differs(merge, import_notify_keyword((enum import_notify_state)state),
+                                get_value_with_location(first, &first->notify_scripts[state]),
+                                get_value_with_location(other, &other->notify_scripts[state]));
 }
 
-static void compare_lists(struct merge *merge, const char *keyword, const struct import_list *first,
-                          const struct import_list *other)
+static void report_list_differences(struct merge *merge, const char *keyword,
+                                    const struct import_list *first,
+                                    const struct import_list *other)
 {
-    for (const struct import_item *item = other->first; item != NULL; item = item->next)
-        if (!import_model_contains(first, item->text))
-            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, item->loc, keyword,
+    for (const struct import_list_item *item = other->first; item != NULL; item = item->next)
+        if (!import_model_list_contains(first, item->text))
+            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
                             "is not in the first node's list, and must be the same on every node: "
                             "left out");
-    for (const struct import_item *item = first->first; item != NULL; item = item->next)
-        if (!import_model_contains(other, item->text))
-            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, item->loc, keyword,
+    for (const struct import_list_item *item = first->first; item != NULL; item = item->next)
+        if (!import_model_list_contains(other, item->text))
+            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
                             "is not in another node's list, and must be the same on every node: "
                             "taken");
 }
@@ -301,10 +306,10 @@ static size_t count_same_vrid(const struct import_router *routers,
     return count;
 }
 
-static bool shares_address(const struct import_router *a, const struct import_router *b)
+static bool has_common_address(const struct import_router *a, const struct import_router *b)
 {
-    for (const struct import_item *item = a->addresses.first; item != NULL; item = item->next)
-        if (import_model_contains(&b->addresses, item->text))
+    for (const struct import_list_item *item = a->addresses.first; item != NULL; item = item->next)
+        if (import_model_list_contains(&b->addresses, item->text))
             return true;
     return false;
 }
@@ -326,7 +331,7 @@ static struct import_router *find_router(const struct merge *merge,
                                          const struct import_router *router)
 {
     static bool (*const matchers[])(const struct import_router *, const struct import_router *) = {
-        shares_address, is_same_interface, is_same_vrid};
+        has_common_address, is_same_interface, is_same_vrid};
     const bool is_unambiguous = count_same_vrid(merge->config->routers, router) +
                                     count_same_vrid(source->routers, router) ==
                                 2;
@@ -342,7 +347,8 @@ static struct import_router *find_router(const struct merge *merge,
  * If the interface differs between nodes, marks this by clearing the value's source location.
  * assign_interfaces() then sets the interface per node.
  */
-static void compare_interface(struct import_router *first, const struct import_router *other)
+static void mark_if_interface_differs(struct import_router *first,
+                                      const struct import_router *other)
 {
     if (!import_diag_streq(first->values[IMPORT_KEY_INTERFACE].text,
                            other->values[IMPORT_KEY_INTERFACE].text))
@@ -360,21 +366,23 @@ static struct import_router *merge_router(struct merge *merge, struct import_rou
 
     if (first == NULL) {
         if (source)
-            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->loc, router->original_name,
+            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
+                            router->original_name,
                             "is not in the first node's file: regha runs it on every node");
         import_model_add_router(&merge->config->routers, router);
         return router;
     }
-    compare_values(merge, first, router);
-    compare_interface(first, router);
-    compare_lists(merge, "virtual_ipaddress", &first->addresses, &router->addresses);
-    compare_lists(merge, "track_script", &first->required_probes, &router->required_probes);
+    report_setting_differences(merge, first, router);
+    mark_if_interface_differs(first, router);
+    report_list_differences(merge, "virtual_ipaddress", &first->addresses, &router->addresses);
+    report_list_differences(merge, "track_script", &first->required_probes,
+                            &router->required_probes);
     return first;
 }
 
 static bool is_same_probe(const struct import_probe *a, const struct import_probe *b)
 {
-    const struct import_item *left = a->arguments.first, *right = b->arguments.first;
+    const struct import_list_item *left = a->arguments.first, *right = b->arguments.first;
 
     while (left != NULL && right != NULL && import_diag_streq(left->text, right->text)) {
         left = left->next;
@@ -402,16 +410,16 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
  * Returns the first virtual router of `router`'s sync group, or `router` if it has no group. A
  * group has a single election, which uses the first router's priority.
  */
-static const struct import_router *find_group_leader(const struct import_source *source,
-                                                     const struct import_router *router)
+static const struct import_router *find_first_router_in_group(const struct import_source *source,
+                                                              const struct import_router *router)
 {
     const char *const group = router->values[IMPORT_KEY_GROUP].text;
-    const struct import_router *leader = source->routers;
+    const struct import_router *first_router = source->routers;
 
-    while (group != NULL && leader != router &&
-           !import_diag_streq(leader->values[IMPORT_KEY_GROUP].text, group))
-        leader = leader->next;
-    return group != NULL ? leader : router;
+    while (group != NULL && first_router != router &&
+           !import_diag_streq(first_router->values[IMPORT_KEY_GROUP].text, group))
+        first_router = first_router->next;
+    return group != NULL ? first_router : router;
 }
 
 /* Adds per-router priority overrides where they differ from the node's default priority. */
@@ -419,15 +427,15 @@ static void assign_priorities(struct merge *merge, const struct import_source *s
                               const struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
-        const char *const priority = find_group_leader(source, router)->priority.text;
+        const char *const priority = find_first_router_in_group(source, router)->priority.text;
 
         if (!import_diag_streq(router->priority.text, priority))
-            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->priority.loc,
+            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, router->priority.loc,
                             router->original_name,
                             "its priority differs from that of its group's first instance, and a "
                             "group has one election: that one is taken");
         if (router->merged_router != NULL && !import_diag_streq(priority, node->priority.text))
-            import_model_append(merge->arena, &router->merged_router->priorities,
+            import_model_append(merge->arena, &router->merged_router->node_priorities,
                                 import_model_format(merge->arena, "{ node = %s; priority = %s; }",
                                                     import_model_quote(merge->arena, node->name),
                                                     priority),
@@ -436,22 +444,23 @@ static void assign_priorities(struct merge *merge, const struct import_source *s
 }
 
 /* Warns if clamping the priorities to 9..254 has given two nodes the same priority. */
-static void compare_priorities(struct merge *merge, const struct import_source *first,
-                               const struct import_source *other)
+static void warn_if_priorities_collide(struct merge *merge, const struct import_source *first,
+                                       const struct import_source *other)
 {
     for (const struct import_router *a = first->routers; a != NULL; a = a->next)
         for (const struct import_router *b = other->routers; b != NULL; b = b->next)
             if (a->merged_router == b->merged_router &&
                 a->original_priority != b->original_priority &&
                 import_diag_streq(a->priority.text, b->priority.text))
-                import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, b->priority.loc, b->original_name,
+                import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, b->priority.loc,
+                                b->original_name,
                                 "two nodes have one priority now, which keepalived told apart: "
                                 "give them others in the old order, 9 to 254");
 }
 
 /* If the nodes disagree on a router's interface, moves the interface setting to each node. */
-static void assign_interfaces(struct merge *merge, const struct import_source *source,
-                              struct import_cluster_node *node)
+static void assign_node_interface(struct merge *merge, const struct import_source *source,
+                                  struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router != NULL;
          router = router->next) {
@@ -463,7 +472,8 @@ static void assign_interfaces(struct merge *merge, const struct import_source *s
         if (node->interface.text == NULL)
             node->interface = *node_interface;
         else if (!import_diag_streq(node->interface.text, node_interface->text))
-            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->loc, router->original_name,
+            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
+                            router->original_name,
                             "its interface differs from node to node, and so does that of another "
                             "one, for which a node has one key: each is put where the network of "
                             "its first address is");
@@ -472,7 +482,7 @@ static void assign_interfaces(struct merge *merge, const struct import_source *s
     }
 }
 
-static void drop_interfaces(const struct merge *merge)
+static void clear_unused_interface_settings(const struct merge *merge)
 {
     for (struct import_cluster_node *node = merge->config->nodes;
          merge->has_interface_conflict && node; node = node->next)
@@ -486,31 +496,31 @@ static void drop_interfaces(const struct merge *merge)
 
 static bool has_same_items(const struct import_list *a, const struct import_list *b)
 {
-    bool has_all = a->count == b->count;
+    bool has_all_items = a->count == b->count;
 
-    for (const struct import_item *item = a->first; item != NULL; item = item->next)
-        has_all &= import_model_contains(b, item->text);
-    return has_all;
+    for (const struct import_list_item *item = a->first; item != NULL; item = item->next)
+        has_all_items &= import_model_list_contains(b, item->text);
+    return has_all_items;
 }
 
 static bool has_same_settings(const struct import_router *a, const struct import_router *b)
 {
-    bool is_same = has_same_items(&a->priorities, &b->priorities) &&
+    bool is_same = has_same_items(&a->node_priorities, &b->node_priorities) &&
                    has_same_items(&a->required_probes, &b->required_probes) &&
                    a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES;
 
     for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
         is_same &= import_diag_streq(a->values[key].text, b->values[key].text);
     for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
-        is_same &= import_diag_streq(a->scripts[state].text, b->scripts[state].text);
+        is_same &= import_diag_streq(a->notify_scripts[state].text, b->notify_scripts[state].text);
     return is_same;
 }
 
 /* Joins an IPv4 and an IPv6 instance with the same VRID and settings into one virtual router. */
-static void join_families(struct merge *merge, struct import_router *router,
-                          const struct import_router *other)
+static void merge_ipv4_and_ipv6_routers(struct merge *merge, struct import_router *router,
+                                        const struct import_router *other)
 {
-    for (const struct import_item *item = other->addresses.first; item; item = item->next)
+    for (const struct import_list_item *item = other->addresses.first; item; item = item->next)
         import_model_append(merge->arena, &router->addresses, item->text, item->loc);
     import_diag_add(merge->diags, IMPORT_DIAG_CHANGED, other->loc, other->original_name,
                     "has the VRID of another instance, of the other family: one virtual router "
@@ -523,14 +533,15 @@ static void join_dual_stack_routers(struct merge *merge)
         struct import_router **link = &router->next;
         while (*link != NULL) {
             struct import_router *const other = *link;
-            const bool is_pair = router->vrid.text && other->has_ipv6 != router->has_ipv6 &&
-                                 import_diag_streq(router->vrid.text, other->vrid.text) &&
-                                 has_same_settings(router, other);
-            if (!is_pair) {
+            const bool is_dual_stack_pair =
+                router->vrid.text && other->has_ipv6 != router->has_ipv6 &&
+                import_diag_streq(router->vrid.text, other->vrid.text) &&
+                has_same_settings(router, other);
+            if (!is_dual_stack_pair) {
                 link = &other->next;
                 continue;
             }
-            join_families(merge, router, other);
+            merge_ipv4_and_ipv6_routers(merge, router, other);
             *link = other->next;
         }
     }
@@ -542,10 +553,10 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
 
     *ret_config = (struct import_config){NULL, NULL, NULL};
     for (size_t i = 0; i < count; i++)
-        import_nodes_add(ret_config, &sources[i]);
-    import_nodes_complete(ret_config, sources, count);
+        add_source_node(ret_config, &sources[i]);
+    infer_missing_node_addresses(ret_config, sources, count);
     for (size_t i = 0; i < count; i++)
-        import_nodes_add_peers(ret_config, &sources[i]);
+        add_unicast_peer_nodes(ret_config, &sources[i]);
     for (size_t i = 0; i < count; i++) {
         /*
          * Copy the entries, because merging relinks them while the source's list is being
@@ -572,11 +583,11 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
     }
     struct import_cluster_node *node = ret_config->nodes;
     for (size_t i = 0; i < count && node != NULL; i++, node = node->next) {
-        assign_interfaces(&merge, &sources[i], node);
+        assign_node_interface(&merge, &sources[i], node);
         assign_priorities(&merge, &sources[i], node);
         for (size_t j = 0; j < i; j++)
-            compare_priorities(&merge, &sources[j], &sources[i]);
+            warn_if_priorities_collide(&merge, &sources[j], &sources[i]);
     }
     join_dual_stack_routers(&merge);
-    drop_interfaces(&merge);
+    clear_unused_interface_settings(&merge);
 }

@@ -10,9 +10,9 @@
 #include "base/duration.h"
 #include "base/monotime.h"
 
-#define NAME_LENGTH_MAX 31
-#define NANOS_PER_US    1000
-#define HEX_BYTES       5 /* Size of an escape sequence such as \x1f, including the NUL. */
+#define NAME_LENGTH_MAX  31
+#define NANOS_PER_US     1000
+#define HEX_ESCAPE_BYTES 5 /* Size of an escape sequence such as \x1f, including the NUL. */
 
 const char *import_model_format(struct arena *arena, const char *format, ...)
 {
@@ -29,7 +29,7 @@ const char *import_model_format(struct arena *arena, const char *format, ...)
     return copy;
 }
 
-const char *import_model_number(struct arena *arena, int64_t number)
+const char *import_model_format_number(struct arena *arena, int64_t number)
 {
     return import_model_format(arena, "%" PRId64, number);
 }
@@ -37,7 +37,7 @@ const char *import_model_number(struct arena *arena, int64_t number)
 const char *import_model_quote(struct arena *arena, const char *text)
 {
     /* In the worst case every byte becomes an escape such as \x00. */
-    char *const quoted = arena_allocate(arena, 1, (HEX_BYTES - 1) * strlen(text) + 4);
+    char *const quoted = arena_allocate(arena, 1, (HEX_ESCAPE_BYTES - 1) * strlen(text) + 4);
     char *out = quoted;
 
     if (quoted == NULL)
@@ -46,7 +46,7 @@ const char *import_model_quote(struct arena *arena, const char *text)
     for (; *text != '\0'; text++) {
         const unsigned char byte = (unsigned char)*text;
         if (byte < ' ' || byte == 0x7f) {
-            out += snprintf(out, HEX_BYTES, "\\x%02x", byte);
+            out += snprintf(out, HEX_ESCAPE_BYTES, "\\x%02x", byte);
             continue;
         }
         if (byte == '"' || byte == '\\')
@@ -57,26 +57,26 @@ const char *import_model_quote(struct arena *arena, const char *text)
     return quoted;
 }
 
-const char *import_model_duration(struct arena *arena, int64_t duration_us)
+const char *import_model_format_duration(struct arena *arena, int64_t duration_us)
 {
     const struct duration duration = duration_from_ns(duration_us * NANOS_PER_US);
 
     return import_model_format(arena, "\"%" PRId64 "%s\"", duration.count, duration.unit);
 }
 
-static bool is_name_byte(char byte)
+static bool is_valid_name_char(char byte)
 {
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
            (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-';
 }
 
-const char *import_model_name(struct arena *arena, const char *text)
+const char *import_model_sanitize_name(struct arena *arena, const char *text)
 {
     char name[NAME_LENGTH_MAX + 1];
     size_t length = 0;
 
     for (; *text != '\0' && length < NAME_LENGTH_MAX; text++) {
-        const char byte = is_name_byte(*text) ? *text : '-';
+        const char byte = is_valid_name_char(*text) ? *text : '-';
         if (length > 0 || (byte != '-' && byte != '.'))
             name[length++] = byte;
     }
@@ -84,16 +84,17 @@ const char *import_model_name(struct arena *arena, const char *text)
     return arena_strdup(arena, length > 0 ? name : "unnamed");
 }
 
-bool import_model_has_name(const char *text)
+bool import_model_is_usable_name(const char *text)
 {
-    while (text != NULL && *text != '\0' && (!is_name_byte(*text) || *text == '-' || *text == '.'))
+    while (text != NULL && *text != '\0' &&
+           (!is_valid_name_char(*text) || *text == '-' || *text == '.'))
         text++;
     return text != NULL && *text != '\0';
 }
 
-bool import_model_contains(const struct import_list *list, const char *text)
+bool import_model_list_contains(const struct import_list *list, const char *text)
 {
-    for (const struct import_item *item = list->first; item != NULL; item = item->next)
+    for (const struct import_list_item *item = list->first; item != NULL; item = item->next)
         if (strcmp(item->text, text) == 0)
             return true;
     return false;
@@ -102,12 +103,13 @@ bool import_model_contains(const struct import_list *list, const char *text)
 bool import_model_append(struct arena *arena, struct import_list *list, const char *text,
                          struct import_location loc)
 {
-    if (text == NULL || list->count == IMPORT_LIST_MAX || import_model_contains(list, text))
+    if (text == NULL || list->count == IMPORT_LIST_ITEMS_MAX ||
+        import_model_list_contains(list, text))
         return false;
-    struct import_item *const item = arena_allocate(arena, 1, sizeof(*item));
+    struct import_list_item *const item = arena_allocate(arena, 1, sizeof(*item));
     if (item == NULL)
         return false;
-    *item = (struct import_item){.text = text, .loc = loc};
+    *item = (struct import_list_item){.text = text, .loc = loc};
     if (list->last != NULL)
         list->last->next = item;
     else

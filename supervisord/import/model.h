@@ -16,10 +16,10 @@
 #include "supervisord/import/diag.h"
 #include "supervisord/import/host.h"
 
-#define IMPORT_LIST_MAX 1000
+#define IMPORT_LIST_ITEMS_MAX 1000
 
 /* Single-valued keys of a virtual router, in output order. */
-enum import_key {
+enum import_router_key {
     IMPORT_KEY_INTERFACE,
     IMPORT_KEY_VERSION,
     IMPORT_KEY_ADVERT_INTERVAL,
@@ -40,14 +40,14 @@ struct import_value {
     struct import_location loc;
 };
 
-struct import_item {
+struct import_list_item {
     const char *text;
     struct import_location loc;
-    struct import_item *next;
+    struct import_list_item *next;
 };
 
 struct import_list {
-    struct import_item *first, *last;
+    struct import_list_item *first, *last;
     size_t count;
 };
 
@@ -55,7 +55,7 @@ struct import_list {
  * VRRP states that can have their own notify script. IMPORT_STATE_ANY, for the generic "notify",
  * comes last.
  */
-enum import_state {
+enum import_notify_state {
     IMPORT_STATE_MASTER,
     IMPORT_STATE_BACKUP,
     IMPORT_STATE_FAULT,
@@ -70,23 +70,23 @@ struct import_router {
     struct import_location loc;
     struct import_value vrid;
     struct import_value priority;
-    struct import_value address; /* The node's own source address. */
+    struct import_value source_address; /* The node's own source address. */
     struct import_value values[IMPORT_KEY_COUNT];
-    struct import_list peers;
+    struct import_list unicast_peers;
     struct import_list addresses;
     struct import_list
         excluded_addresses; /* virtual_ipaddress_excluded: addresses not listed in adverts. */
     int64_t interval_us;    /* Advert interval. */
     int64_t unicast_ttl;    /* TTL of unicast adverts; 0 if not set. */
     struct import_list required_probes; /* Names of the required probes. */
-    struct import_value scripts[IMPORT_STATE_COUNT];
+    struct import_value notify_scripts[IMPORT_STATE_COUNT];
     const char *script_user[IMPORT_STATE_COUNT]; /* NULL means the global script_user. */
     uint8_t family;        /* Family of the first address; 0 if there is none yet. */
     const char *auth_type; /* The effective auth_type; NULL if not set. */
     bool has_ipv6;
     /* Whether the instance has a "state" line, and whether its value is MASTER. */
-    bool has_state, is_master;
-    bool is_owner;                       /* The priority is 255. */
+    bool has_state, is_state_master;
+    bool is_address_owner;               /* The priority is 255. */
     int64_t original_priority;           /* The priority in keepalived, before clamping. */
     bool has_group_weights;              /* The router's group has sync_group_tracking_weight. */
     struct import_list weighted_scripts; /* Tracked scripts that have a weight. */
@@ -96,7 +96,7 @@ struct import_router {
      */
     bool is_strict, has_strict_mode;
     /* Per-node priority overrides for this virtual router. */
-    struct import_list priorities;
+    struct import_list node_priorities;
     struct import_router *merged_router; /* The corresponding router in the merged configuration. */
     struct import_router *next;
 };
@@ -109,20 +109,21 @@ struct import_probe {
     const char *tcp_url; /* "tcp://host:port" if the script only checks a connection. */
     const char *script;  /* The vrrp_script command if the probe executes it, otherwise NULL. */
     const char *user;    /* User that ran the script; NULL means the global script_user. */
-    bool is_script;      /* Comes from a vrrp_script, regardless of the resulting probe type. */
+    bool
+        is_from_vrrp_script; /* Comes from a vrrp_script, regardless of the resulting probe type. */
     struct import_list arguments; /* Arguments of the program. */
     int64_t interval_us, timeout_us;
     int64_t rise, fall;
     bool has_timeout;
-    bool is_reverse;
+    bool has_reverse_weight;
     int64_t weight;
     struct import_probe *next;
 };
 
 /* The parsed content of one node's keepalived.conf. */
 struct import_source {
-    const char *node;    /* Name of the node. */
-    const char *address; /* Address given on the command line, or NULL. */
+    const char *node_name; /* Name of the node. */
+    const char *address;   /* Address given on the command line, or NULL. */
     struct arena *arena;
     struct import_diag_list *diags;
     const struct import_host *host;
@@ -130,7 +131,7 @@ struct import_source {
     bool is_strict;          /* vrrp_strict is set. */
     const char *script_user; /* NULL if not set. */
     /* Location of enable_script_security; `file` is NULL if absent. */
-    struct import_location script_security;
+    struct import_location script_security_loc;
     struct import_router globals; /* Defaults from global_defs; only `values` is used. */
     struct import_router *routers;
     struct import_probe *probes;
@@ -157,23 +158,23 @@ __attribute__((format(printf, 2, 3))) const char *import_model_format(struct are
                                                                       const char *format, ...);
 
 /* Formats an integer. */
-const char *import_model_number(struct arena *arena, int64_t number);
+const char *import_model_format_number(struct arena *arena, int64_t number);
 
 /* Quotes and escapes `text` for regha.conf. */
 const char *import_model_quote(struct arena *arena, const char *text);
 
 /* Formats a duration with its unit and quotes, such as "100ms". */
-const char *import_model_duration(struct arena *arena, int64_t duration_us);
+const char *import_model_format_duration(struct arena *arena, int64_t duration_us);
 
 /* Converts `text` to a valid name: at most 31 letters, digits, '.', '_' and '-'. */
-const char *import_model_name(struct arena *arena, const char *text);
+const char *import_model_sanitize_name(struct arena *arena, const char *text);
 
 /* Returns true if import_model_name() would keep any character of `text`, which may be NULL. */
-bool import_model_has_name(const char *text);
+bool import_model_is_usable_name(const char *text);
 
 /* Sets `value`, unless `text` is NULL because of a missing token or a failed allocation. */
-static inline void import_model_set(struct import_value *value, const char *text,
-                                    struct import_location loc)
+static inline void import_model_set_value(struct import_value *value, const char *text,
+                                          struct import_location loc)
 {
     if (text != NULL)
         *value = (struct import_value){text, loc};
@@ -182,7 +183,7 @@ static inline void import_model_set(struct import_value *value, const char *text
 /* Appends `text`. Returns false if it is a duplicate or the list is full. */
 bool import_model_append(struct arena *arena, struct import_list *list, const char *text,
                          struct import_location loc);
-bool import_model_contains(const struct import_list *list, const char *text);
+bool import_model_list_contains(const struct import_list *list, const char *text);
 
 /*
  * Append a virtual router or probe to the end of its list, which preserves the order of

@@ -8,13 +8,13 @@
 #include "supervisord/import/rule.h"
 #include "supervisord/import/token.h"
 
-#define WRAPPER_PATH "/etc/regha/notify-%s" /* %s is the name of the instance. */
+#define WRAPPER_PATH_FORMAT "/etc/regha/notify-%s" /* %s is the name of the instance. */
 
 static const struct {
     const char *keyword;
     /* Shell pattern for the state name, which a notify script receives as $3. */
     const char *pattern;
-} states[IMPORT_STATE_COUNT] = {
+} notify_states[IMPORT_STATE_COUNT] = {
     [IMPORT_STATE_MASTER] = {"notify_master", "MASTER"},
     [IMPORT_STATE_BACKUP] = {"notify_backup", "BACKUP"},
     [IMPORT_STATE_FAULT] = {"notify_fault", "FAULT"},
@@ -22,16 +22,16 @@ static const struct {
     [IMPORT_STATE_ANY] = {"notify", "*"},
 };
 
-const char *import_notify_keyword(enum import_state state)
+const char *import_notify_keyword(enum import_notify_state state)
 {
-    return states[state].keyword;
+    return notify_states[state].keyword;
 }
 
 static size_t find_state_by_keyword(const char *keyword)
 {
     size_t i = 0;
 
-    while (i < IMPORT_STATE_COUNT && strcmp(states[i].keyword, keyword) != 0)
+    while (i < IMPORT_STATE_COUNT && strcmp(notify_states[i].keyword, keyword) != 0)
         i++;
     return i;
 }
@@ -58,46 +58,46 @@ static bool is_state_name(const char *token)
     return token != NULL && i < ARRAY_SIZE(names);
 }
 
-void import_notify_handle(struct import_source *source, const struct import_node *node,
+void import_notify_handle(struct import_source *source, const struct import_statement *statement,
                           void *target)
 {
     struct import_router *const router = target;
-    const size_t state = find_state_by_keyword(node->tokens[0]);
-    const char *const command = import_tree_token(node, 1);
+    const size_t state = find_state_by_keyword(statement->tokens[0]);
+    const char *const command = import_tree_token(statement, 1);
 
     if (command == NULL || command[0] == '\0' || state == IMPORT_STATE_COUNT ||
         !is_printable(command)) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, node, "names no script");
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement, "names no script");
         return;
     }
     if (import_token_has_curly_quote(command)) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement, IMPORT_TOKEN_CURLY_QUOTES_TEXT);
         return;
     }
-    if (is_state_name(import_tree_token(node, 2))) {
+    if (is_state_name(import_tree_token(statement, 2))) {
         import_rule_report(
-            source, IMPORT_DIAG_INVALID, node,
+            source, IMPORT_DIAG_INVALID, statement,
             "left out, as by keepalived: its second word is a user, and there is none "
             "of this name; a command with arguments stands in quotes");
         return;
     }
-    if (router->scripts[state].text != NULL) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+    if (router->notify_scripts[state].text != NULL) {
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
                            "keepalived ignores it: the first line of the kind counts");
         return;
     }
-    router->scripts[state] = (struct import_value){command, node->loc};
-    router->script_user[state] = import_tree_token(node, 2);
-    if (node->token_count > 2)
+    router->notify_scripts[state] = (struct import_value){command, statement->loc};
+    router->script_user[state] = import_tree_token(statement, 2);
+    if (statement->token_count > 2)
         import_rule_report(
-            source, IMPORT_DIAG_CHANGED, node,
+            source, IMPORT_DIAG_CHANGED, statement,
             "its user: all programs run as hook_user, regha-hook if nothing is said; "
             "where there is no such user keepalived ignores the line");
 }
 
-static const char *plain_notify_path(const struct import_router *router)
+static const char *get_plain_notify_path(const struct import_router *router)
 {
-    const char *const script = router->scripts[IMPORT_STATE_ANY].text;
+    const char *const script = router->notify_scripts[IMPORT_STATE_ANY].text;
 
     return script != NULL && script[0] == '/' && strpbrk(script, " \t'\"\\$;|&<>") == NULL ? script
                                                                                            : NULL;
@@ -107,45 +107,49 @@ static const char *plain_notify_path(const struct import_router *router)
 static bool needs_wrapper(const struct import_router *router)
 {
     for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
-        if (router->scripts[i].text != NULL)
+        if (router->notify_scripts[i].text != NULL)
             return true;
-    return router->scripts[IMPORT_STATE_ANY].text != NULL && plain_notify_path(router) == NULL;
+    return router->notify_scripts[IMPORT_STATE_ANY].text != NULL &&
+           get_plain_notify_path(router) == NULL;
 }
 
 const char *import_notify_path(struct arena *arena, const struct import_router *router)
 {
     if (needs_wrapper(router))
-        return import_model_format(arena, "\"" WRAPPER_PATH "\"", router->name);
-    const char *const plain_path = plain_notify_path(router);
+        return import_model_format(arena, "\"" WRAPPER_PATH_FORMAT "\"", router->name);
+    const char *const plain_path = get_plain_notify_path(router);
     return plain_path != NULL ? import_model_quote(arena, plain_path) : NULL;
 }
 
-void import_notify_check(const struct import_config *config, const struct import_host *host,
-                         struct import_diag_list *diags)
+void import_notify_check_wrappers(const struct import_config *config,
+                                  const struct import_host *host, struct import_diag_list *diags)
 {
     char found[IMPORT_HOST_PATH_BYTES];
 
     for (const struct import_router *router = config->routers; router; router = router->next) {
-        const char *const path = import_model_format(diags->arena, WRAPPER_PATH, router->name);
+        const char *const path =
+            import_model_format(diags->arena, WRAPPER_PATH_FORMAT, router->name);
         if (needs_wrapper(router) && path != NULL &&
             host->find_program(host->owner, path, found) < 0)
-            import_diag_add(diags, IMPORT_DIAG_MANUAL, router->loc, path,
+            import_diag_add(diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc, path,
                             "is not there: save it on every node as it is printed, mode 0755");
     }
 }
 
-void import_notify_write(const struct import_router *router, FILE *out)
+void import_notify_write_wrapper(const struct import_router *router, FILE *out)
 {
     if (!needs_wrapper(router))
         return;
-    fprintf(out, "\n# To be saved as " WRAPPER_PATH ", mode 0755; it is told each change:\n#\n",
+    fprintf(out,
+            "\n# To be saved as " WRAPPER_PATH_FORMAT ", mode 0755; it is told each change:\n#\n",
             router->name);
     fputs("#     #!/bin/sh\n#     # Arguments: INSTANCE name state priority.\n#     case $3 in\n",
           out);
     for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
-        if (router->scripts[i].text != NULL)
-            fprintf(out, "#     %s) %s ;;\n", states[i].pattern, router->scripts[i].text);
+        if (router->notify_scripts[i].text != NULL)
+            fprintf(out, "#     %s) %s ;;\n", notify_states[i].pattern,
+                    router->notify_scripts[i].text);
     fputs("#     esac\n", out);
-    if (router->scripts[IMPORT_STATE_ANY].text != NULL)
-        fprintf(out, "#     %s \"$@\"\n", router->scripts[IMPORT_STATE_ANY].text);
+    if (router->notify_scripts[IMPORT_STATE_ANY].text != NULL)
+        fprintf(out, "#     %s \"$@\"\n", router->notify_scripts[IMPORT_STATE_ANY].text);
 }

@@ -12,20 +12,20 @@
 #include "supervisord/import/tree.h"
 
 /* Returns the keepalived.conf keyword for the script of `state`. */
-const char *import_notify_keyword(enum import_state state);
+const char *import_notify_keyword(enum import_notify_state state);
 
 /* Handles one notify statement; `target` is the virtual router. */
-void import_notify_handle(struct import_source *source, const struct import_node *node,
+void import_notify_handle(struct import_source *source, const struct import_statement *statement,
                           void *target);
 
 /* Returns the quoted path of the router's on_transition program, or NULL if it has none. */
 const char *import_notify_path(struct arena *arena, const struct import_router *router);
 
 /* Adds a diagnostic for each wrapper that is needed but not installed yet. */
-void import_notify_check(const struct import_config *config, const struct import_host *host,
-                         struct import_diag_list *diags);
+void import_notify_check_wrappers(const struct import_config *config,
+                                  const struct import_host *host, struct import_diag_list *diags);
 
 /* Prints the router's wrapper as a comment, if it needs one. */
-void import_notify_write(const struct import_router *router, FILE *out);
+void import_notify_write_wrapper(const struct import_router *router, FILE *out);
 
 #endif

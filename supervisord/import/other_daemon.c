@@ -15,10 +15,10 @@
 #include "supervisord/import/token.h"
 #include "supervisord/settings/model/router_family.h"
 
-#define PROTOCOL_VRRP 112
-#define NO_UID        ((unsigned)-1)
-#define LINE_BYTES    512
-#define ROWS_MAX      4096
+#define PROTOCOL_VRRP         112
+#define NO_UID                ((unsigned)-1)
+#define LINE_BYTES            512
+#define SOCKET_TABLE_ROWS_MAX 4096
 
 static const char *const raw_socket_tables[] = {"/proc/self/net/raw", "/proc/self/net/raw6"};
 
@@ -26,7 +26,7 @@ static const char *const raw_socket_tables[] = {"/proc/self/net/raw", "/proc/sel
  * The row format is "sl local:protocol remote:port st tx:rx tr:when retransmits uid ..."; see
  * proc(5).
  */
-bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned uid)
+bool import_other_daemon_is_foreign_socket(const char *row, unsigned protocol, unsigned uid)
 {
     unsigned socket_uid, socket_protocol;
 
@@ -43,9 +43,9 @@ static bool has_other_vrrp_socket(unsigned uid)
 
     for (size_t i = 0; i < ARRAY_SIZE(raw_socket_tables) && !found; i++) {
         FILE *const in = fopen(raw_socket_tables[i], "re");
-        for (unsigned row = 0; in && row < ROWS_MAX && !found && fgets(line, sizeof(line), in);
-             row++)
-            found = import_other_daemon_has_socket(line, PROTOCOL_VRRP, uid);
+        for (unsigned row = 0;
+             in && row < SOCKET_TABLE_ROWS_MAX && !found && fgets(line, sizeof(line), in); row++)
+            found = import_other_daemon_is_foreign_socket(line, PROTOCOL_VRRP, uid);
         if (in)
             fclose(in);
     }
@@ -60,7 +60,7 @@ static unsigned lookup_vrrp_uid(void)
     return entry ? entry->pw_uid : NO_UID;
 }
 
-static int64_t config_mtime_ns(void)
+static int64_t get_config_mtime_ns(void)
 {
     struct stat st;
 
@@ -69,7 +69,7 @@ static int64_t config_mtime_ns(void)
     return st.st_mtim.tv_sec * NS_PER_S + st.st_mtim.tv_nsec;
 }
 
-static bool has_ipv6_address(const struct import_node *line)
+static bool has_ipv6_address(const struct import_statement *line)
 {
     struct address address;
 
@@ -79,13 +79,15 @@ static bool has_ipv6_address(const struct import_node *line)
     return false;
 }
 
-static void parse_statement(const struct import_node *node, struct import_vrid *vrid)
+static void parse_statement(const struct import_statement *statement, struct import_vrid *vrid)
 {
-    const char *const keyword = node->tokens[0], *const token = import_tree_token(node, 1);
+    const char *const keyword = statement->tokens[0], *const token =
+                                                          import_tree_token(statement, 1);
     int64_t number;
 
     if (strcmp(keyword, "virtual_ipaddress") == 0) {
-        for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        for (const struct import_statement *line = statement->first_child; line != NULL;
+             line = line->next)
             vrid->family = has_ipv6_address(line) ? AF_INET6 : vrid->family;
     } else if (token == NULL) {
         return;
@@ -98,45 +100,46 @@ static void parse_statement(const struct import_node *node, struct import_vrid *
 }
 
 /* Returns the next statement in file order within `block`, or NULL. */
-static const struct import_node *find_next_statement(const struct import_node *node,
-                                                     const struct import_node *block)
+static const struct import_statement *find_next_statement(const struct import_statement *statement,
+                                                          const struct import_statement *block)
 {
-    if (node->first != NULL)
-        return node->first;
-    while (node != block && node->next == NULL)
-        node = node->parent;
-    return node != block ? node->next : NULL;
+    if (statement->first_child != NULL)
+        return statement->first_child;
+    while (statement != block && statement->next == NULL)
+        statement = statement->parent;
+    return statement != block ? statement->next : NULL;
 }
 
-static bool is_instance(const struct import_node *node)
+static bool is_vrrp_instance(const struct import_statement *statement)
 {
-    return node->token_count > 0 && strcmp(node->tokens[0], "vrrp_instance") == 0;
+    return statement->token_count > 0 && strcmp(statement->tokens[0], "vrrp_instance") == 0;
 }
 
 /*
  * keepalived also reads the content of unknown blocks, so vrrp_instance blocks are searched at any
  * depth.
  */
-int import_other_daemon_read(const struct import_host *host, const char *path,
-                             struct import_vrids *ret_vrids, struct err *err)
+int import_other_daemon_read_vrids(const struct import_host *host, const char *path,
+                                   struct import_vrid_list *ret_vrids, struct err *err)
 {
     struct arena *const arena = arena_new();
     struct import_diag_list diags = {.arena =
                                          arena}; /* Discarded; keepalived reports its own errors. */
     const struct import_text_params params = {
-        .path = path, .id = host->name, .host = host, .arena = arena, .diags = &diags};
+        .path = path, .config_id = host->name, .host = host, .arena = arena, .diags = &diags};
 
     if (arena == NULL)
         return err_set(err, ENOMEM, "no memory");
-    const struct import_node *const root = import_text_read(&params, err);
+    const struct import_statement *const root = import_text_read(&params, err);
     ret_vrids->count = 0;
-    for (const struct import_node *node = root; node != NULL && ret_vrids->count < IMPORT_VRIDS_MAX;
-         node = find_next_statement(node, root)) {
+    for (const struct import_statement *statement = root;
+         statement != NULL && ret_vrids->count < IMPORT_VRIDS_MAX;
+         statement = find_next_statement(statement, root)) {
         struct import_vrid vrid = {.family = AF_INET};
-        if (!is_instance(node))
+        if (!is_vrrp_instance(statement))
             continue;
-        for (const struct import_node *line = node->first; line != NULL && !is_instance(line);
-             line = find_next_statement(line, node))
+        for (const struct import_statement *line = statement->first_child;
+             line != NULL && !is_vrrp_instance(line); line = find_next_statement(line, statement))
             parse_statement(line, &vrid);
         if (vrid.vrid != 0)
             ret_vrids->list[ret_vrids->count++] = vrid;
@@ -147,7 +150,7 @@ int import_other_daemon_read(const struct import_host *host, const char *path,
 
 static bool reload_vrids(struct import_other_daemon *daemon_state)
 {
-    const int64_t current_mtime_ns = config_mtime_ns();
+    const int64_t current_mtime_ns = get_config_mtime_ns();
     const struct import_host host = import_host_local();
     struct err err;
 
@@ -156,8 +159,8 @@ static bool reload_vrids(struct import_other_daemon *daemon_state)
         return false;
     const bool had_vrids = daemon_state->has_vrids;
     daemon_state->has_vrids =
-        current_mtime_ns != 0 &&
-        import_other_daemon_read(&host, IMPORT_KEEPALIVED_CONF, &daemon_state->vrids, &err) == 0;
+        current_mtime_ns != 0 && import_other_daemon_read_vrids(&host, IMPORT_KEEPALIVED_CONF,
+                                                                &daemon_state->vrids, &err) == 0;
     daemon_state->config_read_mtime_ns = current_mtime_ns;
     return daemon_state->has_vrids || had_vrids;
 }
@@ -166,15 +169,15 @@ bool import_other_daemon_poll(struct import_other_daemon *daemon_state)
 {
     const bool was_running = daemon_state->is_running;
 
-    if (!daemon_state->has_uid)
-        daemon_state->uid =
+    if (!daemon_state->has_vrrp_uid)
+        daemon_state->vrrp_uid =
             lookup_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
-    daemon_state->has_uid = true;
+    daemon_state->has_vrrp_uid = true;
     /*
      * If the regha-vrrp user does not exist, regha-vrrp's sockets cannot be distinguished from
      * another daemon's.
      */
-    if (daemon_state->uid == NO_UID || !has_other_vrrp_socket(daemon_state->uid)) {
+    if (daemon_state->vrrp_uid == NO_UID || !has_other_vrrp_socket(daemon_state->vrrp_uid)) {
         daemon_state->is_running = daemon_state->has_vrids = false;
         return was_running;
     }

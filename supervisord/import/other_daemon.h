@@ -17,7 +17,7 @@
 #define IMPORT_VRIDS_MAX       255
 
 /* The VRIDs that a keepalived.conf configures, and their interfaces. */
-struct import_vrids {
+struct import_vrid_list {
     size_t count;
     struct import_vrid {
         uint8_t vrid;
@@ -28,23 +28,23 @@ struct import_vrids {
 
 struct import_other_daemon {
     /* `uid` is valid. It is the uid of regha-vrrp, or -1 if that user does not exist. */
-    bool has_uid;
-    unsigned uid;
+    bool has_vrrp_uid;
+    unsigned vrrp_uid;
     bool is_running; /* Another VRRP daemon is running. */
     bool has_vrids;  /* `vrids` is valid. */
     /* Mtime of keepalived.conf when it was last read; 0 if it was never read. */
     int64_t config_read_mtime_ns;
-    struct import_vrids vrids;
+    struct import_vrid_list vrids;
 };
 
 /* Returns true if a row of /proc/net/raw is a socket for `protocol` whose owner is not `uid`. */
-bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned uid);
+bool import_other_daemon_is_foreign_socket(const char *row, unsigned protocol, unsigned uid);
 
 /*
  * Reads the VRIDs from a keepalived.conf. Returns 0, or a negative errno with a message in `err`.
  */
-int import_other_daemon_read(const struct import_host *host, const char *path,
-                             struct import_vrids *ret_vrids, struct err *err);
+int import_other_daemon_read_vrids(const struct import_host *host, const char *path,
+                                   struct import_vrid_list *ret_vrids, struct err *err);
 
 /*
  * Checks again whether another VRRP daemon is running and which VRIDs it uses. Returns true if

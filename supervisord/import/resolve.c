@@ -16,22 +16,22 @@
  * which is imported as 254; otherwise it is 100.
  */
 static void apply_default_priority(struct import_source *source, struct import_router *router,
-                                   const struct import_node *node)
+                                   const struct import_statement *instance)
 {
     if (router->priority.text != NULL)
         return;
-    router->is_owner = router->is_master;
-    router->original_priority = router->is_master ? PRIORITY_OWNER : PRIORITY_DEFAULT;
-    router->priority = (struct import_value){router->is_master ? "254" : "100", router->loc};
-    if (router->is_master)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+    router->is_address_owner = router->is_state_master;
+    router->original_priority = router->is_state_master ? PRIORITY_OWNER : PRIORITY_DEFAULT;
+    router->priority = (struct import_value){router->is_state_master ? "254" : "100", router->loc};
+    if (router->is_state_master)
+        import_rule_report(source, IMPORT_DIAG_CHANGED, instance,
                            "priority 254: without one keepalived gives \"state MASTER\" 255, which "
                            "says that the node owns the addresses; write 255 if it does");
 }
 
 /* Fills in missing values from global_defs, or else from keepalived's defaults. */
 static void apply_defaults(struct import_source *source, struct import_router *router,
-                           const struct import_node *node)
+                           const struct import_statement *instance)
 {
     const struct import_value *const globals = source->globals.values;
     struct import_value *const values = router->values;
@@ -46,12 +46,12 @@ static void apply_defaults(struct import_source *source, struct import_router *r
         values[IMPORT_KEY_VERSION] = (struct import_value){"2", router->loc};
     if (values[IMPORT_KEY_PREEMPT].text == NULL)
         values[IMPORT_KEY_PREEMPT] = (struct import_value){"true", router->loc};
-    apply_default_priority(source, router, node);
+    apply_default_priority(source, router, instance);
 }
 
 /* Rounds the advert interval: VRRPv2 uses seconds and VRRPv3 centiseconds. */
-static void round_interval(struct import_source *source, struct import_router *router,
-                           const struct import_node *node)
+static void round_advert_interval(struct import_source *source, struct import_router *router,
+                                  const struct import_statement *instance)
 {
     struct import_value *const value = &router->values[IMPORT_KEY_ADVERT_INTERVAL];
     const bool uses_whole_seconds = strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0;
@@ -66,20 +66,23 @@ static void round_interval(struct import_source *source, struct import_router *r
                         uses_whole_seconds ? "a whole second, which is what version 2 counts"
                                            : "a multiple of 10ms");
     if (interval_us * 1000 > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "advert_int must be at most 40s");
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+                           "advert_int must be at most 40s");
     if (value->loc.file == NULL)
         value->loc = router->loc;
-    value->text = import_model_duration(source->arena, interval_us);
+    value->text = import_model_format_duration(source->arena, interval_us);
 }
 
 /*
  * Reports each virtual_ipaddress_excluded address as not imported. regha lists all addresses in its
  * adverts, and keepalived would drop those adverts.
  */
-static void check_excluded(struct import_source *source, const struct import_router *router)
+static void report_excluded_addresses(struct import_source *source,
+                                      const struct import_router *router)
 {
-    for (const struct import_item *item = router->excluded_addresses.first; item; item = item->next)
-        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, item->loc, item->text,
+    for (const struct import_list_item *item = router->excluded_addresses.first; item;
+         item = item->next)
+        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, item->text,
                         (strchr(item->text, ':') != NULL) != router->has_ipv6
                             ? "excluded: left out, for a keepalived instance has adverts of one "
                               "family; add it to the addresses of this virtual router once no "
@@ -94,35 +97,36 @@ static void check_excluded(struct import_source *source, const struct import_rou
  * RFC 9568 section 7.1 requires receivers to check for TTL 255. keepalived sends unicast adverts
  * with TTL 255 over IPv4, but with the host's default hop limit over IPv6.
  */
-static void check_unicast(struct import_source *source, const struct import_router *router,
-                          const struct import_node *node)
+static void check_unicast_ttl(struct import_source *source, const struct import_router *router,
+                              const struct import_statement *instance)
 {
-    if (router->peers.count == 0 || router->unicast_ttl == REQUIRED_TTL)
+    if (router->unicast_peers.count == 0 || router->unicast_ttl == REQUIRED_TTL)
         return;
     if (router->unicast_ttl == 0 && router->has_ipv6)
         import_rule_report(
-            source, IMPORT_DIAG_MANUAL, node,
+            source, IMPORT_DIAG_NEEDS_REVIEW, instance,
             "unicast over IPv6 leaves with the hop limit of the host, mostly 64, and "
             "regha drops it, so two nodes are Active: write unicast_ttl 255 in every "
             "keepalived.conf before you migrate");
     if (router->unicast_ttl != 0)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
                            "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
                            "Active: change it in every keepalived.conf before you migrate");
 }
 
 /* keepalived ignores nopreempt and preempt_delay if they conflict with other settings. */
 static void check_preempt(struct import_source *source, struct import_router *router,
-                          const struct import_node *node, bool is_strict)
+                          const struct import_statement *instance, bool is_strict)
 {
     const bool begins_as_master =
-        router->has_state && !is_strict ? router->is_master : router->is_owner;
+        router->has_state && !is_strict ? router->is_state_master : router->is_address_owner;
     struct import_value *const preempt = &router->values[IMPORT_KEY_PREEMPT];
     struct import_value *const delay = &router->values[IMPORT_KEY_PREEMPT_DELAY];
 
-    if ((begins_as_master || router->is_owner) && import_diag_streq(preempt->text, "false")) {
+    if ((begins_as_master || router->is_address_owner) &&
+        import_diag_streq(preempt->text, "false")) {
         import_rule_report(
-            source, IMPORT_DIAG_CHANGED, node,
+            source, IMPORT_DIAG_CHANGED, instance,
             "preempt = true: with \"state MASTER\" or priority 255 keepalived ignores "
             "nopreempt");
         preempt->text = "true";
@@ -141,68 +145,69 @@ static void check_preempt(struct import_source *source, struct import_router *ro
  * ignores a password with VRRPv3.
  */
 static void check_instance(struct import_source *source, struct import_router *router,
-                           const struct import_node *node)
+                           const struct import_statement *instance)
 {
     struct import_value *const password = &router->values[IMPORT_KEY_LEGACY_PASSWORD];
     const bool is_strict = router->has_strict_mode ? router->is_strict : source->is_strict;
 
     if (password->text != NULL && is_strict) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, instance,
                            "its password: in strict mode keepalived 2 sends none; one that still "
                            "does is seen in \"reghactl show errors\" as authentication");
         password->text = NULL;
     }
-    check_preempt(source, router, node, is_strict);
-    if (router->required_probes.count > 0 && router->scripts[IMPORT_STATE_FAULT].text != NULL)
+    check_preempt(source, router, instance, is_strict);
+    if (router->required_probes.count > 0 &&
+        router->notify_scripts[IMPORT_STATE_FAULT].text != NULL)
         import_rule_report(
-            source, IMPORT_DIAG_CHANGED, node,
+            source, IMPORT_DIAG_CHANGED, instance,
             "notify_fault is told when the link is lost; a node whose check fails is "
             "a Backup, and notify_backup is told");
-    round_interval(source, router, node);
-    check_excluded(source, router);
-    check_unicast(source, router, node);
+    round_advert_interval(source, router, instance);
+    report_excluded_addresses(source, router);
+    check_unicast_ttl(source, router, instance);
     if (password->text != NULL && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") != 0) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, instance,
                            "its authentication: version 3 has none, keepalived did not send it");
         password->text = NULL;
     }
-    if (router->values[IMPORT_KEY_INTERFACE].text == NULL && router->peers.count == 0)
+    if (router->values[IMPORT_KEY_INTERFACE].text == NULL && router->unicast_peers.count == 0)
         import_rule_report(
-            source, IMPORT_DIAG_MANUAL, node,
+            source, IMPORT_DIAG_NEEDS_REVIEW, instance,
             "names no interface, and keepalived does not start with it: see that this "
             "is the file in use, with the node's name as in its @ lines, and name the "
             "interface; else it is the one whose network has the first address");
     if (router->vrid.text == NULL)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "has no virtual_router_id");
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no virtual_router_id");
     if (router->has_ipv6 && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
                            "version 2 has no IPv6: say version 3");
     if (router->addresses.count == 0)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "has no address");
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no address");
     if (router->addresses.count > VRRP_PARAMS_ADDRESSES)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
                            "has more than 20 addresses: make two virtual routers of it, once no "
                            "keepalived is left");
 }
 
 void import_resolve_instance(struct import_source *source, struct import_router *router,
-                             const struct import_node *node)
+                             const struct import_statement *instance)
 {
-    apply_defaults(source, router, node);
-    check_instance(source, router, node);
+    apply_defaults(source, router, instance);
+    check_instance(source, router, instance);
 }
 
 /*
  * keepalived ignores weighted scripts at priority 255 and in sync groups. They are still imported
  * as required probes, because that was evidently intended.
  */
-void import_resolve_weights(struct import_source *source)
+void import_resolve_ignored_weights(struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
-        const bool is_grouped =
+        const bool group_ignores_weights =
             router->values[IMPORT_KEY_GROUP].text != NULL && !router->has_group_weights;
-        for (const struct import_item *item = router->weighted_scripts.first;
-             item != NULL && (router->is_owner || is_grouped); item = item->next)
+        for (const struct import_list_item *item = router->weighted_scripts.first;
+             item != NULL && (router->is_address_owner || group_ignores_weights); item = item->next)
             import_diag_add(source->diags, IMPORT_DIAG_CHANGED, item->loc, item->text,
                             "required: keepalived ignores a script with a weight where the "
                             "priority is 255 and in a vrrp_sync_group");

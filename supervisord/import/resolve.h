@@ -15,12 +15,12 @@
  * where the result differs from keepalived.conf.
  */
 void import_resolve_instance(struct import_source *source, struct import_router *router,
-                             const struct import_node *node);
+                             const struct import_statement *instance);
 
 /*
  * Adds diagnostics for weighted scripts that keepalived ignores. Call this after the sync groups
  * are parsed.
  */
-void import_resolve_weights(struct import_source *source);
+void import_resolve_ignored_weights(struct import_source *source);
 
 #endif

@@ -9,22 +9,22 @@
 #define QUOTED_TEXT_BYTES 128
 
 void import_rule_report(struct import_source *source, enum import_diag_kind kind,
-                        const struct import_node *node, const char *reason)
+                        const struct import_statement *statement, const char *reason)
 {
     char tokens[QUOTED_TEXT_BYTES], subject[QUOTED_TEXT_BYTES + 32];
 
-    import_tree_join_tokens(node, 0, tokens, sizeof(tokens));
-    if (node->is_block && node->last_line > node->loc.line)
-        snprintf(subject, sizeof(subject), "%.40s (to line %u)", tokens, node->last_line);
+    import_tree_join_tokens(statement, 0, tokens, sizeof(tokens));
+    if (statement->is_block && statement->last_line > statement->loc.line)
+        snprintf(subject, sizeof(subject), "%.40s (to line %u)", tokens, statement->last_line);
     else
         snprintf(subject, sizeof(subject), "%s", tokens);
-    import_diag_add(source->diags, kind, node->loc, subject, reason);
+    import_diag_add(source->diags, kind, statement->loc, subject, reason);
 }
 
-void import_rule_report_secret(struct import_source *source, enum import_diag_kind kind,
-                               const struct import_node *node, const char *reason)
+void import_rule_report_redacted(struct import_source *source, enum import_diag_kind kind,
+                                 const struct import_statement *statement, const char *reason)
 {
-    import_diag_add(source->diags, kind, node->loc, import_tree_token(node, 0), reason);
+    import_diag_add(source->diags, kind, statement->loc, import_tree_token(statement, 0), reason);
 }
 
 static bool rule_matches(const struct import_rule *rule, const char *keyword)
@@ -33,9 +33,9 @@ static bool rule_matches(const struct import_rule *rule, const char *keyword)
 
     while (*pattern != '\0') {
         const size_t length_bytes = strcspn(pattern, " ");
-        const bool is_prefix = pattern[length_bytes - 1] == '*';
-        if (strncmp(pattern, keyword, length_bytes - is_prefix) == 0 &&
-            (is_prefix || keyword[length_bytes] == '\0'))
+        const bool is_prefix_pattern = pattern[length_bytes - 1] == '*';
+        if (strncmp(pattern, keyword, length_bytes - is_prefix_pattern) == 0 &&
+            (is_prefix_pattern || keyword[length_bytes] == '\0'))
             return true;
         pattern += length_bytes + (pattern[length_bytes] == ' ');
     }
@@ -53,155 +53,161 @@ static bool is_printable_ascii(const char *token)
  * Returns true if the statement may contain a password. In a misspelled line, even the first token
  * can be the password.
  */
-static bool may_be_secret(const struct import_node *node)
+static bool may_contain_password(const struct import_statement *statement)
 {
-    return strncmp(node->tokens[0], "auth", 4) == 0 ||
-           (node->parent->token_count > 0 &&
-            strcmp(node->parent->tokens[0], "authentication") == 0);
+    return strncmp(statement->tokens[0], "auth", 4) == 0 ||
+           (statement->parent->token_count > 0 &&
+            strcmp(statement->parent->tokens[0], "authentication") == 0);
 }
 
-static bool is_inner_block(const struct import_node *node)
+static bool is_nested_block(const struct import_statement *statement)
 {
-    return node->is_block && node->parent->parent != NULL;
+    return statement->is_block && statement->parent->parent != NULL;
 }
 
-static void report_unknown(struct import_source *source, const struct import_node *node)
+static void report_unknown_keyword(struct import_source *source,
+                                   const struct import_statement *statement)
 {
-    const bool is_ascii = is_printable_ascii(node->tokens[0]);
+    const bool is_ascii = is_printable_ascii(statement->tokens[0]);
     const enum import_diag_kind kind =
-        is_ascii && !is_inner_block(node) ? IMPORT_DIAG_LEFT_OUT : IMPORT_DIAG_INVALID;
+        is_ascii && !is_nested_block(statement) ? IMPORT_DIAG_LEFT_OUT : IMPORT_DIAG_INVALID;
     const char *reason = "has no counterpart";
 
     if (!is_ascii)
         reason = "left out, as by keepalived: its first word has a character that is no plain "
                  "letter, as a no-break space copied from a page: write the line anew";
-    else if (is_inner_block(node))
+    else if (is_nested_block(statement))
         reason =
             "left out: there is no such block here, and for keepalived its lines count for the block around it and its \"}\" ends the block "
             "around it, so it may have ignored lines that are carried: mend the file";
-    if (may_be_secret(node))
-        import_diag_add(source->diags, kind, node->loc, "authentication", reason);
+    if (may_contain_password(statement))
+        import_diag_add(source->diags, kind, statement->loc, "authentication", reason);
     else
-        import_rule_report(source, kind, node, reason);
+        import_rule_report(source, kind, statement, reason);
 }
 
 void import_rule_apply(const struct import_rule *rules, struct import_source *source,
-                       const struct import_node *node, void *target)
+                       const struct import_statement *statement, void *target)
 {
     const struct import_rule *rule = rules;
 
-    while (rule->keyword != NULL && !rule_matches(rule, node->tokens[0]))
+    while (rule->keyword != NULL && !rule_matches(rule, statement->tokens[0]))
         rule++;
     if (rule->keyword == NULL) {
-        report_unknown(source, node);
+        report_unknown_keyword(source, statement);
         return;
     }
     const bool has_unexpected_block =
-        is_inner_block(node) && !rule->has_block && !rule->may_have_block;
+        is_nested_block(statement) && !rule->requires_block && !rule->may_have_block;
     if (has_unexpected_block)
-        report_unknown(source, node);
-    if (rule->has_block && !node->is_block)
+        report_unknown_keyword(source, statement);
+    if (rule->requires_block && !statement->is_block)
         import_rule_report(
-            source, IMPORT_DIAG_INVALID, node,
+            source, IMPORT_DIAG_INVALID, statement,
             "has no \"{ ... }\": keepalived takes what follows for it, and may not start");
     if (rule->handle != NULL)
-        rule->handle(source, node, target);
+        rule->handle(source, statement, target);
     if (rule->read != NULL)
-        rule->read(source, node, &((struct import_router *)target)->values[rule->key]);
+        rule->read(source, statement, &((struct import_router *)target)->values[rule->key]);
     if (rule->reason != NULL && !has_unexpected_block)
-        import_rule_report(source, rule->kind, node, rule->reason);
+        import_rule_report(source, rule->kind, statement, rule->reason);
 }
 
 void import_rule_apply_all(const struct import_rule *rules, struct import_source *source,
-                           const struct import_node *block, void *target)
+                           const struct import_statement *block, void *target)
 {
-    for (const struct import_node *node = block->first; node != NULL; node = node->next)
-        import_rule_apply(rules, source, node, target);
+    for (const struct import_statement *statement = block->first_child; statement != NULL;
+         statement = statement->next)
+        import_rule_apply(rules, source, statement, target);
 }
 
-bool import_rule_parse_number(struct import_source *source, const struct import_node *node,
-                              int64_t *ret_number)
+bool import_rule_parse_number(struct import_source *source,
+                              const struct import_statement *statement, int64_t *ret_number)
 {
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     if (token != NULL && import_token_parse_number(token, ret_number))
         return true;
-    import_rule_report(source, IMPORT_DIAG_INVALID, node,
+    import_rule_report(source, IMPORT_DIAG_INVALID, statement,
                        "must have a whole number, and is left out");
     return false;
 }
 
-bool import_rule_parse_seconds(struct import_source *source, const struct import_node *node,
-                               int64_t *ret_us)
+bool import_rule_parse_seconds(struct import_source *source,
+                               const struct import_statement *statement, int64_t *ret_us)
 {
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     if (token != NULL && import_token_parse_seconds(token, ret_us))
         return true;
-    import_rule_report(source, IMPORT_DIAG_INVALID, node,
+    import_rule_report(source, IMPORT_DIAG_INVALID, statement,
                        "must have a time in seconds, and is left out");
     return false;
 }
 
-void import_rule_read_version(struct import_source *source, const struct import_node *node,
-                              struct import_value *value)
+void import_rule_read_version(struct import_source *source,
+                              const struct import_statement *statement, struct import_value *value)
 {
     int64_t number;
 
-    if (!import_rule_parse_number(source, node, &number))
+    if (!import_rule_parse_number(source, statement, &number))
         return;
     if (number == 2 || number == 3)
-        import_model_set(value, import_model_number(source->arena, number), node->loc);
+        import_model_set_value(value, import_model_format_number(source->arena, number),
+                               statement->loc);
     else
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
                            "neither 2 nor 3, and keepalived ignores it");
 }
 
-void import_rule_read_duration(struct import_source *source, const struct import_node *node,
-                               struct import_value *value)
+void import_rule_read_duration(struct import_source *source,
+                               const struct import_statement *statement, struct import_value *value)
 {
     int64_t duration_us;
 
-    if (import_rule_parse_seconds(source, node, &duration_us))
-        import_model_set(value, import_model_duration(source->arena, duration_us), node->loc);
+    if (import_rule_parse_seconds(source, statement, &duration_us))
+        import_model_set_value(value, import_model_format_duration(source->arena, duration_us),
+                               statement->loc);
 }
 
-void import_rule_read_delay(struct import_source *source, const struct import_node *node,
+void import_rule_read_delay(struct import_source *source, const struct import_statement *statement,
                             struct import_value *value)
 {
     int64_t delay_us;
 
-    if (import_rule_parse_seconds(source, node, &delay_us) && delay_us > 0)
-        import_model_set(value, import_model_duration(source->arena, delay_us), node->loc);
+    if (import_rule_parse_seconds(source, statement, &delay_us) && delay_us > 0)
+        import_model_set_value(value, import_model_format_duration(source->arena, delay_us),
+                               statement->loc);
 }
 
-void import_rule_read_text(struct import_source *source, const struct import_node *node,
+void import_rule_read_text(struct import_source *source, const struct import_statement *statement,
                            struct import_value *value)
 {
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     if (token != NULL)
-        import_model_set(value, import_model_quote(source->arena, token), node->loc);
+        import_model_set_value(value, import_model_quote(source->arena, token), statement->loc);
 }
 
 void import_rule_handle_multicast_group(struct import_source *source,
-                                        const struct import_node *node, void *target)
+                                        const struct import_statement *statement, void *target)
 {
-    const char *const token = import_tree_token(node, 1);
+    const char *const token = import_tree_token(statement, 1);
 
     (void)target;
     if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
                            "the group is always 224.0.0.18 or ff02::12: change it in every "
                            "keepalived.conf before you migrate");
 }
 
-void import_rule_handle_hmac(struct import_source *source, const struct import_node *node,
+void import_rule_handle_hmac(struct import_source *source, const struct import_statement *statement,
                              void *target)
 {
     (void)target;
-    import_rule_report_secret(source, IMPORT_DIAG_MANUAL, node,
-                              "adverts with such a trailer are refused, and none is sent: leave it "
-                              "out in every keepalived.conf before you migrate, else two nodes are "
-                              "Active");
+    import_rule_report_redacted(
+        source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+        "adverts with such a trailer are refused, and none is sent: leave it "
+        "out in every keepalived.conf before you migrate, else two nodes are "
+        "Active");
 }

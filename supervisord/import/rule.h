@@ -12,11 +12,12 @@
 #include "supervisord/import/tree.h"
 
 /* Handles one statement. Depending on the table, `target` is a virtual router, a probe or NULL. */
-typedef void import_rule_handler(struct import_source *source, const struct import_node *node,
-                                 void *target);
+typedef void import_rule_handler(struct import_source *source,
+                                 const struct import_statement *statement, void *target);
 
 /* Parses the keyword's argument into `value`, or adds a diagnostic if it is invalid. */
-typedef void import_rule_reader(struct import_source *source, const struct import_node *node,
+typedef void import_rule_reader(struct import_source *source,
+                                const struct import_statement *statement,
                                 struct import_value *value);
 
 struct import_rule {
@@ -25,36 +26,36 @@ struct import_rule {
     import_rule_handler *handle; /* Handler for the statement; may be NULL. */
     import_rule_reader
         *read; /* Optional: stores the argument in values[key] of the target router. */
-    enum import_key key;
+    enum import_router_key key;
     enum import_diag_kind kind;
     const char *reason;  /* Diagnostic for the statement; NULL for none. */
-    bool has_block;      /* The keyword requires a "{ ... }" block. */
+    bool requires_block; /* The keyword requires a "{ ... }" block. */
     bool may_have_block; /* The block is optional. */
 };
 
 void import_rule_apply(const struct import_rule *rules, struct import_source *source,
-                       const struct import_node *node, void *target);
+                       const struct import_statement *statement, void *target);
 
 /* Calls import_rule_apply() for each statement in `block`. */
 void import_rule_apply_all(const struct import_rule *rules, struct import_source *source,
-                           const struct import_node *block, void *target);
+                           const struct import_statement *block, void *target);
 
 /* Adds a diagnostic that quotes this statement. */
 void import_rule_report(struct import_source *source, enum import_diag_kind kind,
-                        const struct import_node *node, const char *reason);
+                        const struct import_statement *statement, const char *reason);
 
 /* Like import_rule_report(), but quotes only the keyword because the statement contains a secret. */
-void import_rule_report_secret(struct import_source *source, enum import_diag_kind kind,
-                               const struct import_node *node, const char *reason);
+void import_rule_report_redacted(struct import_source *source, enum import_diag_kind kind,
+                                 const struct import_statement *statement, const char *reason);
 
 /*
  * These parse the keyword's argument as an integer or as seconds. On error they add a diagnostic
  * and return false.
  */
-bool import_rule_parse_number(struct import_source *source, const struct import_node *node,
-                              int64_t *ret_number);
-bool import_rule_parse_seconds(struct import_source *source, const struct import_node *node,
-                               int64_t *ret_us);
+bool import_rule_parse_number(struct import_source *source,
+                              const struct import_statement *statement, int64_t *ret_number);
+bool import_rule_parse_seconds(struct import_source *source,
+                               const struct import_statement *statement, int64_t *ret_us);
 
 /* Readers for a VRRP version, a duration, a duration that is ignored if zero, and a string. */
 import_rule_reader import_rule_read_version, import_rule_read_duration, import_rule_read_delay,

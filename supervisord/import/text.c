@@ -9,10 +9,10 @@
 #include "supervisord/import/token.h"
 
 /* Windows editors prepend a byte order mark to UTF-8 files. */
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define LINE_BYTES      65536 /* Maximum size of a multi-line definition. */
+#define BYTE_ORDER_MARK      "\xef\xbb\xbf"
+#define DEFINITION_BYTES_MAX 65536 /* Maximum size of a multi-line definition. */
 
-struct text {
+struct reader {
     const struct import_text_params *params;
     struct import_expand expand;
     struct import_tree tree;
@@ -25,19 +25,19 @@ struct text {
     struct import_location continuation_loc;
 };
 
-static int read_path(struct text *text, const char *path, struct err *err);
+static int read_config_file(struct reader *reader, const char *path, struct err *err);
 
-static void report_invalid(struct text *text, struct import_location loc, const char *subject,
+static void report_invalid(struct reader *reader, struct import_location loc, const char *subject,
                            const char *reason)
 {
-    import_diag_add(text->params->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
+    import_diag_add(reader->params->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
 }
 
 static void add_line(void *owner, struct import_location loc, const char *line)
 {
-    struct text *const text = owner;
+    struct reader *const reader = owner;
 
-    import_tree_add(&text->tree, loc, line);
+    import_tree_add_line(&reader->tree, loc, line);
 }
 
 /*
@@ -59,84 +59,84 @@ static const char *parse_include_pattern(const char *line)
 
 static void include_file(void *owner, const char *path)
 {
-    struct text *const text = owner;
+    struct reader *const reader = owner;
     struct err err;
 
-    if (read_path(text, path, &err) < 0)
-        report_invalid(text, text->include_loc, path, err.text);
+    if (read_config_file(reader, path, &err) < 0)
+        report_invalid(reader, reader->include_loc, path, err.text);
 }
 
-static void handle_include(struct text *text, struct import_location loc, const char *pattern)
+static void handle_include(struct reader *reader, struct import_location loc, const char *pattern)
 {
-    const struct import_host *const host = text->params->host;
-    const struct import_location include_loc = text->include_loc;
+    const struct import_host *const host = reader->params->host;
+    const struct import_location include_loc = reader->include_loc;
     char path[IMPORT_HOST_PATH_BYTES];
     const int length =
-        snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : text->dir, pattern);
+        snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : reader->dir, pattern);
 
     if (length < 0 || (size_t)length >= sizeof(path)) {
-        report_invalid(text, loc, pattern, "the name is too long, nothing is included");
+        report_invalid(reader, loc, pattern, "the name is too long, nothing is included");
         return;
     }
-    if (text->depth >= IMPORT_TEXT_DEPTH_MAX) {
-        report_invalid(text, loc, pattern, "includes within includes, too deep: not read");
+    if (reader->depth >= IMPORT_TEXT_INCLUDE_DEPTH_MAX) {
+        report_invalid(reader, loc, pattern, "includes within includes, too deep: not read");
         return;
     }
-    text->include_loc = loc;
-    text->depth++;
-    if (host->find_files(host->owner, path, include_file, text) < 0)
-        report_invalid(text, loc, pattern, "there is no such file to include");
-    text->depth--;
-    text->include_loc = include_loc;
+    reader->include_loc = loc;
+    reader->depth++;
+    if (host->find_files(host->owner, path, include_file, reader) < 0)
+        report_invalid(reader, loc, pattern, "there is no such file to include");
+    reader->depth--;
+    reader->include_loc = include_loc;
 }
 
 /* Appends a line to the current multi-line definition. */
-static void append_continuation(struct text *text, struct import_location loc, const char *line)
+static void append_continuation(struct reader *reader, struct import_location loc, const char *line)
 {
     const size_t line_bytes = strlen(line);
 
-    if (text->continuation_bytes == 0)
-        text->continuation_loc = loc;
-    if (text->continuation_bytes + line_bytes + 2 > LINE_BYTES) {
-        report_invalid(text, loc, "", "a definition of more than 65535 bytes: cut");
+    if (reader->continuation_bytes == 0)
+        reader->continuation_loc = loc;
+    if (reader->continuation_bytes + line_bytes + 2 > DEFINITION_BYTES_MAX) {
+        report_invalid(reader, loc, "", "a definition of more than 65535 bytes: cut");
         return;
     }
-    if (text->continuation_bytes > 0)
-        text->continuation[text->continuation_bytes++] = '\n';
-    memcpy(text->continuation + text->continuation_bytes, line, line_bytes + 1);
-    text->continuation_bytes += line_bytes;
+    if (reader->continuation_bytes > 0)
+        reader->continuation[reader->continuation_bytes++] = '\n';
+    memcpy(reader->continuation + reader->continuation_bytes, line, line_bytes + 1);
+    reader->continuation_bytes += line_bytes;
 }
 
-static void flush_continuation(struct text *text)
+static void flush_continuation(struct reader *reader)
 {
-    if (text->continuation_bytes > 0)
-        import_expand_line(&text->expand, text->continuation_loc, text->continuation);
-    text->continuation_bytes = 0;
+    if (reader->continuation_bytes > 0)
+        import_expand_line(&reader->expand, reader->continuation_loc, reader->continuation);
+    reader->continuation_bytes = 0;
 }
 
 /* Returns true if the line ends with an unescaped backslash. */
 static bool ends_with_backslash(const char *line)
 {
     const size_t length_bytes = strlen(line);
-    size_t backslashes = 0;
+    size_t backslash_count = 0;
 
-    while (backslashes < length_bytes && line[length_bytes - 1 - backslashes] == '\\')
-        backslashes++;
-    return backslashes % 2 == 1;
+    while (backslash_count < length_bytes && line[length_bytes - 1 - backslash_count] == '\\')
+        backslash_count++;
+    return backslash_count % 2 == 1;
 }
 
-static void read_definition(struct text *text, struct import_location loc, char *line)
+static void read_definition(struct reader *reader, struct import_location loc, char *line)
 {
     const bool is_continued = ends_with_backslash(line);
 
     if (is_continued)
         line[strlen(line) - 1] = '\0';
-    append_continuation(text, loc, line);
+    append_continuation(reader, loc, line);
     if (!is_continued)
-        flush_continuation(text);
+        flush_continuation(reader);
 }
 
-static void read_line(struct text *text, struct import_location loc, char *line)
+static void read_line(struct reader *reader, struct import_location loc, char *line)
 {
     const char *const backslash = strrchr(line, '\\');
     const bool is_continued = backslash != NULL && *import_token_skip_blanks(backslash + 1) == '\0';
@@ -148,35 +148,35 @@ static void read_line(struct text *text, struct import_location loc, char *line)
         return; /* An empty or comment line ends a definition, unless it ends with a backslash. */
     if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
         report_invalid(
-            text, loc, "auth_pass",
+            reader, loc, "auth_pass",
             "keepalived 2.2.7 may end its password at $_HASH or $_BANG: see with tcpdump -v "
             "which one it sends, and write that");
-    if (text->continuation_bytes > 0 ||
+    if (reader->continuation_bytes > 0 ||
         (ends_with_backslash(line) && import_expand_is_definition(line))) {
-        read_definition(text, loc, line);
+        read_definition(reader, loc, line);
         return;
     }
     if (ends_with_backslash(line))
         report_invalid(
-            text, loc, "\\",
+            reader, loc, "\\",
             "joins lines only in a definition: keepalived takes it for a part of the word "
             "before it, and reads the next line by itself; so it is here: mend the file");
     if (pattern != NULL)
-        handle_include(text, loc, pattern);
+        handle_include(reader, loc, pattern);
     else
-        import_expand_line(&text->expand, loc, line);
+        import_expand_line(&reader->expand, loc, line);
 }
 
-static void read_lines(struct text *text, const char *path, char *bytes)
+static void read_lines(struct reader *reader, const char *path, char *bytes)
 {
     struct import_location loc = {.file = path};
     char *rest = bytes;
 
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
         loc.line++;
-        read_line(text, loc, line);
+        read_line(reader, loc, line);
     }
-    flush_continuation(text);
+    flush_continuation(reader);
 }
 
 /* Returns the directory part of `path` including the slash, or "". */
@@ -192,16 +192,16 @@ static char *copy_dirname(struct arena *arena, const char *path)
     return dir;
 }
 
-static void set_dir(struct text *text, const char *dir)
+static void set_current_dir(struct reader *reader, const char *dir)
 {
-    char *const pwd = arena_strdup(text->params->arena, dir[0] ? dir : "./");
+    char *const pwd = arena_strdup(reader->params->arena, dir[0] ? dir : "./");
 
-    text->dir = dir;
+    reader->dir = dir;
     if (pwd == NULL)
         return;
     if (pwd[1] != '\0')
         pwd[strlen(pwd) - 1] = '\0';
-    import_expand_define(&text->expand, "_PWD", pwd);
+    import_expand_define(&reader->expand, "_PWD", pwd);
 }
 
 /*
@@ -223,13 +223,13 @@ static const char *find_encoding_error(const struct file *file)
     return NULL;
 }
 
-static int read_path(struct text *text, const char *path, struct err *err)
+static int read_config_file(struct reader *reader, const char *path, struct err *err)
 {
-    const struct import_text_params *const params = text->params;
-    const char *const previous_dir = text->dir;
+    const struct import_text_params *const params = reader->params;
+    const char *const previous_dir = reader->dir;
     struct file file;
 
-    if (++text->file_count > IMPORT_TEXT_FILES_MAX)
+    if (++reader->file_count > IMPORT_TEXT_FILES_MAX)
         return err_set(err, E2BIG, "more than 256 files: not read");
     const int r = params->host->read_file(params->host->owner, path, &file, err);
     if (r < 0)
@@ -238,37 +238,39 @@ static int read_path(struct text *text, const char *path, struct err *err)
     char *const dir = copy_dirname(params->arena, path);
     const char *const reason = find_encoding_error(&file);
     if (reason != NULL) {
-        report_invalid(text, (struct import_location){path_copy, 1}, "", reason);
+        report_invalid(reader, (struct import_location){path_copy, 1}, "", reason);
     } else if (path_copy != NULL && dir != NULL) {
-        set_dir(text, dir);
-        read_lines(text, path_copy,
+        set_current_dir(reader, dir);
+        read_lines(reader, path_copy,
                    file.bytes + (strncmp(file.bytes, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0));
         if (previous_dir != NULL)
-            set_dir(text, previous_dir);
+            set_current_dir(reader, previous_dir);
     }
     file_free(&file);
     return 0;
 }
 
-const struct import_node *import_text_read(const struct import_text_params *params, struct err *err)
+const struct import_statement *import_text_read(const struct import_text_params *params,
+                                                struct err *err)
 {
-    struct text text = {
+    struct reader reader = {
         .params = params,
-        .expand = {.arena = params->arena, .diags = params->diags, .id = params->id},
-        .continuation = arena_allocate(params->arena, 1, LINE_BYTES),
+        .expand = {.arena = params->arena, .diags = params->diags, .config_id = params->config_id},
+        .continuation = arena_allocate(params->arena, 1, DEFINITION_BYTES_MAX),
     };
 
-    if (text.continuation == NULL || !import_tree_init(&text.tree, params->arena, params->diags)) {
+    if (reader.continuation == NULL ||
+        !import_tree_init(&reader.tree, params->arena, params->diags)) {
         err_set(err, ENOMEM, "no memory");
         return NULL;
     }
-    text.expand.owner = &text;
-    text.expand.emit_line = add_line;
-    import_expand_define(&text.expand, "_INSTANCE", params->id);
-    import_expand_define(&text.expand, "_HASH", "#");
-    import_expand_define(&text.expand, "_BANG", "!");
-    if (read_path(&text, params->path, err) < 0)
+    reader.expand.owner = &reader;
+    reader.expand.emit_line = add_line;
+    import_expand_define(&reader.expand, "_INSTANCE", params->config_id);
+    import_expand_define(&reader.expand, "_HASH", "#");
+    import_expand_define(&reader.expand, "_BANG", "!");
+    if (read_config_file(&reader, params->path, err) < 0)
         return NULL;
-    import_tree_end(&text.tree);
-    return text.tree.root;
+    import_tree_finish(&reader.tree);
+    return reader.tree.root;
 }

@@ -11,12 +11,12 @@
 #include "supervisord/import/host.h"
 #include "supervisord/import/tree.h"
 
-#define IMPORT_TEXT_DEPTH_MAX 8
-#define IMPORT_TEXT_FILES_MAX 256
+#define IMPORT_TEXT_INCLUDE_DEPTH_MAX 8
+#define IMPORT_TEXT_FILES_MAX         256
 
 struct import_text_params {
     const char *path;
-    const char *id; /* Identifier for "@id" conditionals and ${_INSTANCE}. */
+    const char *config_id; /* Identifier for "@id" conditionals and ${_INSTANCE}. */
     const struct import_host *host;
     struct arena *arena;
     struct import_diag_list *diags;
@@ -26,7 +26,7 @@ struct import_text_params {
  * Returns the root node, whose children are the top-level statements, or NULL with a message in
  * `err` if the file cannot be read. Syntax errors and failed includes become diagnostics.
  */
-const struct import_node *import_text_read(const struct import_text_params *params,
-                                           struct err *err);
+const struct import_statement *import_text_read(const struct import_text_params *params,
+                                                struct err *err);
 
 #endif

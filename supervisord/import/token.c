@@ -38,7 +38,7 @@ static bool begins_comment(const char *text)
  * Returns true if `text` is a backslash at the end of the line. Outside a comment, spaces and tabs
  * may follow the backslash.
  */
-static bool is_last_backslash(const char *text, bool is_comment)
+static bool is_trailing_backslash(const char *text, bool is_comment)
 {
     return *text == '\\' && text[1 + strspn(text + 1, is_comment ? "\r" : " \t\r")] == '\0';
 }
@@ -49,7 +49,7 @@ void import_token_strip_comment(char *line)
     char *end = line;
 
     for (char *cursor = line; *cursor != '\0'; cursor++) {
-        if (is_last_backslash(cursor, is_comment)) {
+        if (is_trailing_backslash(cursor, is_comment)) {
             if (end > line)
                 *end++ = '\\';
             break;
@@ -168,7 +168,7 @@ enum import_token_kind import_token_next(const char **rest, char *token, size_t 
         return IMPORT_TOKEN_TOO_LONG;
     }
     token[writer.length_bytes] = '\0';
-    return quote != '\0' ? IMPORT_TOKEN_UNCLOSED : kind;
+    return quote != '\0' ? IMPORT_TOKEN_UNCLOSED_QUOTE : kind;
 }
 
 enum import_token_kind import_token_next_plain(const char **rest, char *token, size_t size_bytes)
@@ -184,14 +184,14 @@ enum import_token_kind import_token_next_plain(const char **rest, char *token, s
     for (cursor += is_quoted;
          *cursor != '\0' && *cursor != '"' && (is_quoted || !is_blank(*cursor)); cursor++)
         append_byte(&writer, *cursor);
-    const bool is_closed = *cursor == '"';
-    *rest = cursor + (is_quoted && is_closed);
+    const bool has_closing_quote = *cursor == '"';
+    *rest = cursor + (is_quoted && has_closing_quote);
     token[writer.length_bytes < size_bytes ? writer.length_bytes : size_bytes - 1] = '\0';
     if (writer.length_bytes >= size_bytes)
         return IMPORT_TOKEN_TOO_LONG;
     if (!is_quoted)
         return IMPORT_TOKEN_PLAIN;
-    return is_closed ? IMPORT_TOKEN_QUOTED : IMPORT_TOKEN_UNCLOSED;
+    return has_closing_quote ? IMPORT_TOKEN_QUOTED : IMPORT_TOKEN_UNCLOSED_QUOTE;
 }
 
 /* Parses digits. Returns NULL if there are none or the value exceeds SECONDS_MAX. */
@@ -246,8 +246,8 @@ bool import_token_is_on(const char *text)
 
 bool import_token_has_curly_quote(const char *text)
 {
-    static const char lead_bytes[] = "\xe2\x80"; /* First two UTF-8 bytes of U+2018 to U+201F. */
+    static const char utf8_prefix[] = "\xe2\x80"; /* First two UTF-8 bytes of U+2018 to U+201F. */
 
-    return strncmp(text, lead_bytes, sizeof(lead_bytes) - 1) == 0 &&
+    return strncmp(text, utf8_prefix, sizeof(utf8_prefix) - 1) == 0 &&
            (unsigned char)text[2] >= 0x98 && (unsigned char)text[2] <= 0x9f;
 }

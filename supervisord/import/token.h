@@ -16,8 +16,8 @@
 enum import_token_kind {
     IMPORT_TOKEN_END,
     IMPORT_TOKEN_PLAIN,
-    IMPORT_TOKEN_QUOTED,   /* Part of the token was quoted or escaped. */
-    IMPORT_TOKEN_UNCLOSED, /* The line ends inside quotes. */
+    IMPORT_TOKEN_QUOTED,         /* Part of the token was quoted or escaped. */
+    IMPORT_TOKEN_UNCLOSED_QUOTE, /* The line ends inside quotes. */
     IMPORT_TOKEN_TOO_LONG,
 };
 
@@ -62,7 +62,7 @@ bool import_token_is_on(const char *text);
  */
 bool import_token_has_curly_quote(const char *text);
 
-#define IMPORT_TOKEN_CURLY_QUOTES                                                                  \
+#define IMPORT_TOKEN_CURLY_QUOTES_TEXT                                                             \
     "left out, as by keepalived: these curly quotes are part of the name, and there is no such "   \
     "program; write plain ones"
 

@@ -20,17 +20,17 @@
 
 /* Appends an argument to the probe's command. */
 static void add_probe_argument(struct import_source *source, struct import_probe *probe,
-                               const char *argument, const struct import_node *node)
+                               const char *argument, const struct import_statement *statement)
 {
-    struct import_item *const item = arena_allocate(source->arena, 1, sizeof(*item));
+    struct import_list_item *const item = arena_allocate(source->arena, 1, sizeof(*item));
 
     if (item == NULL)
         return;
     /* import_model_append() is not used because arguments may repeat. */
-    *item =
-        (struct import_item){.text = import_model_quote(source->arena, argument), .loc = node->loc};
+    *item = (struct import_list_item){.text = import_model_quote(source->arena, argument),
+                                      .loc = statement->loc};
     if (probe->arguments.count++ == ARGUMENTS_MAX)
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
                            "more than 16 arguments: write a program that calls it");
     if (probe->arguments.last != NULL)
         probe->arguments.last->next = item;
@@ -69,24 +69,24 @@ static bool needs_bash(const char *command)
     return i < ARRAY_SIZE(bashisms);
 }
 
-static void use_shell(struct import_source *source, struct import_probe *probe, const char *command,
-                      const struct import_node *node)
+static void set_shell_command(struct import_source *source, struct import_probe *probe,
+                              const char *command, const struct import_statement *statement)
 {
-    const bool is_bash = needs_bash(command);
+    const bool uses_bash = needs_bash(command);
 
-    probe->program = is_bash ? "/bin/bash" : "/bin/sh";
-    add_probe_argument(source, probe, "-c", node);
-    add_probe_argument(source, probe, command, node);
+    probe->program = uses_bash ? "/bin/bash" : "/bin/sh";
+    add_probe_argument(source, probe, "-c", statement);
+    add_probe_argument(source, probe, command, statement);
     /* keepalived also passes a command that starts with a redirection to a shell. */
     const char *const reason =
         import_model_format(source->arena, "run by %s -c%s", probe->program,
                             strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
     if (reason != NULL)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node, reason);
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement, reason);
 }
 
-static void use_program(struct import_source *source, struct import_probe *probe, const char *name,
-                        const struct import_node *node)
+static void set_probe_program(struct import_source *source, struct import_probe *probe,
+                              const char *name, const struct import_statement *statement)
 {
     char path[IMPORT_HOST_PATH_BYTES];
 
@@ -99,7 +99,7 @@ static void use_program(struct import_source *source, struct import_probe *probe
         return;
     }
     probe->program = import_model_format(source->arena, "/COMPLETE/%s", name);
-    import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+    import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
                        "this program is not on this machine: complete its path");
 }
 
@@ -115,14 +115,14 @@ static const char *base_name(const char *path)
  * Makes the probe check with pgrep -x whether a process with this name is running. The name is
  * truncated like the kernel's process name.
  */
-static void use_pgrep(struct import_source *source, struct import_probe *probe, const char *name,
-                      const struct import_node *node)
+static void set_pgrep_command(struct import_source *source, struct import_probe *probe,
+                              const char *name, const struct import_statement *statement)
 {
     probe->program = "/usr/bin/pgrep";
-    add_probe_argument(source, probe, "-x", node);
+    add_probe_argument(source, probe, "-x", statement);
     add_probe_argument(source, probe,
                        import_model_format(source->arena, "%.*s", COMM_LENGTH_MAX, base_name(name)),
-                       node);
+                       statement);
 }
 
 /*
@@ -171,7 +171,7 @@ static const char *match_port_check(const struct import_source *source, const ch
 }
 
 static void convert_command(struct import_source *source, struct import_probe *probe,
-                            const char *command, const struct import_node *node)
+                            const char *command, const struct import_statement *statement)
 {
     char token[IMPORT_TREE_TOKEN_BYTES];
     const char *rest = command;
@@ -179,55 +179,55 @@ static void convert_command(struct import_source *source, struct import_probe *p
     probe->arguments = (struct import_list){0};
     probe->script = NULL;
     if (import_token_has_curly_quote(command)) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement, IMPORT_TOKEN_CURLY_QUOTES_TEXT);
         return;
     }
     probe->tcp_url = match_port_check(source, command);
     if (probe->tcp_url != NULL) {
         probe->program = probe->tcp_url;
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node, "a probe of type tcp");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement, "a probe of type tcp");
         return;
     }
     if (needs_shell(command)) {
         probe->script = arena_strdup(source->arena, command);
-        use_shell(source, probe, command, node);
+        set_shell_command(source, probe, command, statement);
         return;
     }
-    const char *const process = match_process_check(command, token);
-    if (process != NULL) {
-        use_pgrep(source, probe, process, node);
+    const char *const process_name = match_process_check(command, token);
+    if (process_name != NULL) {
+        set_pgrep_command(source, probe, process_name, statement);
         return;
     }
     if (import_token_next(&rest, token, sizeof(token)) == IMPORT_TOKEN_END)
         return;
     probe->script = arena_strdup(source->arena, command);
-    use_program(source, probe, token, node);
+    set_probe_program(source, probe, token, statement);
     while (import_token_next(&rest, token, sizeof(token)) != IMPORT_TOKEN_END)
-        add_probe_argument(source, probe, token, node);
+        add_probe_argument(source, probe, token, statement);
 }
 
 /*
  * Handles a "script" statement; `target` is the probe. The command is usually one quoted token.
  * Several tokens are joined, and those with whitespace are quoted again.
  */
-static void handle_script_command(struct import_source *source, const struct import_node *node,
-                                  void *target)
+static void handle_script_command(struct import_source *source,
+                                  const struct import_statement *statement, void *target)
 {
-    const char *command = import_tree_token(node, 1);
+    const char *command = import_tree_token(statement, 1);
 
-    for (size_t i = 2; i < node->token_count && command != NULL; i++) {
-        const char *const token = node->tokens[i];
+    for (size_t i = 2; i < statement->token_count && command != NULL; i++) {
+        const char *const token = statement->tokens[i];
         const char *const quote = strpbrk(token, " \t") == NULL ? ""
                                   : strchr(token, '\'') == NULL ? "'"
                                                                 : "\"";
         command = import_model_format(source->arena, "%s %s%s%s", command, quote, token, quote);
     }
-    if (node->token_count > 2)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+    if (statement->token_count > 2)
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "the whole line: keepalived 2 runs its first word alone, for a command "
                            "with arguments stands in quotes");
     if (command != NULL)
-        convert_command(source, target, command, node);
+        convert_command(source, target, command, statement);
 }
 
 /* Limits for the probes that are generated from tracked scripts, processes and interfaces. */
@@ -239,7 +239,8 @@ static void handle_script_command(struct import_source *source, const struct imp
 #define TIMEOUT_MIN_US  10000
 #define RISE_FALL_MAX   100
 
-static struct import_probe *new_probe(struct import_source *source, const struct import_node *node,
+static struct import_probe *new_probe(struct import_source *source,
+                                      const struct import_statement *statement,
                                       const char *original_name)
 {
     struct import_probe *const probe = arena_allocate(source->arena, 1, sizeof(*probe));
@@ -247,27 +248,28 @@ static struct import_probe *new_probe(struct import_source *source, const struct
     if (probe == NULL)
         return NULL;
     *probe = (struct import_probe){
-        .name = import_model_has_name(original_name)
-                    ? import_model_name(source->arena, original_name)
-                    : import_model_format(source->arena, "script-%u", node->loc.line),
+        .name = import_model_is_usable_name(original_name)
+                    ? import_model_sanitize_name(source->arena, original_name)
+                    : import_model_format(source->arena, "script-%u", statement->loc.line),
         .original_name = original_name,
-        .loc = node->loc,
+        .loc = statement->loc,
         .interval_us = US_PER_S,
         .rise = 1,
         .fall = 1,
     };
     if (probe->name != NULL && strcmp(probe->name, original_name) != 0)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "a name has 31 letters, digits, '.', '_' and '-' at most");
     return probe->name != NULL ? probe : NULL;
 }
 
-static void handle_user(struct import_source *source, const struct import_node *node, void *target)
+static void handle_user(struct import_source *source, const struct import_statement *statement,
+                        void *target)
 {
     struct import_probe *const probe = target;
 
     (void)source;
-    probe->user = import_tree_token(node, 1);
+    probe->user = import_tree_token(statement, 1);
 }
 
 static int64_t clamp(int64_t value, int64_t min, int64_t max)
@@ -275,115 +277,119 @@ static int64_t clamp(int64_t value, int64_t min, int64_t max)
     return value < min ? min : value > max ? max : value;
 }
 
-static void handle_interval(struct import_source *source, const struct import_node *node,
+static void handle_interval(struct import_source *source, const struct import_statement *statement,
                             void *target)
 {
     struct import_probe *const probe = target;
     int64_t interval_us;
 
-    if (import_rule_parse_seconds(source, node, &interval_us) && interval_us > 0)
+    if (import_rule_parse_seconds(source, statement, &interval_us) && interval_us > 0)
         probe->interval_us = clamp(interval_us, INTERVAL_MIN_US, INTERVAL_MAX_US);
 }
 
-static void handle_timeout(struct import_source *source, const struct import_node *node,
+static void handle_timeout(struct import_source *source, const struct import_statement *statement,
                            void *target)
 {
     struct import_probe *const probe = target;
     int64_t timeout_us;
 
-    if (!import_rule_parse_seconds(source, node, &timeout_us) || timeout_us == 0)
+    if (!import_rule_parse_seconds(source, statement, &timeout_us) || timeout_us == 0)
         return;
     probe->timeout_us = timeout_us;
     probe->has_timeout = true;
 }
 
-static void parse_rise_fall(struct import_source *source, const struct import_node *node,
+static void parse_rise_fall(struct import_source *source, const struct import_statement *statement,
                             int64_t *ret_count)
 {
     int64_t count;
 
-    if (import_rule_parse_number(source, node, &count))
+    if (import_rule_parse_number(source, statement, &count))
         *ret_count = clamp(count, 1, RISE_FALL_MAX);
 }
 
-static void handle_rise(struct import_source *source, const struct import_node *node, void *target)
+static void handle_rise(struct import_source *source, const struct import_statement *statement,
+                        void *target)
 {
-    parse_rise_fall(source, node, &((struct import_probe *)target)->rise);
+    parse_rise_fall(source, statement, &((struct import_probe *)target)->rise);
 }
 
-static void handle_fall(struct import_source *source, const struct import_node *node, void *target)
+static void handle_fall(struct import_source *source, const struct import_statement *statement,
+                        void *target)
 {
-    parse_rise_fall(source, node, &((struct import_probe *)target)->fall);
+    parse_rise_fall(source, statement, &((struct import_probe *)target)->fall);
 }
 
-static bool is_reverse(const struct import_node *node, size_t i)
+static bool is_reverse_keyword(const struct import_statement *statement, size_t i)
 {
-    const char *const token = import_tree_token(node, i);
+    const char *const token = import_tree_token(statement, i);
 
     return token != NULL && strcmp(token, "reverse") == 0;
 }
 
-static void report_weight(struct import_source *source, const struct import_node *node)
+static void warn_weight_unsupported(struct import_source *source,
+                                    const struct import_statement *statement)
 {
-    import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+    import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                        "no weights: while a probe that is required fails, the node is degraded and "
                        "any healthy one takes over, whatever the priorities are");
 }
 
-static void report_reverse(struct import_source *source, const struct import_node *node)
+static void warn_reverse_unsupported(struct import_source *source,
+                                     const struct import_statement *statement)
 {
-    import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+    import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
                        "no reverse: write a program that exits the other way round; it is not in "
                        "requires");
 }
 
-static void handle_weight(struct import_source *source, const struct import_node *node,
+static void handle_weight(struct import_source *source, const struct import_statement *statement,
                           void *target)
 {
     struct import_probe *const probe = target;
     int64_t weight;
 
-    if (!import_rule_parse_number(source, node, &weight))
+    if (!import_rule_parse_number(source, statement, &weight))
         return;
     probe->weight = weight;
-    probe->is_reverse = is_reverse(node, 2);
-    if (probe->is_reverse)
-        report_reverse(source, node);
+    probe->has_reverse_weight = is_reverse_keyword(statement, 2);
+    if (probe->has_reverse_weight)
+        warn_reverse_unsupported(source, statement);
     else if (weight != 0)
-        report_weight(source, node);
+        warn_weight_unsupported(source, statement);
 }
 
 /*
  * Applies the probe's defaults. If the timeout exceeds the interval, the interval is raised,
  * because attempts must not overlap.
  */
-static void finish_probe(struct import_source *source, struct import_probe *probe,
-                         const struct import_node *node)
+static void apply_probe_defaults(struct import_source *source, struct import_probe *probe,
+                                 const struct import_statement *statement)
 {
     if (!probe->has_timeout)
         probe->timeout_us = probe->interval_us;
     probe->timeout_us = clamp(probe->timeout_us, TIMEOUT_MIN_US, TIMEOUT_MAX_US);
     if (probe->timeout_us > probe->interval_us) {
         probe->interval_us = probe->timeout_us;
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "its interval is its timeout: one attempt ends before the next one");
     }
     if (probe->program == NULL) {
         probe->program = "/COMPLETE";
-        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "names no program");
+        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement, "names no program");
     }
 }
 
-static void handle_process_name(struct import_source *source, const struct import_node *node,
-                                void *target)
+static void handle_process_name(struct import_source *source,
+                                const struct import_statement *statement, void *target)
 {
-    const char *const name = import_tree_token(node, 1);
+    const char *const name = import_tree_token(statement, 1);
 
     if (name == NULL)
         return;
-    use_pgrep(source, target, name, node);
-    if (node->token_count > 2)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+    set_pgrep_command(source, target, name, statement);
+    if (statement->token_count > 2)
+        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
                            "pgrep -x looks for the name alone; with its arguments: pgrep -f");
 }
 
@@ -418,36 +424,37 @@ static const struct import_rule process_rules[] = {
     {.keyword = NULL},
 };
 
-static void handle_probe(struct import_source *source, const struct import_node *node,
-                         const struct import_rule *rules, const char *fallback)
+static void convert_probe_block(struct import_source *source,
+                                const struct import_statement *statement,
+                                const struct import_rule *rules, const char *fallback_name)
 {
-    const char *const original_name = import_tree_token(node, 1);
+    const char *const original_name = import_tree_token(statement, 1);
     struct import_probe *const probe =
-        new_probe(source, node, original_name ? original_name : fallback);
+        new_probe(source, statement, original_name ? original_name : fallback_name);
 
     if (original_name == NULL)
-        import_rule_report(source, IMPORT_DIAG_INVALID, node,
+        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
                            "has no name, and keepalived 2 does not start with it");
     if (probe == NULL)
         return;
-    probe->is_script = rules == script_rules;
-    import_rule_apply_all(rules, source, node, probe);
-    finish_probe(source, probe, node);
+    probe->is_from_vrrp_script = rules == script_rules;
+    import_rule_apply_all(rules, source, statement, probe);
+    apply_probe_defaults(source, probe, statement);
     import_model_add_probe(&source->probes, probe);
 }
 
-void import_track_handle_script(struct import_source *source, const struct import_node *node,
-                                void *target)
+void import_track_handle_script(struct import_source *source,
+                                const struct import_statement *statement, void *target)
 {
     (void)target;
-    handle_probe(source, node, script_rules, "script");
+    convert_probe_block(source, statement, script_rules, "script");
 }
 
-void import_track_handle_process(struct import_source *source, const struct import_node *node,
-                                 void *target)
+void import_track_handle_process(struct import_source *source,
+                                 const struct import_statement *statement, void *target)
 {
     (void)target;
-    handle_probe(source, node, process_rules, "process");
+    convert_probe_block(source, statement, process_rules, "process");
 }
 
 static const struct import_probe *find_probe(const struct import_source *source,
@@ -460,7 +467,7 @@ static const struct import_probe *find_probe(const struct import_source *source,
     return probe;
 }
 
-static bool is_defined_later(const struct import_probe *probe, const struct import_node *line)
+static bool is_defined_later(const struct import_probe *probe, const struct import_statement *line)
 {
     return probe->loc.line > line->loc.line && probe->loc.file != NULL && line->loc.file != NULL &&
            strcmp(probe->loc.file, line->loc.file) == 0;
@@ -470,7 +477,8 @@ static bool is_defined_later(const struct import_probe *probe, const struct impo
  * Returns the weight given in a track_script line such as "name weight -20", otherwise the weight
  * from the vrrp_script.
  */
-static int64_t effective_weight(const struct import_node *line, const struct import_probe *probe)
+static int64_t effective_weight(const struct import_statement *line,
+                                const struct import_probe *probe)
 {
     int64_t weight = probe->weight;
 
@@ -479,8 +487,9 @@ static int64_t effective_weight(const struct import_node *line, const struct imp
     return weight;
 }
 
-static void track_script(struct import_source *source, const struct import_node *line,
-                         struct import_router *router)
+static void convert_tracked_script(struct import_source *source,
+                                   const struct import_statement *line,
+                                   struct import_router *router)
 {
     const struct import_probe *const probe = find_probe(source, line->tokens[0]);
 
@@ -498,11 +507,11 @@ static void track_script(struct import_source *source, const struct import_node 
             source, IMPORT_DIAG_INVALID, line,
             "its first word is required: keepalived ignores the whole line, for each "
             "script has a line of its own");
-    if (is_reverse(line, 3))
-        report_reverse(source, line);
+    if (is_reverse_keyword(line, 3))
+        warn_reverse_unsupported(source, line);
     else if (line->token_count > 1 && effective_weight(line, probe) != 0)
-        report_weight(source, line);
-    if (is_reverse(line, 3) || probe->is_reverse)
+        warn_weight_unsupported(source, line);
+    if (is_reverse_keyword(line, 3) || probe->has_reverse_weight)
         return;
     import_model_append(source->arena, &router->required_probes,
                         import_model_quote(source->arena, probe->name), line->loc);
@@ -510,27 +519,29 @@ static void track_script(struct import_source *source, const struct import_node 
         import_model_append(source->arena, &router->weighted_scripts, line->tokens[0], line->loc);
 }
 
-void import_track_scripts(struct import_source *source, const struct import_node *node,
+void import_track_scripts(struct import_source *source, const struct import_statement *statement,
                           void *target)
 {
-    for (const struct import_node *line = node->first; line != NULL; line = line->next)
-        track_script(source, line, target);
+    for (const struct import_statement *line = statement->first_child; line != NULL;
+         line = line->next)
+        convert_tracked_script(source, line, target);
 }
 
 /*
  * There is no probe type for links, so this creates an exec probe that reads the interface's
  * operstate.
  */
-static const struct import_probe *get_link_probe(struct import_source *source,
-                                                 const struct import_node *line)
+static const struct import_probe *ensure_link_state_probe(struct import_source *source,
+                                                          const struct import_statement *line)
 {
     static const char *const grep_args[] = {"-qx", "-e", "up", "-e", "unknown"};
     const char *const interface = line->tokens[0];
     const char *const name = import_model_format(source->arena, "link-%s", interface);
-    const struct import_probe *const existing = name != NULL ? find_probe(source, name) : NULL;
+    const struct import_probe *const existing_probe =
+        name != NULL ? find_probe(source, name) : NULL;
 
-    if (existing != NULL || name == NULL)
-        return existing;
+    if (existing_probe != NULL || name == NULL)
+        return existing_probe;
     struct import_probe *const probe = new_probe(source, line, name);
     if (probe == NULL)
         return NULL;
@@ -546,8 +557,9 @@ static const struct import_probe *get_link_probe(struct import_source *source,
     return probe;
 }
 
-static void track_interface(struct import_source *source, const struct import_node *line,
-                            struct import_router *router)
+static void convert_tracked_interface(struct import_source *source,
+                                      const struct import_statement *line,
+                                      struct import_router *router)
 {
     const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
 
@@ -558,21 +570,22 @@ static void track_interface(struct import_source *source, const struct import_no
             "its own interface is always watched: without a link it is no candidate");
         return;
     }
-    if (is_reverse(line, 3)) {
-        report_reverse(source, line);
+    if (is_reverse_keyword(line, 3)) {
+        warn_reverse_unsupported(source, line);
         return;
     }
     if (line->token_count > 1)
-        report_weight(source, line);
-    const struct import_probe *const probe = get_link_probe(source, line);
+        warn_weight_unsupported(source, line);
+    const struct import_probe *const probe = ensure_link_state_probe(source, line);
     if (probe != NULL)
         import_model_append(source->arena, &router->required_probes,
                             import_model_quote(source->arena, probe->name), line->loc);
 }
 
-void import_track_interfaces(struct import_source *source, const struct import_node *node,
+void import_track_interfaces(struct import_source *source, const struct import_statement *statement,
                              void *target)
 {
-    for (const struct import_node *line = node->first; line != NULL; line = line->next)
-        track_interface(source, line, target);
+    for (const struct import_statement *line = statement->first_child; line != NULL;
+         line = line->next)
+        convert_tracked_interface(source, line, target);
 }

@@ -41,8 +41,8 @@ static const char *find_script_path_error(const char *path)
  */
 static bool lacks_default_script_user(const struct import_source *source)
 {
-    return source->script_security.file != NULL && source->script_user == NULL &&
-           !source->host->has_script_user;
+    return source->script_security_loc.file != NULL && source->script_user == NULL &&
+           !source->host->has_keepalived_script_user;
 }
 
 static bool has_script_without_user(const struct import_source *source)
@@ -50,10 +50,11 @@ static bool has_script_without_user(const struct import_source *source)
     bool found = false;
 
     for (const struct import_probe *probe = source->probes; probe != NULL; probe = probe->next)
-        found |= probe->is_script && probe->user == NULL;
+        found |= probe->is_from_vrrp_script && probe->user == NULL;
     for (const struct import_router *router = source->routers; router; router = router->next)
         for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
-            found |= router->scripts[state].text != NULL && router->script_user[state] == NULL;
+            found |=
+                router->notify_scripts[state].text != NULL && router->script_user[state] == NULL;
     return found;
 }
 
@@ -61,19 +62,19 @@ static void check_script_user(struct import_source *source, struct import_locati
                               const char *command, const char *user)
 {
     const char *const effective_user = user != NULL ? user : source->script_user;
-    const bool was_root = effective_user != NULL ? strcmp(effective_user, "root") == 0
-                                                 : !source->host->has_script_user &&
-                                                       !lacks_default_script_user(source);
+    const bool ran_as_root = effective_user != NULL ? strcmp(effective_user, "root") == 0
+                                                    : !source->host->has_keepalived_script_user &&
+                                                          !lacks_default_script_user(source);
     const char *const reason = find_script_path_error(command);
 
-    if (!was_root && reason == NULL)
+    if (!ran_as_root && reason == NULL)
         return;
     const char *const text = import_model_format(
         source->arena, "runs as hook_user now: %s%s%s; try it as regha-hook", reason ? reason : "",
-        reason && was_root ? "; " : "", was_root ? ROOT_PRIVILEGES_TEXT : "");
+        reason && ran_as_root ? "; " : "", ran_as_root ? ROOT_PRIVILEGES_TEXT : "");
     /* Report each script once; most are the same on every node. */
-    if (text != NULL && !import_diag_has(source->diags, command, text))
-        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, loc, command, text);
+    if (text != NULL && !import_diag_exists(source->diags, command, text))
+        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, loc, command, text);
 }
 
 /*
@@ -83,7 +84,7 @@ static void check_script_user(struct import_source *source, struct import_locati
 static void check_script_users(struct import_source *source)
 {
     if (lacks_default_script_user(source) && has_script_without_user(source))
-        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, source->script_security,
+        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, source->script_security_loc,
                         "enable_script_security",
                         "scripts run here: keepalived 2 ignores all that name no user, where there "
                         "is neither a script_user nor the user keepalived_script; see that each "
@@ -93,9 +94,9 @@ static void check_script_users(struct import_source *source)
             check_script_user(source, probe->loc, probe->script, probe->user);
     for (const struct import_router *router = source->routers; router; router = router->next)
         for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
-            if (router->scripts[state].text != NULL)
-                check_script_user(source, router->scripts[state].loc, router->scripts[state].text,
-                                  router->script_user[state]);
+            if (router->notify_scripts[state].text != NULL)
+                check_script_user(source, router->notify_scripts[state].loc,
+                                  router->notify_scripts[state].text, router->script_user[state]);
 }
 
 /* Returns the virtual router of the vrrp_instance with this name, or NULL. */
@@ -113,12 +114,13 @@ static struct import_router *find_router(struct import_source *source, const cha
  * Handles the member list of a vrrp_sync_group. The instance names may be on one line or on
  * several.
  */
-static void handle_members(struct import_source *source, const struct import_node *node,
-                           void *target)
+static void handle_group_members(struct import_source *source,
+                                 const struct import_statement *statement, void *target)
 {
     const char *const group = target;
 
-    for (const struct import_node *line = node->first; line != NULL; line = line->next) {
+    for (const struct import_statement *line = statement->first_child; line != NULL;
+         line = line->next) {
         for (size_t i = 0; i < line->token_count; i++) {
             struct import_router *const router = find_router(source, line->tokens[i]);
             if (router == NULL)
@@ -133,15 +135,15 @@ static void handle_members(struct import_source *source, const struct import_nod
 }
 
 static const struct import_rule group_rules[] = {
-    {"group", .handle = handle_members, .has_block = true},
-    {"track_interface", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"group", .handle = handle_group_members, .requires_block = true},
+    {"track_interface", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "put it to the members: what one of them requires counts for its group"},
-    {"track_script track_process", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"track_script track_process", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "put the probe to requires of a member: it counts for its group"},
-    {"track_file track_bfd", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+    {"track_file track_bfd", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason =
          "neither a number in a file nor BFD is watched: put a probe to requires of a member"},
-    {"notify*", .kind = IMPORT_DIAG_MANUAL,
+    {"notify*", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason =
          "on_transition of a member tells the same, with INSTANCE and its name in place of GROUP"},
     {"smtp_alert", .reason = "no mail is sent: alert rules for Prometheus are shipped"},
@@ -151,12 +153,13 @@ static const struct import_rule group_rules[] = {
 };
 
 /* Weighted scripts take effect in a group only if the group enables weight tracking. */
-static void apply_group_weights(struct import_source *source, const struct import_node *node,
-                                const char *group)
+static void apply_group_weights(struct import_source *source,
+                                const struct import_statement *statement, const char *group)
 {
     bool has_weights = false;
 
-    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+    for (const struct import_statement *line = statement->first_child; line != NULL;
+         line = line->next)
         has_weights |= strcmp(line->tokens[0], "sync_group_tracking_weight") == 0 ||
                        strcmp(line->tokens[0], "global_tracking") == 0;
     for (struct import_router *router = source->routers; router != NULL; router = router->next)
@@ -164,12 +167,12 @@ static void apply_group_weights(struct import_source *source, const struct impor
             has_weights && import_diag_streq(router->values[IMPORT_KEY_GROUP].text, group);
 }
 
-static void handle_sync_group(struct import_source *source, const struct import_node *node,
-                              void *target)
+static void handle_sync_group(struct import_source *source,
+                              const struct import_statement *statement, void *target)
 {
-    const char *const original_name = import_tree_token(node, 1);
+    const char *const original_name = import_tree_token(statement, 1);
     const char *const name =
-        import_model_name(source->arena, original_name ? original_name : "group");
+        import_model_sanitize_name(source->arena, original_name ? original_name : "group");
 
     (void)target;
     if (name == NULL)
@@ -178,47 +181,48 @@ static void handle_sync_group(struct import_source *source, const struct import_
     char *const group = arena_strdup(source->arena, quoted);
     if (group == NULL)
         return;
-    import_rule_apply_all(group_rules, source, node, group);
-    apply_group_weights(source, node, group);
+    import_rule_apply_all(group_rules, source, statement, group);
+    apply_group_weights(source, statement, group);
 }
 
 /* Upper limit for garp_master_repeat. */
 
 #define GARP_REPEAT_MAX 20
 
-static void read_garp_repeat(struct import_source *source, const struct import_node *node,
+static void read_garp_repeat(struct import_source *source, const struct import_statement *statement,
                              struct import_value *value)
 {
     int64_t repeat;
 
-    if (!import_rule_parse_number(source, node, &repeat))
+    if (!import_rule_parse_number(source, statement, &repeat))
         return;
     repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
-    import_model_set(value, import_model_number(source->arena, repeat), node->loc);
+    import_model_set_value(value, import_model_format_number(source->arena, repeat),
+                           statement->loc);
 }
 
-static void handle_script_user(struct import_source *source, const struct import_node *node,
-                               void *target)
+static void handle_script_user(struct import_source *source,
+                               const struct import_statement *statement, void *target)
 {
     (void)target;
-    source->script_user = import_tree_token(node, 1);
+    source->script_user = import_tree_token(statement, 1);
 }
 
-static void handle_script_security(struct import_source *source, const struct import_node *node,
-                                   void *target)
+static void handle_script_security(struct import_source *source,
+                                   const struct import_statement *statement, void *target)
 {
     (void)target;
-    source->script_security = node->loc;
+    source->script_security_loc = statement->loc;
 }
 
-static void handle_strict(struct import_source *source, const struct import_node *node,
-                          void *target)
+static void handle_vrrp_strict(struct import_source *source,
+                               const struct import_statement *statement, void *target)
 {
     (void)target;
     source->is_strict = true;
-    if (!import_token_is_on(import_tree_token(node, 1)))
+    if (!import_token_is_on(import_tree_token(statement, 1)))
         import_rule_report(
-            source, IMPORT_DIAG_MANUAL, node,
+            source, IMPORT_DIAG_NEEDS_REVIEW, statement,
             "taken as on, as by keepalived 2.2.7, which then sends no password; for "
             "2.3.0 and later it is off: if yours is one of them, delete the line and "
             "import again, else write vrrp_strict alone");
@@ -243,16 +247,16 @@ static const struct import_rule global_rules[] = {
     {"auth_hmac*", .handle = import_rule_handle_hmac, .may_have_block = true},
     {"script_user", .handle = handle_script_user, .reason = REASON_HOOK_USER},
     {"enable_script_security", .handle = handle_script_security, .reason = REASON_HOOK_USER},
-    {"notification_email", .reason = REASON_NO_MAIL, .has_block = true},
+    {"notification_email", .reason = REASON_NO_MAIL, .requires_block = true},
     {"notification_email* smtp_* no_email_faults", .reason = REASON_NO_MAIL},
-    {"vrrp_strict", .handle = handle_strict,
+    {"vrrp_strict", .handle = handle_vrrp_strict,
      .reason = "RFC 9568 is kept, and addresses are always answered for"},
     {"vrrp_skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
     {"vrrp_check_unicast_src", .reason = "always: only nodes and what is in foreign is heard"},
     {"vrrp_lower_prio_no_advert",
      .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
     {"vrrp_higher_prio_send_advert", .reason = "always, so that the winner announces last"},
-    {"vrrp_down_timer_adverts", .kind = IMPORT_DIAG_MANUAL,
+    {"vrrp_down_timer_adverts", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason =
          "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
     {"vrrp_startup_delay", .read = import_rule_read_delay, .key = IMPORT_KEY_LINK_DELAY},
@@ -279,14 +283,14 @@ static const struct import_rule global_rules[] = {
     {.keyword = NULL},
 };
 
-static void handle_globals(struct import_source *source, const struct import_node *node,
+static void handle_globals(struct import_source *source, const struct import_statement *statement,
                            void *target)
 {
     (void)target;
-    import_rule_apply_all(global_rules, source, node, &source->globals);
+    import_rule_apply_all(global_rules, source, statement, &source->globals);
 }
 
-#define REASON_NO_STATIC                                                                           \
+#define REASON_NO_STATIC_NETWORK                                                                   \
     "not moved by regha: ifupdown, systemd-networkd or whatever sets your network"
 
 /* First pass: globals, scripts and everything else that instances refer to. */
@@ -296,24 +300,24 @@ static const struct import_rule first_pass_rules[] = {
     {"vrrp_track_process", .handle = import_track_handle_process},
     {.keyword = "vrrp_instance"},
     {.keyword = "vrrp_sync_group"},
-    {"vrrp_track_file track_file", .kind = IMPORT_DIAG_MANUAL,
+    {"vrrp_track_file track_file", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason =
          "no number in a file changes a priority: a probe of type file looks at a file's age, one "
          "of type exec at anything"},
-    {"virtual_server*", .kind = IMPORT_DIAG_MANUAL, .reason = REASON_NO_LVS},
+    {"virtual_server*", .kind = IMPORT_DIAG_NEEDS_REVIEW, .reason = REASON_NO_LVS},
     {"SSL", .reason = REASON_NO_LVS},
-    {"static_*", .kind = IMPORT_DIAG_MANUAL, .reason = REASON_NO_STATIC},
+    {"static_*", .kind = IMPORT_DIAG_NEEDS_REVIEW, .reason = REASON_NO_STATIC_NETWORK},
     {"track_group", .reason = "no such groups"},
     {"bfd_instance", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
     {"garp_group", .reason = "announcements are paced by themselves"},
     {"linkbeat_*", .reason = "the kernel tells of links"},
-    {"interface_up_down_delays", .kind = IMPORT_DIAG_MANUAL,
+    {"interface_up_down_delays", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason =
          "link_delay is the second number, of the virtual routers there; a link that goes down "
          "counts at once"},
-    {"net_namespace*", .kind = IMPORT_DIAG_MANUAL,
+    {"net_namespace*", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "NetworkNamespacePath= of the units, or a container"},
-    {"instance", .kind = IMPORT_DIAG_MANUAL,
+    {"instance", .kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "one regha per machine or container: all virtual routers in one configuration"},
     {"use_pid_dir", .reason = "no pid files"},
     {"child_wait_time", .reason = "TimeoutStopSec= of the units"},
@@ -321,7 +325,7 @@ static const struct import_rule first_pass_rules[] = {
 };
 
 static const struct import_rule second_pass_rules[] = {
-    {"vrrp_instance", .handle = import_instance_handle},
+    {"vrrp_instance", .handle = import_instance_handle_block},
     {.keyword = "*"},
     {.keyword = NULL},
 };
@@ -332,13 +336,13 @@ static const struct import_rule third_pass_rules[] = {
     {.keyword = NULL},
 };
 
-static bool is_supported_block(const struct import_node *node)
+static bool is_supported_block(const struct import_statement *statement)
 {
     static const char *const keywords[] = {"global_defs", "vrrp_instance", "vrrp_sync_group",
                                            "vrrp_script", "vrrp_track_process"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
-        if (strcmp(node->tokens[0], keywords[i]) == 0)
+        if (strcmp(statement->tokens[0], keywords[i]) == 0)
             return true;
     return false;
 }
@@ -347,28 +351,29 @@ static bool is_supported_block(const struct import_node *node)
  * Reports supported blocks that are nested in another block. keepalived may read them, because it
  * skips only the first line of an unknown block.
  */
-static void report_nested_blocks(struct import_source *source, const struct import_node *block)
+static void report_nested_blocks(struct import_source *source, const struct import_statement *block)
 {
-    for (const struct import_node *node = block->first; node != NULL; node = node->next) {
-        if (!is_supported_block(node))
-            report_nested_blocks(source, node);
+    for (const struct import_statement *statement = block->first_child; statement != NULL;
+         statement = statement->next) {
+        if (!is_supported_block(statement))
+            report_nested_blocks(source, statement);
         else if (block->parent != NULL)
             import_rule_report(
-                source, IMPORT_DIAG_INVALID, node,
+                source, IMPORT_DIAG_INVALID, statement,
                 "left out, for it stands within another block; keepalived reads it "
                 "all the same if it does not know that one: move it out, and import again");
     }
 }
 
-void import_translate_all(struct import_source *source, const struct import_node *root)
+void import_translate_all(struct import_source *source, const struct import_statement *root)
 {
     import_rule_apply_all(first_pass_rules, source, root, NULL);
     import_rule_apply_all(second_pass_rules, source, root, NULL);
     import_rule_apply_all(third_pass_rules, source, root, NULL);
     report_nested_blocks(source, root);
-    import_resolve_weights(source);
+    import_resolve_ignored_weights(source);
     check_script_users(source);
     if (source->routers == NULL)
-        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, root->loc, source->node,
+        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, root->loc, source->node_name,
                         "has no vrrp_instance");
 }

@@ -15,13 +15,13 @@
  * Fills in the source's globals, probes and routers, with diagnostics for everything that is not
  * converted.
  */
-void import_translate_all(struct import_source *source, const struct import_node *root);
+void import_translate_all(struct import_source *source, const struct import_statement *root);
 
 /* These convert a vrrp_script or a vrrp_track_process block into a probe. */
 import_rule_handler import_track_handle_script, import_track_handle_process;
 
 /* Converts a vrrp_instance block into a virtual router. */
-import_rule_handler import_instance_handle;
+import_rule_handler import_instance_handle_block;
 
 /*
  * Handlers for notify, track_script or track_process, and track_interface inside a vrrp_instance.

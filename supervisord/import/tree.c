@@ -26,9 +26,9 @@ static void report_invalid(struct import_tree *tree, struct import_location loc,
 }
 
 /* keepalived reads the body of an instance even if its "{" is missing or commented out. */
-static void open_bare_instance(struct import_tree *tree)
+static void open_instance_without_brace(struct import_tree *tree)
 {
-    struct import_node *const node = tree->last_statement;
+    struct import_statement *const node = tree->last_statement;
 
     if (node == NULL || node->parent != tree->root || strcmp(node->tokens[0], "vrrp_instance") != 0)
         return;
@@ -40,31 +40,31 @@ static void open_bare_instance(struct import_tree *tree)
 static void end_statement(struct import_tree *tree, struct statement *statement)
 {
     const size_t count = statement->count;
-    struct import_node *node;
+    struct import_statement *node;
 
     statement->count = 0;
     if (count == 0 || tree->excess_depth > 0)
         return;
-    open_bare_instance(tree);
+    open_instance_without_brace(tree);
     node = arena_allocate(tree->arena, 1, sizeof(*node));
     const char **const tokens = arena_allocate(tree->arena, count, sizeof(*tokens));
     if (node == NULL || tokens == NULL)
         return;
     memcpy(tokens, statement->tokens, count * sizeof(*tokens));
-    *node = (struct import_node){.loc = statement->loc,
-                                 .last_line = statement->loc.line,
-                                 .token_count = count,
-                                 .tokens = tokens,
-                                 .parent = tree->open_block};
-    if (tree->open_block->last != NULL)
-        tree->open_block->last->next = node;
+    *node = (struct import_statement){.loc = statement->loc,
+                                      .last_line = statement->loc.line,
+                                      .token_count = count,
+                                      .tokens = tokens,
+                                      .parent = tree->open_block};
+    if (tree->open_block->last_child != NULL)
+        tree->open_block->last_child->next = node;
     else
-        tree->open_block->first = node;
-    tree->open_block->last = node;
+        tree->open_block->first_child = node;
+    tree->open_block->last_child = node;
     tree->last_statement = node;
 }
 
-static unsigned nesting_depth(const struct import_node *node)
+static unsigned nesting_depth(const struct import_statement *node)
 {
     unsigned depth = 0;
 
@@ -77,7 +77,8 @@ static unsigned nesting_depth(const struct import_node *node)
  * Reports a "{" without a keyword and creates a nameless block, which keeps its statements separate
  * from the enclosing block.
  */
-static struct import_node *add_nameless_block(struct import_tree *tree, struct import_location loc)
+static struct import_statement *add_nameless_block(struct import_tree *tree,
+                                                   struct import_location loc)
 {
     struct statement statement = {.loc = loc, .count = 1, .tokens = {""}};
 
@@ -94,7 +95,7 @@ static void open_block(struct import_tree *tree, struct statement *statement)
             report_invalid(tree, statement->loc, "{", "blocks within blocks, too deep: not read");
         return;
     }
-    struct import_node *const node =
+    struct import_statement *const node =
         tree->last_statement ? tree->last_statement : add_nameless_block(tree, statement->loc);
     if (node == NULL)
         return;
@@ -129,19 +130,21 @@ static void add_token(struct import_tree *tree, struct statement *statement, con
 }
 
 /* Returns true if the rest of the line is a command, which uses shell-style quoting. */
-static bool is_command(const struct statement *statement)
+static bool is_script_statement(const struct statement *statement)
 {
-    static const char notify[] = "notify"; /* Also matches notify_master and the others. */
+    static const char notify_prefix[] = "notify"; /* Also matches notify_master and the others. */
 
-    return statement->count > 0 && (strcmp(statement->tokens[0], "script") == 0 ||
-                                    strncmp(statement->tokens[0], notify, sizeof(notify) - 1) == 0);
+    return statement->count > 0 &&
+           (strcmp(statement->tokens[0], "script") == 0 ||
+            strncmp(statement->tokens[0], notify_prefix, sizeof(notify_prefix) - 1) == 0);
 }
 
 static enum import_token_kind next_token(const struct statement *statement, const char **line,
                                          char token[IMPORT_TREE_TOKEN_BYTES])
 {
-    return is_command(statement) ? import_token_next(line, token, IMPORT_TREE_TOKEN_BYTES)
-                                 : import_token_next_plain(line, token, IMPORT_TREE_TOKEN_BYTES);
+    return is_script_statement(statement)
+               ? import_token_next(line, token, IMPORT_TREE_TOKEN_BYTES)
+               : import_token_next_plain(line, token, IMPORT_TREE_TOKEN_BYTES);
 }
 
 static void add_tokens(struct import_tree *tree, struct statement *statement, const char *text)
@@ -152,7 +155,7 @@ static void add_tokens(struct import_tree *tree, struct statement *statement, co
     while ((kind = next_token(statement, &text, token)) != IMPORT_TOKEN_END) {
         if (kind == IMPORT_TOKEN_TOO_LONG)
             report_invalid(tree, statement->loc, "", "a word of more than 1023 characters: cut");
-        if (kind == IMPORT_TOKEN_UNCLOSED)
+        if (kind == IMPORT_TOKEN_UNCLOSED_QUOTE)
             report_invalid(tree, statement->loc, "", "a quote that is not closed");
         add_token(tree, statement, token);
     }
@@ -162,13 +165,13 @@ static void add_tokens(struct import_tree *tree, struct statement *statement, co
  * Returns true if `brace` is inside an auth_pass value. The text after it is secret, so it must not
  * become a statement that a diagnostic could quote.
  */
-static bool is_in_password(const struct statement *statement, const char *brace)
+static bool is_brace_in_password(const struct statement *statement, const char *brace)
 {
     return statement->count > 0 && strcmp(statement->tokens[0], "auth_pass") == 0 &&
            (*brace == '{' || strchr("} \t", brace[1]) == NULL);
 }
 
-void import_tree_add(struct import_tree *tree, struct import_location loc, const char *line)
+void import_tree_add_line(struct import_tree *tree, struct import_location loc, const char *line)
 {
     struct statement statement = {.loc = loc};
     const char *brace;
@@ -180,7 +183,7 @@ void import_tree_add(struct import_tree *tree, struct import_location loc, const
             return;
         add_tokens(tree, &statement, memcpy(segment, line, segment_bytes));
         line = brace + 1;
-        if (is_in_password(&statement, brace)) {
+        if (is_brace_in_password(&statement, brace)) {
             report_invalid(tree, loc, "auth_pass",
                            "a brace ends it for keepalived, which may misread the lines behind it: "
                            "write only what is before the brace, in every keepalived.conf");
@@ -195,7 +198,7 @@ void import_tree_add(struct import_tree *tree, struct import_location loc, const
     end_statement(tree, &statement);
 }
 
-void import_tree_end(struct import_tree *tree)
+void import_tree_finish(struct import_tree *tree)
 {
     if (tree->open_block->parent == NULL && tree->excess_depth == 0)
         return;
@@ -204,18 +207,19 @@ void import_tree_end(struct import_tree *tree)
         "its block is not closed: keepalived takes what follows for it, even the lines of "
         "another instance, which are left out here: add the \"}\" where it belongs");
     while (tree->open_block->parent != NULL) {
-        tree->open_block->last_line =
-            tree->open_block->last ? tree->open_block->last->last_line : tree->open_block->loc.line;
+        tree->open_block->last_line = tree->open_block->last_child
+                                          ? tree->open_block->last_child->last_line
+                                          : tree->open_block->loc.line;
         tree->open_block = tree->open_block->parent;
     }
 }
 
-const char *import_tree_token(const struct import_node *node, size_t i)
+const char *import_tree_token(const struct import_statement *node, size_t i)
 {
     return i < node->token_count ? node->tokens[i] : NULL;
 }
 
-const char *import_tree_join_tokens(const struct import_node *node, size_t i, char *text,
+const char *import_tree_join_tokens(const struct import_statement *node, size_t i, char *text,
                                     size_t size_bytes)
 {
     size_t used_bytes = 0;

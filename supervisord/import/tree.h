@@ -16,21 +16,21 @@
 #define IMPORT_TREE_TOKENS_MAX  64
 #define IMPORT_TREE_TOKEN_BYTES 1024
 
-struct import_node {
+struct import_statement {
     struct import_location loc;
     unsigned last_line; /* Last line of the statement's block. */
     bool is_block;
     size_t token_count; /* At least one, except for the root. */
     const char **tokens;
-    struct import_node *parent, *next, *first, *last;
+    struct import_statement *parent, *next, *first_child, *last_child;
 };
 
 struct import_tree {
     struct arena *arena;
     struct import_diag_list *diags;
-    struct import_node *root;
-    struct import_node *open_block; /* The innermost open block. */
-    struct import_node
+    struct import_statement *root;
+    struct import_statement *open_block; /* The innermost open block. */
+    struct import_statement
         *last_statement; /* The last statement, which a "{" on the next line turns into a block. */
     unsigned excess_depth; /* Number of open blocks beyond the depth limit. */
 };
@@ -39,16 +39,16 @@ struct import_tree {
 bool import_tree_init(struct import_tree *tree, struct arena *arena,
                       struct import_diag_list *diags);
 
-void import_tree_add(struct import_tree *tree, struct import_location loc, const char *line);
+void import_tree_add_line(struct import_tree *tree, struct import_location loc, const char *line);
 
 /* Reports and closes any unclosed blocks. Call this after the last line. */
-void import_tree_end(struct import_tree *tree);
+void import_tree_finish(struct import_tree *tree);
 
 /* Returns the token at index `i`, or NULL. */
-const char *import_tree_token(const struct import_node *node, size_t i);
+const char *import_tree_token(const struct import_statement *node, size_t i);
 
 /* Joins the tokens from index `i` on with spaces, truncated to fit into `text`. */
-const char *import_tree_join_tokens(const struct import_node *node, size_t i, char *text,
+const char *import_tree_join_tokens(const struct import_statement *node, size_t i, char *text,
                                     size_t size_bytes);
 
 #endif

@@ -109,7 +109,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(streams[0] != NULL && streams[1] != NULL);
     const int status = import_run(&host, requests, 2, streams);
     assert(fclose(streams[0]) == 0 && fclose(streams[1]) == 0);
-    assert(status == IMPORT_DONE || status == IMPORT_INCOMPLETE);
+    assert(status == IMPORT_EXIT_OK || status == IMPORT_EXIT_INCOMPLETE);
     for (const char *cursor = outputs[1]; *cursor != '\0'; cursor++)
         assert(*cursor == '\n' || ((unsigned char)*cursor >= ' ' && *cursor != '\x7f'));
     check_syntax(outputs[0]);

@@ -53,7 +53,8 @@ static void test_detects_vrrp_socket_of_other_daemon(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (import_other_daemon_has_socket(rows[i].line, 112, OWN_UID) != rows[i].is_other_daemon)
+        if (import_other_daemon_is_foreign_socket(rows[i].line, 112, OWN_UID) !=
+            rows[i].is_other_daemon)
             fail_msg("%s", rows[i].rule);
 }
 
@@ -107,7 +108,7 @@ static void test_detects_vrids_used_by_keepalived(void **state)
                   "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n"
                   "site {\nvrrp_instance d {\nvirtual_router_id 10\n}\n}\n"
                   "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
-    assert_int_equal(import_other_daemon_read(&host, "k", &other_daemon.vrids, &err), 0);
+    assert_int_equal(import_other_daemon_read_vrids(&host, "k", &other_daemon.vrids, &err), 0);
     other_daemon.has_vrids = true;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct vrrp_params params = {
@@ -123,7 +124,8 @@ static void test_detects_vrids_used_by_keepalived(void **state)
         other_daemon.is_running = true;
     }
     config_text = NULL;
-    assert_int_equal(import_other_daemon_read(&host, "k", &other_daemon.vrids, &err), -EACCES);
+    assert_int_equal(import_other_daemon_read_vrids(&host, "k", &other_daemon.vrids, &err),
+                     -EACCES);
 }
 
 int main(void)

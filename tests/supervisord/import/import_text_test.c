@@ -44,9 +44,10 @@ static int find_files(void *owner, const char *pattern,
 }
 
 /* Prints a parse tree in the form "a b{c;d;}e;". */
-static void print_tree(const struct import_node *block, FILE *out)
+static void print_tree(const struct import_statement *block, FILE *out)
 {
-    for (const struct import_node *node = block->first; node != NULL; node = node->next) {
+    for (const struct import_statement *node = block->first_child; node != NULL;
+         node = node->next) {
         for (size_t i = 0; i < node->token_count; i++)
             fprintf(out, "%s%s", i > 0 ? " " : "", node->tokens[i]);
         if (node->is_block) {
@@ -67,14 +68,17 @@ static char *parse_text(const char *text, const char *included, size_t *ret_note
         .owner = &mock_files, .read_file = read_file, .find_files = find_files};
     struct arena *const arena = arena_new();
     struct import_diag_list notes = {.arena = arena};
-    const struct import_text_params params = {
-        .path = "/etc/main.conf", .id = "n1", .host = &host, .arena = arena, .diags = &notes};
+    const struct import_text_params params = {.path = "/etc/main.conf",
+                                              .config_id = "n1",
+                                              .host = &host,
+                                              .arena = arena,
+                                              .diags = &notes};
     char *tree = NULL;
     size_t tree_bytes = 0;
     FILE *const out = open_memstream(&tree, &tree_bytes);
     struct err err;
 
-    const struct import_node *const root = import_text_read(&params, &err);
+    const struct import_statement *const root = import_text_read(&params, &err);
     assert_non_null(root);
     print_tree(root, out);
     fclose(out);

@@ -80,7 +80,7 @@ static void test_splits_words_with_quotes_and_escapes(void **state)
         {"a NUL is none", "\\0", "?", IMPORT_TOKEN_QUOTED, ""},
         {"a letter", "\\n\\q", "\nq", IMPORT_TOKEN_QUOTED, ""},
         {"a lone backslash", "\\", "\\", IMPORT_TOKEN_PLAIN, ""},
-        {"not closed", "\"abc", "abc", IMPORT_TOKEN_UNCLOSED, ""},
+        {"not closed", "\"abc", "abc", IMPORT_TOKEN_UNCLOSED_QUOTE, ""},
         {"too long: cut", "1234567890123456789012345678901234567890 b",
          "1234567890123456789012345678901", IMPORT_TOKEN_TOO_LONG, " b"},
     };
@@ -101,7 +101,7 @@ static void test_splits_words_without_escapes(void **state)
         {"a single quote is none", "'q q'", "'q", IMPORT_TOKEN_PLAIN, " q'"},
         {"nor within a word", "it's1", "it's1", IMPORT_TOKEN_PLAIN, ""},
         {"empty", "\"\" m", "", IMPORT_TOKEN_QUOTED, " m"},
-        {"not closed", "\"abc d", "abc d", IMPORT_TOKEN_UNCLOSED, ""},
+        {"not closed", "\"abc d", "abc d", IMPORT_TOKEN_UNCLOSED_QUOTE, ""},
         {"too long: cut", "1234567890123456789012345678901234567890 b",
          "1234567890123456789012345678901", IMPORT_TOKEN_TOO_LONG, " b"},
     };
