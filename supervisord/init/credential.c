@@ -17,13 +17,14 @@
 #include "base/os/process.h"
 #include "supervisord/init/dirs.h"
 
-#define KEY_NAME     "cluster.key"
-#define PROBE_PREFIX "probe_" /* Matches how LoadCredential= names the files of a directory. */
-#define SECRET_BYTES 4096     /* Larger than any secret. */
+#define CLUSTER_KEY_FILE_NAME "cluster.key"
+#define PROBE_SECRET_PREFIX                                                                        \
+    "probe_"              /* Matches how LoadCredential= names the files of a directory. */
+#define SECRET_BYTES 4096 /* Larger than any secret. */
 #define SECRETS_MAX  64
 
 /* The destination directory and the owner of the copies. */
-struct target {
+struct destination {
     int dir_fd;
     uid_t uid;
     gid_t gid;
@@ -48,20 +49,20 @@ static ssize_t read_secret(const char *path, char secret[SECRET_BYTES], struct e
     return length;
 }
 
-static int write_copy(const struct target *target, const char *name, const char *secret,
-                      ssize_t length)
+static int write_secret_copy(const struct destination *destination, const char *name,
+                             const char *secret, ssize_t length)
 {
     const struct file_replace_params file = {.path = name,
                                              .mode = 0400,
                                              .flags = FILE_SET_OWNER,
-                                             .owner = target->uid,
-                                             .group = target->gid};
+                                             .owner = destination->uid,
+                                             .group = destination->gid};
 
-    return file_replace(target->dir_fd, &file, secret, (size_t)length);
+    return file_replace(destination->dir_fd, &file, secret, (size_t)length);
 }
 
 /* Copies the secret at `path` to `name`. If the secret does not exist, its copy is removed. */
-static int copy_secret(const struct target *target, const char *path, const char *name,
+static int copy_secret(const struct destination *destination, const char *path, const char *name,
                        struct err *err)
 {
     char secret[SECRET_BYTES];
@@ -70,10 +71,10 @@ static int copy_secret(const struct target *target, const char *path, const char
 
     if (length < 0) {
         /* Errors are ignored, because usually no copy exists. */
-        (void)unlinkat(target->dir_fd, name, 0);
+        (void)unlinkat(destination->dir_fd, name, 0);
         return length == -ENOENT ? 0 : (int)length;
     }
-    result = write_copy(target, name, secret, length);
+    result = write_secret_copy(destination, name, secret, length);
     explicit_bzero(secret, sizeof(secret));
     if (result < 0)
         return err_set(err, -result, "cannot write %s/%s: %s", INIT_CREDENTIAL_DIR, name,
@@ -84,7 +85,7 @@ static int copy_secret(const struct target *target, const char *path, const char
 /*
  * Whether `name` is a secret name that regha.conf can refer to. Files with other names are skipped.
  */
-static bool is_valid_name(const char *name)
+static bool is_valid_secret_name(const char *name)
 {
     static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -96,7 +97,7 @@ static bool is_valid_name(const char *name)
  * Rejects a secret that other users can access. The check must be made here, because reghad sees
  * only the copy.
  */
-static int check_mode(const char *path, struct err *err)
+static int check_secret_permissions(const char *path, struct err *err)
 {
     struct stat st;
 
@@ -109,47 +110,48 @@ static int check_mode(const char *path, struct err *err)
     return 0;
 }
 
-static int copy_probe_secret(const struct target *target, const char *name, struct err *err)
+static int copy_probe_secret(const struct destination *destination, const char *name,
+                             struct err *err)
 {
     char path[sizeof(INIT_CREDENTIAL_PROBES_DIR) + NAME_MAX + 1];
-    char copy_name[sizeof(PROBE_PREFIX) + NAME_MAX];
+    char copy_name[sizeof(PROBE_SECRET_PREFIX) + NAME_MAX];
     int result;
 
     (void)snprintf(path, sizeof(path), INIT_CREDENTIAL_PROBES_DIR "/%s", name);
-    (void)snprintf(copy_name, sizeof(copy_name), PROBE_PREFIX "%s", name);
-    result = check_mode(path, err);
+    (void)snprintf(copy_name, sizeof(copy_name), PROBE_SECRET_PREFIX "%s", name);
+    result = check_secret_permissions(path, err);
     if (result < 0) {
-        (void)unlinkat(target->dir_fd, copy_name, 0);
+        (void)unlinkat(destination->dir_fd, copy_name, 0);
         return result;
     }
-    return copy_secret(target, path, copy_name, err);
+    return copy_secret(destination, path, copy_name, err);
 }
 
-static void remove_probe_copies(const struct target *target)
+static void remove_probe_secret_copies(const struct destination *destination)
 {
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(INIT_CREDENTIAL_DIR);
 
     for (const struct dirent *entry; dir && (entry = readdir(dir)) != NULL;)
-        if (strncmp(entry->d_name, PROBE_PREFIX, strlen(PROBE_PREFIX)) == 0)
-            (void)unlinkat(target->dir_fd, entry->d_name, 0);
+        if (strncmp(entry->d_name, PROBE_SECRET_PREFIX, strlen(PROBE_SECRET_PREFIX)) == 0)
+            (void)unlinkat(destination->dir_fd, entry->d_name, 0);
 }
 
 /* A secret that cannot be copied does not block the others; the last error is returned. */
-static int copy_probe_secrets(const struct target *target, struct err *err)
+static int copy_probe_secrets(const struct destination *destination, struct err *err)
 {
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(INIT_CREDENTIAL_PROBES_DIR);
     int result = 0, count = 0;
 
-    remove_probe_copies(target);
+    remove_probe_secret_copies(destination);
     for (const struct dirent *entry; dir && (entry = readdir(dir)) != NULL;) {
         int r;
 
-        if (!is_valid_name(entry->d_name))
+        if (!is_valid_secret_name(entry->d_name))
             continue;
         r = count++ < SECRETS_MAX
-                ? copy_probe_secret(target, entry->d_name, err)
+                ? copy_probe_secret(destination, entry->d_name, err)
                 : err_set(err, E2BIG, INIT_CREDENTIAL_PROBES_DIR " has more than %d secrets",
                           SECRETS_MAX);
         if (r < 0)
@@ -158,20 +160,20 @@ static int copy_probe_secrets(const struct target *target, struct err *err)
     return result;
 }
 
-int init_credential_renew(struct err *err)
+int init_credential_copy_all(struct err *err)
 {
-    struct target target;
+    struct destination destination;
     int result, probes_result;
 
-    result = confine_lookup_user(PROCESS_REGHAD_USER, &target.uid, &target.gid, err);
+    result = confine_lookup_user(PROCESS_REGHAD_USER, &destination.uid, &destination.gid, err);
     if (result < 0)
         return result;
     CLEANUP(cleanup_close)
     int dir_fd = init_dirs_open(INIT_CREDENTIAL_DIR, PROCESS_REGHAD_USER, 0500, err);
     if (dir_fd < 0)
         return dir_fd;
-    target.dir_fd = dir_fd;
-    probes_result = copy_probe_secrets(&target, err);
-    result = copy_secret(&target, INIT_CREDENTIAL_KEY_PATH, KEY_NAME, err);
+    destination.dir_fd = dir_fd;
+    probes_result = copy_probe_secrets(&destination, err);
+    result = copy_secret(&destination, INIT_CREDENTIAL_KEY_PATH, CLUSTER_KEY_FILE_NAME, err);
     return result < 0 ? result : probes_result;
 }

@@ -17,6 +17,6 @@
  * readable only by reghad's user. Copies of deleted secrets are removed. Returns 0, or a negative
  * errno and `err` if any secret could not be copied.
  */
-int init_credential_renew(struct err *err);
+int init_credential_copy_all(struct err *err);
 
 #endif

@@ -29,8 +29,8 @@ static const struct dir dirs[] = {
     {"/var/lib/regha", PROCESS_REGHAD_USER, 0700},
 };
 
-#define CONTROL_LINK   PROCESS_RUNTIME_DIR "/control.sock"
-#define CONTROL_TARGET "reghad/control.sock"
+#define CONTROL_SOCKET_SYMLINK PROCESS_RUNTIME_DIR "/control.sock"
+#define CONTROL_SYMLINK_TARGET "reghad/control.sock"
 
 int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *err)
 {
@@ -50,17 +50,18 @@ int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *
     return cleanup_take_fd(&fd);
 }
 
-static int make_control_link(struct err *err)
+static int create_control_socket_symlink(struct err *err)
 {
-    char target[sizeof(CONTROL_TARGET) + 1];
+    char target[sizeof(CONTROL_SYMLINK_TARGET) + 1];
 
-    const ssize_t length = readlink(CONTROL_LINK, target, sizeof(target));
-    if (length == sizeof(CONTROL_TARGET) - 1 && memcmp(target, CONTROL_TARGET, (size_t)length) == 0)
+    const ssize_t length = readlink(CONTROL_SOCKET_SYMLINK, target, sizeof(target));
+    if (length == sizeof(CONTROL_SYMLINK_TARGET) - 1 &&
+        memcmp(target, CONTROL_SYMLINK_TARGET, (size_t)length) == 0)
         return 0;
-    if (unlink(CONTROL_LINK) < 0 && errno != ENOENT)
-        return err_set_from_errno(err, "cannot replace %s", CONTROL_LINK);
-    if (symlink(CONTROL_TARGET, CONTROL_LINK) < 0)
-        return err_set_from_errno(err, "cannot make the link %s", CONTROL_LINK);
+    if (unlink(CONTROL_SOCKET_SYMLINK) < 0 && errno != ENOENT)
+        return err_set_from_errno(err, "cannot replace %s", CONTROL_SOCKET_SYMLINK);
+    if (symlink(CONTROL_SYMLINK_TARGET, CONTROL_SOCKET_SYMLINK) < 0)
+        return err_set_from_errno(err, "cannot make the link %s", CONTROL_SOCKET_SYMLINK);
     return 0;
 }
 
@@ -72,5 +73,5 @@ int init_dirs_create(struct err *err)
             return fd;
         close(fd);
     }
-    return make_control_link(err);
+    return create_control_socket_symlink(err);
 }

@@ -18,19 +18,19 @@
 #include "supervisord/init/dirs.h"
 #include "supervisord/init/pidfile.h"
 #include "supervisord/init/policy.h"
-#include "supervisord/init/tree.h"
+#include "supervisord/init/supervisor.h"
 
-#define EXIT_USAGE 2
-#define STALL_NS   (20 * NS_PER_MS)
+#define EXIT_USAGE              2
+#define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 
 struct options {
     char dir[PATH_MAX]; /* Directory of the programs; "" means this program's own. */
     char config[PATH_MAX];
-    char *log_level;
+    char *log_level_name;
     enum log_level level;
-    bool is_selected[INIT_TREE_PROGRAMS];
+    bool is_selected[INIT_PROGRAM_COUNT];
     bool has_only_option;
-    bool is_policy_only;
+    bool write_policy_only;
 };
 
 static const char usage[] =
@@ -55,13 +55,13 @@ static int print_usage_hint(void)
     return EXIT_USAGE;
 }
 
-static int select_only(struct options *options, const char *name)
+static int handle_only_option(struct options *options, const char *name)
 {
     if (!options->has_only_option)
         memset(options->is_selected, 0, sizeof(options->is_selected));
     options->has_only_option = true;
-    for (size_t i = 0; init_tree_name(i) != NULL; i++)
-        if (strcmp(name, init_tree_name(i)) == 0) {
+    for (size_t i = 0; init_supervisor_program_name(i) != NULL; i++)
+        if (strcmp(name, init_supervisor_program_name(i)) == 0) {
             options->is_selected[i] = true;
             return 0;
         }
@@ -72,7 +72,7 @@ static int select_only(struct options *options, const char *name)
 /*
  * Stores `text` as an absolute path, because regha-init later changes its working directory to "/".
  */
-static int set_path(const char *text, char path[PATH_MAX])
+static int resolve_absolute_path(const char *text, char path[PATH_MAX])
 {
     if (realpath(text, path) != NULL)
         return 0;
@@ -85,16 +85,16 @@ static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'c':
-        return set_path(optarg, options->config) < 0 ? EXIT_FAILURE : 0;
+        return resolve_absolute_path(optarg, options->config) < 0 ? EXIT_FAILURE : 0;
     case 'l':
-        return set_path(optarg, options->dir) < 0 ? EXIT_FAILURE : 0;
+        return resolve_absolute_path(optarg, options->dir) < 0 ? EXIT_FAILURE : 0;
     case 'o':
-        return select_only(options, optarg) < 0 ? EXIT_USAGE : 0;
+        return handle_only_option(options, optarg) < 0 ? EXIT_USAGE : 0;
     case 'w':
-        options->is_policy_only = true;
+        options->write_policy_only = true;
         return 0;
     case 'L':
-        options->log_level = optarg;
+        options->log_level_name = optarg;
         if (log_level_parse(optarg, &options->level) == 0)
             return 0;
         fprintf(stderr, "regha-init: --log-level is \"%s\", must be err, warning, info or debug\n",
@@ -152,21 +152,22 @@ static int prepare_host(int *ret_pidfile_fd, struct err *err)
 
 static int run(struct options *options)
 {
-    struct init_tree *tree = calloc(1, sizeof(*tree));
-    struct init_tree_params params = {
-        .dir = options->dir, .config = options->config, .log_level = options->log_level};
+    struct init_supervisor *supervisor = calloc(1, sizeof(*supervisor));
+    struct init_supervisor_params params = {
+        .dir = options->dir, .config = options->config, .log_level = options->log_level_name};
     struct loop *loop = NULL;
     struct err err = {"memory is short"};
     int status = EXIT_FAILURE;
 
     memcpy(params.is_selected, options->is_selected, sizeof(params.is_selected));
-    if (tree != NULL && prepare_host(&params.pidfile_fd, &err) == 0 &&
-        loop_new(STALL_NS, &loop, &err) == 0 && init_tree_start(tree, loop, &params, &err) == 0)
+    if (supervisor != NULL && prepare_host(&params.pidfile_fd, &err) == 0 &&
+        loop_new(LOOP_STALL_THRESHOLD_NS, &loop, &err) == 0 &&
+        init_supervisor_start(supervisor, loop, &params, &err) == 0)
         status = loop_run(loop);
     else
         log_err("regha-init cannot start", "reason=\"%s\"", err.text);
     loop_free(loop);
-    free(tree);
+    free(supervisor);
     return status;
 }
 
@@ -190,10 +191,10 @@ static void handle_policy_done(void *owner, int status, struct monotime now)
  * Runs `reghad --policy` and waits for it. Returns 0, reghad's exit status, or a negative errno and
  * `err`.
  */
-static int generate_policy(struct loop *loop, struct options *options, struct err *err)
+static int generate_launcher_policy(struct loop *loop, struct options *options, struct err *err)
 {
     static const int signals[] = {SIGCHLD, 0};
-    struct init_policy *policy = calloc(1, sizeof(*policy));
+    struct init_policy_generator *policy = calloc(1, sizeof(*policy));
     char path[PATH_MAX];
 
     if (policy == NULL)
@@ -205,12 +206,12 @@ static int generate_policy(struct loop *loop, struct options *options, struct er
             err_set(err, -status, "cannot take signals: %s", strerror(-status));
     }
     if (status == 0) {
-        *policy = (struct init_policy){.loop = loop,
-                                       .program = path,
-                                       .config = options->config,
-                                       .path = INIT_POLICY_PATH,
-                                       .owner = loop,
-                                       .done = handle_policy_done};
+        *policy = (struct init_policy_generator){.loop = loop,
+                                                 .reghad_path = path,
+                                                 .config_path = options->config,
+                                                 .path = INIT_POLICY_PATH,
+                                                 .owner = loop,
+                                                 .on_done = handle_policy_done};
         init_policy_start(policy, false, monotime_now());
         status = loop_run(loop);
     }
@@ -222,14 +223,14 @@ static int generate_policy(struct loop *loop, struct options *options, struct er
  * Implements --write-policy: writes the launcher's local policy file and starts no daemons. The
  * systemd units run this before a start or reload.
  */
-static int write_policy(struct options *options)
+static int write_launcher_policy(struct options *options)
 {
     struct loop *loop = NULL;
     struct err err;
-    int status = loop_new(STALL_NS, &loop, &err);
+    int status = loop_new(LOOP_STALL_THRESHOLD_NS, &loop, &err);
 
     if (status == 0)
-        status = generate_policy(loop, options, &err);
+        status = generate_launcher_policy(loop, options, &err);
     loop_free(loop);
     if (status >= 0)
         return status;
@@ -246,5 +247,5 @@ int main(int argc, char **argv)
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
     log_open("regha-init", options.level);
-    return options.is_policy_only ? write_policy(&options) : run(&options);
+    return options.write_policy_only ? write_launcher_policy(&options) : run(&options);
 }

@@ -18,10 +18,10 @@
 #include "base/os/process.h"
 
 #define KILL_TIMEOUT_MS 5000
-#define LIST_BYTES      1024
+#define PID_LIST_BYTES  1024
 
 /* Uses a pidfd if available, because the PID could be reused between the check and the signal. */
-static void kill_leftover(pid_t pid, int64_t start_ticks)
+static void kill_leftover_process(pid_t pid, int64_t start_ticks)
 {
     CLEANUP(cleanup_close)
     int fd = process_watch_open(pid);
@@ -43,12 +43,12 @@ static void kill_listed_processes(const char *list)
 
     for (; sscanf(list, "%lld %lld\n%n", &pid, &start_ticks, &used_bytes) == 2; list += used_bytes)
         if (pid > 1 && pid <= INT_MAX)
-            kill_leftover((pid_t)pid, start_ticks);
+            kill_leftover_process((pid_t)pid, start_ticks);
 }
 
 int init_pidfile_open(const char *path, struct err *err)
 {
-    char list[LIST_BYTES];
+    char list[PID_LIST_BYTES];
 
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -66,7 +66,7 @@ int init_pidfile_open(const char *path, struct err *err)
 
 void init_pidfile_write(int fd, const pid_t *pids, size_t count)
 {
-    char list[LIST_BYTES];
+    char list[PID_LIST_BYTES];
     size_t used_bytes = 0;
 
     for (size_t i = 0; i < count && used_bytes + 64 < sizeof(list); i++)

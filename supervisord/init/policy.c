@@ -16,10 +16,10 @@
 #include "base/log.h"
 #include "supervisord/init/spawn.h"
 
-#define DEADLINE_NS (10 * NS_PER_S)
+#define GENERATION_TIMEOUT_NS (10 * NS_PER_S)
 
 /* The file is on a tmpfs, so neither the write nor the rename blocks on a disk. */
-static int replace_file(const struct init_policy *policy, struct err *err)
+static int replace_policy_file(const struct init_policy_generator *policy, struct err *err)
 {
     char temp_path[PATH_MAX];
     const struct file_replace_params target = {.path = policy->path,
@@ -36,10 +36,10 @@ static int replace_file(const struct init_policy *policy, struct err *err)
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", policy->path, strerror(-r)) : 0;
 }
 
-static int evaluate_result(const struct init_policy *policy, struct err *err)
+static int save_policy_if_successful(const struct init_policy_generator *policy, struct err *err)
 {
     if (policy->start_error != 0) {
-        err_set(err, policy->start_error, "cannot run %s --policy: %s", policy->program,
+        err_set(err, policy->start_error, "cannot run %s --policy: %s", policy->reghad_path,
                 strerror(policy->start_error));
         return 1;
     }
@@ -48,32 +48,32 @@ static int evaluate_result(const struct init_policy *policy, struct err *err)
         return 1;
     }
     if (WEXITSTATUS(policy->wait_status) != 0) {
-        err_set(err, EINVAL, "reghad refused the configuration %s", policy->config);
+        err_set(err, EINVAL, "reghad refused the configuration %s", policy->config_path);
         return WEXITSTATUS(policy->wait_status);
     }
-    if (policy->used_bytes == INIT_POLICY_BYTES) {
-        err_set(err, EFBIG, "the local policy is longer than %d bytes", INIT_POLICY_BYTES);
+    if (policy->used_bytes == INIT_POLICY_BYTES_MAX) {
+        err_set(err, EFBIG, "the local policy is longer than %d bytes", INIT_POLICY_BYTES_MAX);
         return 1;
     }
-    return replace_file(policy, err) < 0 ? 1 : 0;
+    return replace_policy_file(policy, err) < 0 ? 1 : 0;
 }
 
 /* Saves the policy and calls done(), once reghad has exited and its output pipe is closed. */
-static void finish_if_done(struct init_policy *policy, struct monotime now)
+static void finish_if_done(struct init_policy_generator *policy, struct monotime now)
 {
     struct err err;
 
     if (init_policy_is_running(policy))
         return;
-    loop_timer_cancel(policy->loop, &policy->deadline);
-    const int status = evaluate_result(policy, &err);
+    loop_timer_cancel(policy->loop, &policy->timeout_timer);
+    const int status = save_policy_if_successful(policy, &err);
     if (status != 0)
         log_err("the launcher's local policy was not written", "reason=\"%s\" status=%d", err.text,
                 status);
-    policy->done(policy->owner, status, now);
+    policy->on_done(policy->owner, status, now);
 }
 
-static void close_output(struct init_policy *policy)
+static void close_output(struct init_policy_generator *policy)
 {
     loop_io_stop(policy->loop, &policy->output);
     close(policy->output.fd);
@@ -82,24 +82,24 @@ static void close_output(struct init_policy *policy)
 
 static void handle_output(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct init_policy *policy = io->owner;
+    struct init_policy_generator *policy = io->owner;
 
     (void)events;
     const ssize_t read_bytes =
-        read(io->fd, policy->text + policy->used_bytes, INIT_POLICY_BYTES - policy->used_bytes);
+        read(io->fd, policy->text + policy->used_bytes, INIT_POLICY_BYTES_MAX - policy->used_bytes);
     if (read_bytes < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (read_bytes > 0)
         policy->used_bytes += (size_t)read_bytes;
-    if (read_bytes > 0 && policy->used_bytes < INIT_POLICY_BYTES)
+    if (read_bytes > 0 && policy->used_bytes < INIT_POLICY_BYTES_MAX)
         return;
     close_output(policy);
     finish_if_done(policy, now);
 }
 
-static void handle_deadline(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
-    struct init_policy *policy = timer->owner;
+    struct init_policy_generator *policy = timer->owner;
 
     if (policy->start_error == 0)
         log_warning("reghad --policy takes too long and is killed", "pid=%d", (int)policy->pid);
@@ -110,17 +110,18 @@ static void handle_deadline(struct loop_timer *timer, struct monotime now)
     finish_if_done(policy, now);
 }
 
-static int run_reghad(struct init_policy *policy, bool is_quiet)
+static int run_reghad(struct init_policy_generator *policy, bool discard_stderr)
 {
     char name[] = "reghad";
     char option[] = "--policy";
     char config_option[] = "-c";
-    char *const argv[] = {name, option, config_option, policy->config, NULL};
+    char *const argv[] = {name, option, config_option, policy->config_path, NULL};
     int pipe_fds[2];
 
     if (pipe2(pipe_fds, O_CLOEXEC) < 0)
         return -errno;
-    const struct init_spawn spawn = {policy->program, argv, pipe_fds[1], is_quiet, NULL};
+    const struct init_spawn_params spawn = {policy->reghad_path, argv, pipe_fds[1], discard_stderr,
+                                            NULL};
     int r = init_spawn_start(&spawn, &policy->pid);
     close(pipe_fds[1]);
     policy->output.fd = pipe_fds[0];
@@ -137,22 +138,24 @@ static int run_reghad(struct init_policy *policy, bool is_quiet)
     return r;
 }
 
-void init_policy_start(struct init_policy *policy, bool is_quiet, struct monotime now)
+void init_policy_start(struct init_policy_generator *policy, bool discard_stderr,
+                       struct monotime now)
 {
     policy->used_bytes = 0;
     policy->pid = 0;
     policy->output =
         (struct loop_io){.name = "policy", .fd = -1, .handler = handle_output, .owner = policy};
-    if (policy->deadline.name != NULL) /* An earlier start failed and has not been reported yet. */
-        loop_timer_cancel(policy->loop, &policy->deadline);
-    loop_timer_init(&policy->deadline, "policy", handle_deadline, policy);
+    if (policy->timeout_timer.name !=
+        NULL) /* An earlier start failed and has not been reported yet. */
+        loop_timer_cancel(policy->loop, &policy->timeout_timer);
+    loop_timer_init(&policy->timeout_timer, "policy", handle_timeout, policy);
     /* A failed start is reported like an exit: from the event loop, through done(). */
-    policy->start_error = -run_reghad(policy, is_quiet);
-    (void)loop_timer_set(policy->loop, &policy->deadline,
-                         policy->start_error == 0 ? monotime_add(now, DEADLINE_NS) : now);
+    policy->start_error = -run_reghad(policy, discard_stderr);
+    (void)loop_timer_set(policy->loop, &policy->timeout_timer,
+                         policy->start_error == 0 ? monotime_add(now, GENERATION_TIMEOUT_NS) : now);
 }
 
-bool init_policy_handle_exit(struct init_policy *policy, pid_t pid, int wait_status,
+bool init_policy_handle_exit(struct init_policy_generator *policy, pid_t pid, int wait_status,
                              struct monotime now)
 {
     if (policy->pid == 0 || pid != policy->pid)

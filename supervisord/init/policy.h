@@ -12,42 +12,43 @@
 
 #include "base/loop.h"
 
-#define INIT_POLICY_PATH  "/run/regha/policy"
-#define INIT_POLICY_BYTES (64 * 1024)
+#define INIT_POLICY_PATH      "/run/regha/policy"
+#define INIT_POLICY_BYTES_MAX (64 * 1024)
 
-struct init_policy {
+struct init_policy_generator {
     struct loop *loop;
-    const char *program; /* Path of reghad. */
-    char *config;
+    const char *reghad_path; /* Path of reghad. */
+    char *config_path;
     const char *path; /* Path of the file to write. */
     void *owner;
     /*
      * Called when reghad has finished. `status` is reghad's exit status, or 1 if reghad could not
      * be run or its output could not be saved.
      */
-    void (*done)(void *owner, int status, struct monotime now);
+    void (*on_done)(void *owner, int status, struct monotime now);
     int start_error; /* errno from starting reghad; 0 if it started. */
     pid_t pid;       /* 0 while not running. */
     int wait_status; /* Status from waitpid(2). */
     struct loop_io output;
-    struct loop_timer deadline;
+    struct loop_timer timeout_timer;
     size_t used_bytes;
-    char text[INIT_POLICY_BYTES];
+    char text[INIT_POLICY_BYTES_MAX];
 };
 
 /*
  * Starts reghad; done() is called once, later. `is_quiet` suppresses reghad's error output, because
  * the running reghad logs the same errors.
  */
-void init_policy_start(struct init_policy *policy, bool is_quiet, struct monotime now);
+void init_policy_start(struct init_policy_generator *policy, bool discard_stderr,
+                       struct monotime now);
 
-static inline bool init_policy_is_running(const struct init_policy *policy)
+static inline bool init_policy_is_running(const struct init_policy_generator *policy)
 {
-    return policy->program != NULL && (policy->pid != 0 || policy->output.watch != NULL);
+    return policy->reghad_path != NULL && (policy->pid != 0 || policy->output.watch != NULL);
 }
 
 /* Handles the exit of child `pid`. Returns true if the child was the `reghad --policy` process. */
-bool init_policy_handle_exit(struct init_policy *policy, pid_t pid, int wait_status,
+bool init_policy_handle_exit(struct init_policy_generator *policy, pid_t pid, int wait_status,
                              struct monotime now);
 
 #endif

@@ -38,7 +38,8 @@ static void handle_restart_timer(struct loop_timer *timer, struct monotime now)
 
 static void schedule_restart(struct init_program *program, struct monotime now)
 {
-    const int64_t wait_ns = init_restart_next_delay_ns(&program->restart, program->started_at, now);
+    const int64_t wait_ns =
+        init_restart_next_delay_ns(&program->restart_backoff, program->started_at, now);
 
     loop_timer_init(&program->restart_timer, program->name, handle_restart_timer, program);
     if (wait_ns > 0)
@@ -50,7 +51,8 @@ static void schedule_restart(struct init_program *program, struct monotime now)
 
 void init_program_start(struct init_program *program, struct monotime now)
 {
-    const struct init_spawn spawn = {program->path, program->argv, -1, false, program->extra_env};
+    const struct init_spawn_params spawn = {program->path, program->argv, -1, false,
+                                            program->extra_env};
     const int r = init_spawn_start(&spawn, &program->pid);
 
     program->is_misconfigured = false;
@@ -68,7 +70,7 @@ void init_program_start(struct init_program *program, struct monotime now)
              (int)program->pid, program->start_count);
 }
 
-void init_program_kill(const struct init_program *program, int signo)
+void init_program_send_signal(const struct init_program *program, int signo)
 {
     if (program->pid != 0)
         (void)kill(program->pid, signo);

@@ -39,7 +39,7 @@ struct init_program {
      */
     bool is_misconfigured;
     struct monotime started_at;
-    struct init_restart restart;
+    struct init_restart_backoff restart_backoff;
     struct loop_timer restart_timer;
 };
 
@@ -47,7 +47,7 @@ struct init_program {
 void init_program_start(struct init_program *program, struct monotime now);
 
 /* Sends a signal, if the program is running. */
-void init_program_kill(const struct init_program *program, int signo);
+void init_program_send_signal(const struct init_program *program, int signo);
 
 /*
  * Logs the program's exit and schedules its restart, unless it is misconfigured or `is_stopping` is

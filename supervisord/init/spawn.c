@@ -12,7 +12,7 @@
 
 #include "base/macro.h"
 
-static bool is_manager_variable(const char *variable)
+static bool is_service_manager_variable(const char *variable)
 {
     static const char *const prefixes[] = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_",
                                            "INVOCATION_ID="};
@@ -36,25 +36,26 @@ static char **build_child_environment(char *extra_env)
         count++;
     char **list = calloc(count + 2, sizeof(*list));
     for (size_t i = 0; list != NULL && i < count; i++)
-        if (!is_manager_variable(environ[i]))
+        if (!is_service_manager_variable(environ[i]))
             list[kept_count++] = environ[i];
     if (list != NULL && extra_env != NULL)
         list[kept_count++] = extra_env;
     return list;
 }
 
-static int set_actions(posix_spawn_file_actions_t *actions, const struct init_spawn *spawn)
+static int set_file_actions(posix_spawn_file_actions_t *actions,
+                            const struct init_spawn_params *spawn)
 {
     int r = 0;
 
     if (spawn->stdout_fd >= 0)
         r = posix_spawn_file_actions_adddup2(actions, spawn->stdout_fd, STDOUT_FILENO);
-    if (r == 0 && spawn->is_quiet)
+    if (r == 0 && spawn->discard_stderr)
         r = posix_spawn_file_actions_addopen(actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
     return r;
 }
 
-static void set_attributes(posix_spawnattr_t *attributes)
+static void set_spawn_attributes(posix_spawnattr_t *attributes)
 {
     sigset_t all_signals;
     sigset_t no_signals;
@@ -68,7 +69,7 @@ static void set_attributes(posix_spawnattr_t *attributes)
                                              POSIX_SPAWN_SETPGROUP);
 }
 
-int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid)
+int init_spawn_start(const struct init_spawn_params *spawn, pid_t *ret_pid)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -83,8 +84,8 @@ int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid)
     }
     r = posix_spawnattr_init(&attributes);
     if (r == 0) {
-        set_attributes(&attributes);
-        r = set_actions(&actions, spawn);
+        set_spawn_attributes(&attributes);
+        r = set_file_actions(&actions, spawn);
         if (r == 0)
             r = posix_spawn(ret_pid, spawn->path, &actions, &attributes, spawn->argv, environment);
         posix_spawnattr_destroy(&attributes);

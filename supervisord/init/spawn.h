@@ -8,13 +8,13 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-struct init_spawn {
+struct init_spawn_params {
     const char *path;
     char *const *argv;
     /* Descriptor for the child's stdout; with -1 the child inherits regha-init's stdout. */
     int stdout_fd;
-    bool is_quiet;   /* Redirect stderr to /dev/null. */
-    char *extra_env; /* An extra environment variable, "NAME=value", or NULL. */
+    bool discard_stderr; /* Redirect stderr to /dev/null. */
+    char *extra_env;     /* An extra environment variable, "NAME=value", or NULL. */
 };
 
 /*
@@ -22,6 +22,6 @@ struct init_spawn {
  * the stop order. The child does not inherit the service manager's variables (NOTIFY_SOCKET,
  * WATCHDOG_*, LISTEN_*). Returns 0 or a negative errno.
  */
-int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid);
+int init_spawn_start(const struct init_spawn_params *spawn, pid_t *ret_pid);
 
 #endif

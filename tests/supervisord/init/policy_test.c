@@ -13,7 +13,7 @@
 
 struct fixture {
     struct loop *loop;
-    struct init_policy policy;
+    struct init_policy_generator policy;
     struct loop_timer stop_timer;
     int done_count, status;
 };
@@ -48,12 +48,12 @@ static void double_start_reports_one_failure(void **unused)
 
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
-    fixture->policy = (struct init_policy){.loop = fixture->loop,
-                                           .program = "/nowhere/reghad",
-                                           .config = config,
-                                           .path = "/nowhere/policy",
-                                           .owner = fixture,
-                                           .done = handle_done};
+    fixture->policy = (struct init_policy_generator){.loop = fixture->loop,
+                                                     .reghad_path = "/nowhere/reghad",
+                                                     .config_path = config,
+                                                     .path = "/nowhere/policy",
+                                                     .owner = fixture,
+                                                     .on_done = handle_done};
     loop_timer_init(&fixture->stop_timer, "later", handle_stop_timer, fixture);
     init_policy_start(&fixture->policy, true, now);
     init_policy_start(&fixture->policy, true, now);

@@ -36,7 +36,7 @@ static void restart_delay_backs_off_and_resets(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
-        struct init_restart restart = {row->exits_before};
+        struct init_restart_backoff restart = {row->exits_before};
 
         const int64_t wait_ns =
             init_restart_next_delay_ns(&restart, started, monotime_add(started, row->uptime_ns));

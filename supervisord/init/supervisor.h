@@ -6,8 +6,8 @@
  * next, and releases its virtual IP addresses while regha-net is still running. Then the remaining
  * programs stop, and finally any processes that they left behind.
  */
-#ifndef SUPERVISORD_INIT_TREE_H
-#define SUPERVISORD_INIT_TREE_H
+#ifndef SUPERVISORD_INIT_SUPERVISOR_H
+#define SUPERVISORD_INIT_SUPERVISOR_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,44 +17,44 @@
 #include "supervisord/init/policy.h"
 #include "supervisord/init/program.h"
 
-#define INIT_TREE_PROGRAMS 4
+#define INIT_PROGRAM_COUNT 4
 
-struct init_tree_params {
+struct init_supervisor_params {
     char *dir;    /* Directory of the programs. */
     char *config; /* Absolute path of regha.conf. */
     char *log_level;
     /* Which programs to run; indexed like init_tree_name(). */
-    bool is_selected[INIT_TREE_PROGRAMS];
+    bool is_selected[INIT_PROGRAM_COUNT];
     int pidfile_fd; /* Returned by init_pidfile_open(). */
 };
 
-struct init_tree {
+struct init_supervisor {
     struct loop *loop;
     struct systemd_notifier service;
-    struct init_program programs[INIT_TREE_PROGRAMS];
-    bool is_selected[INIT_TREE_PROGRAMS];
-    struct init_policy policy;
+    struct init_program programs[INIT_PROGRAM_COUNT];
+    bool is_selected[INIT_PROGRAM_COUNT];
+    struct init_policy_generator policy;
     char reghad_path[PATH_MAX];
     int pidfile_fd; /* See pidfile.h. */
-    pid_t recorded_pids[INIT_TREE_PROGRAMS];
+    pid_t recorded_pids[INIT_PROGRAM_COUNT];
     bool is_started;
     /* A reload was requested while the launcher's policy file was still being written. */
-    bool must_reload;
+    bool is_reload_pending;
     bool is_stopping;
     bool has_sent_sigkill; /* SIGKILL was sent in the current stop phase. */
     int stop_phase;
-    int status; /* Exit status of regha-init. */
+    int exit_status; /* Exit status of regha-init. */
     struct loop_timer stop_timer;
 };
 
 /* Returns the name of a program in start order ("regha-net" first), or NULL past the last. */
-const char *init_tree_name(size_t program_index);
+const char *init_supervisor_program_name(size_t program_index);
 
 /*
  * Locates the programs, installs the signal handler and begins startup. Returns 0 or a negative
  * errno.
  */
-int init_tree_start(struct init_tree *tree, struct loop *loop,
-                    const struct init_tree_params *params, struct err *err);
+int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
+                          const struct init_supervisor_params *params, struct err *err);
 
 #endif
