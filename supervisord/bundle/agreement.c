@@ -72,8 +72,8 @@ struct blob *agreement_find_bundle(const struct agreement *agreement, const char
 static void apply_saved_state(struct agreement *agreement,
                               const struct bundle_store_state *saved_state)
 {
-    struct bundle_order *order = &agreement->state.order;
-    struct bundle_order_report *saved_report = &order->reports[order->self_index];
+    struct bundle_consensus *order = &agreement->state.consensus;
+    struct bundle_consensus_report *saved_report = &order->reports[order->self_index];
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
     *saved_report = saved_state->own_report;
@@ -87,13 +87,14 @@ static void handle_save_result(void *owner, int result, struct monotime now)
 {
     struct agreement *agreement = owner;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
+    const struct bundle_consensus_report *saved_report =
+        &state->consensus.reports[state->consensus.self_index];
     char previous_message[sizeof(agreement->disk_error_message)];
 
     agreement->is_dirty = true;
     agreement->disk_error = result;
     state->is_saving = false;
-    state->is_disk_broken = result < 0;
+    state->has_save_failed = result < 0;
     memcpy(previous_message, agreement->disk_error_message, sizeof(previous_message));
     agreement->disk_error_message[0] = '\0';
     if (result == 0) {
@@ -106,18 +107,18 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     if (strcmp(previous_message, agreement->disk_error_message) != 0)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_error_message);
     /* A vote that is not on disk does not count as cast. */
-    state->own_report.acknowledged =
-        saved_report->acknowledged.generation > state->own_report.current.generation
-            ? saved_report->acknowledged
+    state->own_report.last_vote =
+        saved_report->last_vote.generation > state->own_report.current.generation
+            ? saved_report->last_vote
             : state->own_report.current;
     state->own_report.lacks_vote_record = saved_report->lacks_vote_record;
-    state->own_report.vote_floor = saved_report->vote_floor;
-    state->retry_at = monotime_add(now, BUNDLE_STEP_RETRY_NS);
+    state->own_report.vote_generation_floor = saved_report->vote_generation_floor;
+    state->retry_at = monotime_add(now, BUNDLE_STEP_RETRY_DELAY_NS);
 }
 
 static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 {
-    const struct bundle_order_version *current = &state->own_report.current;
+    const struct bundle_consensus_version *current = &state->own_report.current;
 
     /* A bundle that was damaged on disk and fetched again is already in the history. */
     if (current->generation == 0 ||
@@ -135,7 +136,8 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
+    const struct bundle_consensus_report *saved_report =
+        &state->consensus.reports[state->consensus.self_index];
     const struct world_bundle *bundle_status = &agreement->registry->bundle;
     struct bundle_store_write_job *job = &agreement->store.job;
 
@@ -144,11 +146,11 @@ void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
     memcpy(job->state.history, bundle_status->history, sizeof(bundle_status->history));
     add_to_history(&job->state, agreement->bundles->world->wall_ns);
     job->bundles[0] =
-        bundle_order_is_same_version(&saved_report->acknowledged, &state->own_report.acknowledged)
+        bundle_consensus_is_same_version(&saved_report->last_vote, &state->own_report.last_vote)
             ? NULL
-            : agreement_find_bundle(agreement, state->own_report.acknowledged.digest);
+            : agreement_find_bundle(agreement, state->own_report.last_vote.digest);
     job->bundles[1] =
-        bundle_order_is_same_version(&saved_report->current, &state->own_report.current)
+        bundle_consensus_is_same_version(&saved_report->current, &state->own_report.current)
             ? NULL
             : agreement_find_bundle(agreement, state->own_report.current.digest);
     state->is_saving = true;
@@ -159,7 +161,7 @@ void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
 
 /* Reads a stored bundle. A damaged one is ignored and later fetched again from another node. */
 static struct blob *read_bundle(struct agreement *agreement,
-                                const struct bundle_order_version *version, struct monotime now)
+                                const struct bundle_consensus_version *version, struct monotime now)
 {
     struct err err;
 
@@ -177,7 +179,7 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
                               struct monotime now)
 {
     struct bundle_store_state *saved = &agreement->store.job.state;
-    struct bundle_order_report *saved_report = &saved->own_report;
+    struct bundle_consensus_report *saved_report = &saved->own_report;
     struct err err;
 
     agreement->bundles = bundles;
@@ -193,16 +195,16 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
          * Without a valid state file, this node's past votes are unknown. A fallback copy shows at
          * most which bundle was current.
          */
-        saved_report->acknowledged = (struct bundle_order_version){.generation = 0};
+        saved_report->last_vote = (struct bundle_consensus_version){.generation = 0};
         saved_report->lacks_vote_record = true;
-        randombytes_buf(&saved_report->store_id, sizeof(saved_report->store_id));
-        saved_report->store_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
+        randombytes_buf(&saved_report->vote_record_id, sizeof(saved_report->vote_record_id));
+        saved_report->vote_record_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
     }
-    if (strcmp(saved_report->acknowledged.digest, saved_report->current.digest) != 0)
-        agreement->voted_bundle = read_bundle(agreement, &saved_report->acknowledged, now);
+    if (strcmp(saved_report->last_vote.digest, saved_report->current.digest) != 0)
+        agreement->voted_bundle = read_bundle(agreement, &saved_report->last_vote, now);
     agreement->current_bundle = read_bundle(agreement, &saved_report->current, now);
     if (!agreement->current_bundle)
-        saved_report->current = (struct bundle_order_version){.generation = 0};
+        saved_report->current = (struct bundle_consensus_version){.generation = 0};
     apply_saved_state(agreement, saved);
     agreement->state.own_report = *saved_report;
 }
@@ -215,22 +217,22 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
  */
 static void record_superseded_files(struct agreement *agreement)
 {
-    struct bundle_order_report *own_report = &agreement->state.own_report;
+    struct bundle_consensus_report *own_report = &agreement->state.own_report;
 
     if (own_report->files_digest[0] == '\0')
         return;
     if (agreement->must_record_superseded_files)
-        memcpy(own_report->replaced_files_digest, own_report->files_digest,
+        memcpy(own_report->superseded_files_digest, own_report->files_digest,
                sizeof(own_report->files_digest));
     agreement->must_record_superseded_files = false;
-    if (strcmp(own_report->replaced_files_digest, own_report->files_digest) != 0 ||
+    if (strcmp(own_report->superseded_files_digest, own_report->files_digest) != 0 ||
         strcmp(own_report->current.digest, own_report->files_digest) == 0)
-        memset(own_report->replaced_files_digest, 0, sizeof(own_report->replaced_files_digest));
+        memset(own_report->superseded_files_digest, 0, sizeof(own_report->superseded_files_digest));
 }
 
 void agreement_set_local_bundle(struct agreement *agreement, struct blob *files)
 {
-    struct bundle_order *order = &agreement->state.order;
+    struct bundle_consensus *order = &agreement->state.consensus;
 
     blob_replace_ref(&agreement->local_bundle, files);
     memcpy(agreement->state.own_report.files_digest, files->digest, sizeof(files->digest));
@@ -240,29 +242,29 @@ void agreement_set_local_bundle(struct agreement *agreement, struct blob *files)
 }
 
 void agreement_vote_for_bundle(struct agreement *agreement,
-                               const struct bundle_order_version *version, struct blob *blob)
+                               const struct bundle_consensus_version *version, struct blob *blob)
 {
-    agreement->state.own_report.acknowledged = *version;
+    agreement->state.own_report.last_vote = *version;
     blob_replace_ref(&agreement->voted_bundle, blob);
     agreement->is_dirty = true;
 }
 
 void agreement_commit_bundle(struct agreement *agreement,
-                             const struct bundle_order_version *version, struct blob *blob,
+                             const struct bundle_consensus_version *version, struct blob *blob,
                              struct monotime now)
 {
-    struct bundle_order_report *own_report = &agreement->state.own_report;
+    struct bundle_consensus_report *own_report = &agreement->state.own_report;
 
     if (version->generation <= own_report->current.generation)
         return;
     agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
                   (unsigned long long)version->generation, version->digest);
-    own_report->trial = bundle_order_is_same_version(&agreement->state.ballot.version, version)
+    own_report->trial = bundle_consensus_is_same_version(&agreement->state.ballot.version, version)
                             ? agreement->state.proposed_trial
-                            : bundle_trial_guess(own_report, version);
+                            : bundle_trial_guess_state(own_report, version);
     own_report->current = *version;
     blob_replace_ref(&agreement->current_bundle, blob);
-    if (version->generation > own_report->acknowledged.generation)
+    if (version->generation > own_report->last_vote.generation)
         agreement_vote_for_bundle(agreement, version, blob);
     agreement->must_record_superseded_files = true;
     record_superseded_files(agreement);
@@ -274,24 +276,24 @@ void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, s
     agreement_log(agreement, LOG_LEVEL_INFO, now, "votes from now on, beyond generation %llu",
                   (unsigned long long)vote_floor);
     agreement->state.own_report.lacks_vote_record = false;
-    agreement->state.own_report.vote_floor = vote_floor;
+    agreement->state.own_report.vote_generation_floor = vote_floor;
     agreement->is_dirty = true;
 }
 
 /* Proposals. */
 
 void agreement_begin_proposal(struct agreement *agreement,
-                              const struct bundle_order_version *version, struct blob *blob,
+                              const struct bundle_consensus_version *version, struct blob *blob,
                               uid_t uid, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
     const unsigned long long generation = version->generation;
 
-    bundle_order_begin_ballot(&state->ballot, state->order.node_count, version);
+    bundle_consensus_begin_ballot(&state->ballot, state->consensus.node_count, version);
     state->is_proposing = true;
-    state->is_offered = false;
-    state->deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
+    state->is_offer_sent = false;
+    state->proposal_deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
     agreement->proposer_uid = uid == AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
     agreement->last_refusal_reason[0] = '\0';
     agreement->is_dirty = true;
@@ -305,7 +307,7 @@ void agreement_begin_proposal(struct agreement *agreement,
         agreement_log(agreement, LOG_LEVEL_INFO, now,
                       "generation %llu is offered to all nodes: %.12s", generation,
                       version->digest);
-    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_VOTE_YES)
+    if (bundle_step_check_offer(state, version) == BUNDLE_CONSENSUS_VOTE_YES)
         agreement_vote_for_bundle(agreement, version, blob);
 }
 
@@ -317,7 +319,7 @@ void agreement_end_proposal(struct agreement *agreement, bool succeeded, const c
     const bool is_repeat = strcmp(attempt->message, message) == 0;
 
     agreement->state.is_proposing = false;
-    agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_NS);
+    agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
     agreement->is_dirty = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;

@@ -67,7 +67,7 @@ struct agreement {
     /* ID of the peer request that carried state.offer and still awaits our vote. */
     uint64_t offer_request_id;
     /* The last version offered by a peer that was logged. Prevents duplicate log lines. */
-    struct bundle_order_version logged_offer;
+    struct bundle_consensus_version logged_offer;
     int logged_offer_result; /* Our reply to logged_offer. */
     uid_t proposer_uid;      /* User who requested our proposal. */
     char last_refusal_reason
@@ -104,9 +104,9 @@ void agreement_set_local_bundle(struct agreement *agreement, struct blob *files)
  * makes a version current after a majority has voted for it.
  */
 void agreement_vote_for_bundle(struct agreement *agreement,
-                               const struct bundle_order_version *version, struct blob *blob);
+                               const struct bundle_consensus_version *version, struct blob *blob);
 void agreement_commit_bundle(struct agreement *agreement,
-                             const struct bundle_order_version *version, struct blob *blob,
+                             const struct bundle_consensus_version *version, struct blob *blob,
                              struct monotime now);
 
 /*
@@ -117,7 +117,7 @@ void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, s
 
 /* Begin and end a proposal to make a version current. */
 void agreement_begin_proposal(struct agreement *agreement,
-                              const struct bundle_order_version *version, struct blob *blob,
+                              const struct bundle_consensus_version *version, struct blob *blob,
                               uid_t uid, struct monotime now);
 void agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
                             struct monotime now);

@@ -39,8 +39,9 @@ static void set_peer_reachable(struct bundles *bundles, size_t node, bool is_rea
     for (size_t i = 0; i < world->registry_count; i++) {
         struct agreement *agreement = world->registries[i]->agreement;
 
-        agreement->is_dirty |= agreement->state.order.reports[node].is_reachable != is_reachable;
-        agreement->state.order.reports[node].is_reachable = is_reachable;
+        agreement->is_dirty |=
+            agreement->state.consensus.reports[node].is_reachable != is_reachable;
+        agreement->state.consensus.reports[node].is_reachable = is_reachable;
     }
 }
 
@@ -53,13 +54,13 @@ static void apply_peer_reports(struct bundles *bundles, size_t node,
 
         if (!agreement)
             continue;
-        struct bundle_order_report *report = &agreement->state.order.reports[node];
-        const bool has_files = report->has_files;
+        struct bundle_consensus_report *report = &agreement->state.consensus.reports[node];
+        const bool has_files = report->has_config_files;
         *report = peer_entry->report;
         report->is_reachable = true;
-        report->has_files = has_files;
-        report->knows_our_store_id =
-            peer_entry->requester_vote_record_id == agreement->state.own_report.store_id;
+        report->has_config_files = has_files;
+        report->has_our_vote_record_id =
+            peer_entry->requester_vote_record_id == agreement->state.own_report.vote_record_id;
         agreement->is_dirty = true;
     }
 }
@@ -141,17 +142,17 @@ static void poll_peer_states(struct bundles *bundles, struct monotime now)
 struct request_context {
     struct bundles *bundles;
     char name[REGISTRY_NAME_BYTES];
-    struct bundle_order_version version;
+    struct bundle_consensus_version version;
 };
 
 /* Sends a request about `version` to `request->node`. For an offer, `blob` is appended. */
 static bool send_version_request(const struct agreement *agreement,
-                                 const struct bundle_order_version *version,
+                                 const struct bundle_consensus_version *version,
                                  const struct blob *blob, struct outgoing_request *request)
 {
     const struct bundles *bundles = agreement->bundles;
     struct bundle_message_version message = {
-        .version = *version, .vote_record_id = agreement->state.own_report.store_id};
+        .version = *version, .vote_record_id = agreement->state.own_report.vote_record_id};
     struct request_context *request_context = calloc(1, sizeof(*request_context));
     const size_t blob_bytes = blob ? blob->length_bytes : 0;
     uint8_t *body = malloc(BUNDLE_MESSAGE_VERSION_BYTES + blob_bytes);
@@ -184,7 +185,7 @@ static bool send_version_request(const struct agreement *agreement,
  * gone.
  */
 static struct agreement *release_request_context(struct request_context *request_context,
-                                                 struct bundle_order_version *ret_version)
+                                                 struct bundle_consensus_version *ret_version)
 {
     struct agreement *agreement =
         agreement_find_by_registry(request_context->bundles, request_context->name);
@@ -196,27 +197,27 @@ static struct agreement *release_request_context(struct request_context *request
 
 static void handle_vote_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
-    struct bundle_order_version version;
+    struct bundle_consensus_version version;
     struct agreement *agreement = release_request_context(owner, &version);
-    const bool is_yes_vote =
-        reply->result == BUNDLE_ORDER_VOTE_YES || reply->result == BUNDLE_ORDER_VOTE_DUPLICATE;
+    const bool is_yes_vote = reply->result == BUNDLE_CONSENSUS_VOTE_YES ||
+                             reply->result == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 
     (void)now;
     if (!agreement || !agreement->state.is_proposing ||
         reply->node >= agreement->state.ballot.node_count ||
-        !bundle_order_is_same_version(&agreement->state.ballot.version, &version))
+        !bundle_consensus_is_same_version(&agreement->state.ballot.version, &version))
         return;
-    struct bundle_order_report *report = &agreement->state.order.reports[reply->node];
+    struct bundle_consensus_report *report = &agreement->state.consensus.reports[reply->node];
     if (!is_yes_vote)
         snprintf(agreement->last_refusal_reason, sizeof(agreement->last_refusal_reason), "%s: %s",
                  agreement->bundles->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
-                 : reply->result < BUNDLE_ORDER_VOTE_COUNT
-                     ? bundle_order_vote_text((enum bundle_order_vote)reply->result)
+                 : reply->result < BUNDLE_CONSENSUS_VOTE_COUNT
+                     ? bundle_consensus_vote_text((enum bundle_consensus_vote)reply->result)
                      : "refuses it");
-    else if (version.generation > report->acknowledged.generation)
-        report->acknowledged = version;
-    bundle_order_record_vote(&agreement->state.ballot, reply->node, is_yes_vote);
+    else if (version.generation > report->last_vote.generation)
+        report->last_vote = version;
+    bundle_consensus_record_vote(&agreement->state.ballot, reply->node, is_yes_vote);
     agreement->is_dirty = true;
 }
 
@@ -230,18 +231,18 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
     const struct blob *blob = agreement_find_bundle(agreement, state->ballot.version.digest);
 
     (void)now; /* The proposal has its own deadline. */
-    state->is_offered = true;
-    bundle_order_record_vote(&state->ballot, state->order.self_index, true);
-    for (size_t node = 0; node < state->order.node_count; node++) {
+    state->is_offer_sent = true;
+    bundle_consensus_record_vote(&state->ballot, state->consensus.self_index, true);
+    for (size_t node = 0; node < state->consensus.node_count; node++) {
         struct outgoing_request request = {.node = node,
                                            .type = REQUEST_TYPE_BUNDLE_OFFER,
                                            .uid = agreement->proposer_uid,
-                                           .deadline = state->deadline,
+                                           .deadline = state->proposal_deadline,
                                            .on_reply = handle_vote_reply};
 
-        if (node != state->order.self_index &&
+        if (node != state->consensus.self_index &&
             (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
-            bundle_order_record_vote(&state->ballot, node, false);
+            bundle_consensus_record_vote(&state->ballot, node, false);
     }
 }
 
@@ -256,24 +257,24 @@ static void handle_commit_reply(void *owner, const struct request_reply *reply, 
  * Notifies all nodes that `version` is current. A node that misses the notification catches up at
  * its next poll.
  */
-static void send_commit(struct agreement *agreement, const struct bundle_order_version *version,
+static void send_commit(struct agreement *agreement, const struct bundle_consensus_version *version,
                         struct monotime now)
 {
-    for (size_t node = 0; node < agreement->state.order.node_count; node++) {
+    for (size_t node = 0; node < agreement->state.consensus.node_count; node++) {
         struct outgoing_request request = {.node = node,
                                            .type = REQUEST_TYPE_BUNDLE_COMMIT,
                                            .uid = getuid(),
                                            .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
                                            .on_reply = handle_commit_reply};
 
-        if (node != agreement->state.order.self_index)
+        if (node != agreement->state.consensus.self_index)
             (void)send_version_request(agreement, version, NULL, &request);
     }
 }
 
 static void handle_fetch_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
-    struct bundle_order_version version;
+    struct bundle_consensus_version version;
     struct agreement *agreement = release_request_context(owner, &version);
     struct bundle bundle;
 
@@ -291,10 +292,10 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
     blob_unref(blob);
 }
 
-static bool peer_has_bundle(const struct bundle_order_report *report, const char *digest)
+static bool peer_has_bundle(const struct bundle_consensus_report *report, const char *digest)
 {
     return report->is_reachable && (strcmp(report->current.digest, digest) == 0 ||
-                                    strcmp(report->acknowledged.digest, digest) == 0 ||
+                                    strcmp(report->last_vote.digest, digest) == 0 ||
                                     strcmp(report->files_digest, digest) == 0);
 }
 
@@ -302,13 +303,14 @@ static bool peer_has_bundle(const struct bundle_order_report *report, const char
  * Fetches the content of `version` from a node that reports having it. Nodes are tried in rotation,
  * because a node may have lost its copy.
  */
-static void fetch_bundle(struct agreement *agreement, const struct bundle_order_version *version,
-                         struct monotime now)
+static void fetch_bundle(struct agreement *agreement,
+                         const struct bundle_consensus_version *version, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
 
-    for (size_t attempt = 0; attempt < state->order.node_count && !state->is_fetching; attempt++) {
-        const size_t node = (agreement->last_fetch_node + 1) % state->order.node_count;
+    for (size_t attempt = 0; attempt < state->consensus.node_count && !state->is_fetching;
+         attempt++) {
+        const size_t node = (agreement->last_fetch_node + 1) % state->consensus.node_count;
         struct outgoing_request request = {.node = node,
                                            .type = REQUEST_TYPE_BUNDLE_FETCH,
                                            .uid = getuid(),
@@ -316,8 +318,8 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
                                            .on_reply = handle_fetch_reply};
 
         agreement->last_fetch_node = node;
-        state->is_fetching = node != state->order.self_index &&
-                             peer_has_bundle(&state->order.reports[node], version->digest) &&
+        state->is_fetching = node != state->consensus.self_index &&
+                             peer_has_bundle(&state->consensus.reports[node], version->digest) &&
                              send_version_request(agreement, version, NULL, &request);
     }
 }
@@ -374,21 +376,21 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
     const struct settings_registry *settings = &registry->settings;
 
     return (struct bundle_step_inputs){
-        .wait_expired = monotime_reached(
+        .majority_wait_expired = monotime_reached(
             monotime_add(bundles->world->started_at, settings->bundle_wait_ns), now),
         .is_standalone = bundles->blocked_reason != NULL,
-        .has_voted_bundle = agreement_find_bundle(
-                                agreement, agreement->state.own_report.acknowledged.digest) != NULL,
+        .is_voted_bundle_stored =
+            agreement_find_bundle(agreement, agreement->state.own_report.last_vote.digest) != NULL,
         .auto_publish = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
-        .should_run = registry->should_run,
-        .running_digest = registry->status.pid != 0 ? registry->status.digest : "",
+        .should_run_registry = registry->should_run,
+        .running_bundle_digest = registry->status.pid != 0 ? registry->status.digest : "",
         .auto_publish_delay_ns = bundles->auto_publish_delay_ns,
         .restart_delay_ns =
             settings->mode == RUN_MODE_ACTIVE_ACTIVE
-                ? (int64_t)agreement->state.order.self_index * settings->start_timeout_ns
+                ? (int64_t)agreement->state.consensus.self_index * settings->start_timeout_ns
                 : 0,
         .trial = bundle_rollback_gather_inputs(agreement, now),
     };
@@ -396,7 +398,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
 
 static void commit_proposal(struct agreement *agreement, struct monotime now)
 {
-    const struct bundle_order_version version = agreement->state.ballot.version;
+    const struct bundle_consensus_version version = agreement->state.ballot.version;
     struct blob *blob = agreement_find_bundle(agreement, version.digest);
 
     if (blob)
@@ -409,19 +411,20 @@ static void abort_proposal(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_step_state *state = &agreement->state;
 
-    agreement_end_proposal(
-        agreement, false,
-        state->is_disk_broken                       ? agreement->disk_error_message
-        : monotime_reached(state->deadline, now)    ? "not enough nodes acknowledged it in time"
-        : agreement->last_refusal_reason[0] != '\0' ? agreement->last_refusal_reason
-                                                    : "too few nodes acknowledged it",
-        now);
+    agreement_end_proposal(agreement, false,
+                           state->has_save_failed ? agreement->disk_error_message
+                           : monotime_reached(state->proposal_deadline, now)
+                               ? "not enough nodes acknowledged it in time"
+                           : agreement->last_refusal_reason[0] != '\0'
+                               ? agreement->last_refusal_reason
+                               : "too few nodes acknowledged it",
+                           now);
 }
 
 static void adopt_cluster_bundle(struct agreement *agreement, struct monotime now)
 {
-    const struct bundle_order_version current =
-        bundle_order_current_version(&agreement->state.order);
+    const struct bundle_consensus_version current =
+        bundle_consensus_current_version(&agreement->state.consensus);
     struct blob *blob = agreement_find_bundle(agreement, current.digest);
 
     if (blob)
@@ -433,11 +436,11 @@ static void adopt_cluster_bundle(struct agreement *agreement, struct monotime no
 static void restart_registry(struct agreement *agreement, struct monotime now)
 {
     struct world_registry *registry = agreement->registry;
-    const struct bundle_order_version *active_version = &agreement->state.active;
+    const struct bundle_consensus_version *active_version = &agreement->state.active_version;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
 
-    agreement->state.restarted_version = *active_version;
+    agreement->state.last_restart_version = *active_version;
     registry->restart_serial++;
     journal_add(agreement->bundles->world, now, &entry, "it runs %.12s, generation %llu is %.12s",
                 registry->status.digest, (unsigned long long)active_version->generation,
@@ -447,11 +450,11 @@ static void restart_registry(struct agreement *agreement, struct monotime now)
 static void propose_bundle(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_version version = bundle_step_version_to_propose(state);
+    const struct bundle_consensus_version version = bundle_step_version_to_propose(state);
     struct blob *blob = agreement_find_bundle(agreement, version.digest);
 
     state->proposed_trial =
-        bundle_trial_begin(&state->own_report, &version, BUNDLE_TRIAL_AUTOMATIC);
+        bundle_trial_begin(&state->own_report, &version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
     if (blob && !bundle_step_needs_rollback(state))
         agreement_begin_proposal(agreement, &version, blob, AGREEMENT_AUTO_PUBLISH_UID, now);
     else
@@ -460,16 +463,20 @@ static void propose_bundle(struct agreement *agreement, struct monotime now)
 
 static void resume_voting(struct agreement *agreement, struct monotime now)
 {
-    agreement_resume_voting(agreement, bundle_step_highest_seen(&agreement->state), now);
+    agreement_resume_voting(agreement, bundle_step_highest_generation(&agreement->state), now);
 }
 
 static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement,
                                                      struct monotime now) = {
-    [BUNDLE_STEP_SAVE] = agreement_save_to_disk, [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
-    [BUNDLE_STEP_OFFER] = send_bundle_offer,     [BUNDLE_STEP_COMMIT] = commit_proposal,
-    [BUNDLE_STEP_ABORT] = abort_proposal,        [BUNDLE_STEP_ADOPT_CURRENT] = adopt_cluster_bundle,
-    [BUNDLE_STEP_RESUME_VOTING] = resume_voting, [BUNDLE_STEP_PROPOSE] = propose_bundle,
-    [BUNDLE_STEP_RESTART] = restart_registry,
+    [BUNDLE_STEP_SAVE_STATE] = agreement_save_to_disk,
+    [BUNDLE_STEP_REPLY_TO_OFFER] = bundle_server_reply_to_offer,
+    [BUNDLE_STEP_SEND_OFFER] = send_bundle_offer,
+    [BUNDLE_STEP_COMMIT] = commit_proposal,
+    [BUNDLE_STEP_ABORT_PROPOSAL] = abort_proposal,
+    [BUNDLE_STEP_ADOPT_CURRENT] = adopt_cluster_bundle,
+    [BUNDLE_STEP_RESUME_VOTING] = resume_voting,
+    [BUNDLE_STEP_PROPOSE] = propose_bundle,
+    [BUNDLE_STEP_RESTART_REGISTRY] = restart_registry,
 };
 
 /*
@@ -479,16 +486,16 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
 static bool update_running_config(const struct agreement *agreement, const char *running_digest)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob = agreement_find_bundle(agreement, state->active.digest);
+    const struct blob *blob = agreement_find_bundle(agreement, state->active_version.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
         blob && (registry->is_config_read
-                     ? strcmp(state->own_report.files_digest, state->active.digest) != 0
+                     ? strcmp(state->own_report.files_digest, state->active_version.digest) != 0
                      : world_has_bad_config(registry));
 
-    return !bundle_step_awaits_restart(state, running_digest) &&
+    return !bundle_step_is_restart_pending(state, running_digest) &&
            facts_set_running(agreement->bundles->registry_cache,
-                             registry->settings.params.config_path, state->active.digest,
+                             registry->settings.params.config_path, state->active_version.digest,
                              use_active_bundle ? blob->bytes : NULL,
                              use_active_bundle ? blob->length_bytes : 0);
 }
@@ -501,16 +508,19 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
 {
     const struct bundle_step_state *state = &agreement->state;
     const struct world_bundle *bundle_status = &agreement->registry->bundle;
-    const bool confirmation_changed = bundle_status->is_confirmed != state->is_confirmed;
+    const bool confirmation_changed =
+        bundle_status->is_confirmed != state->is_confirmed_by_majority;
 
-    if (state->active.generation > 0 && (confirmation_changed || bundle_status->generation == 0))
-        agreement_log(agreement, state->is_confirmed ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
+    if (state->active_version.generation > 0 &&
+        (confirmation_changed || bundle_status->generation == 0))
+        agreement_log(agreement,
+                      state->is_confirmed_by_majority ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
                       "generation %llu is %s by a majority",
-                      (unsigned long long)state->active.generation,
-                      state->is_confirmed ? "confirmed" : "not confirmed");
-    return confirmation_changed || bundle_status->is_ready != state->is_ready ||
-           bundle_status->generation != state->active.generation ||
-           strcmp(bundle_status->digest, state->active.digest) != 0;
+                      (unsigned long long)state->active_version.generation,
+                      state->is_confirmed_by_majority ? "confirmed" : "not confirmed");
+    return confirmation_changed || bundle_status->is_ready != state->is_active_version_known ||
+           bundle_status->generation != state->active_version.generation ||
+           strcmp(bundle_status->digest, state->active_version.digest) != 0;
 }
 
 /*
@@ -531,7 +541,7 @@ static bool has_registry_changed(struct agreement *agreement)
 static void evaluate_agreement(struct agreement *agreement, struct bundles_changes *changes,
                                struct monotime now)
 {
-    const struct bundle_order_trial previous_verification = agreement->state.own_report.trial;
+    const struct bundle_consensus_trial previous_verification = agreement->state.own_report.trial;
     struct bundle_step_inputs inputs = gather_consensus_inputs(agreement, now);
     enum bundle_step step;
     unsigned done_steps_mask = 0;
@@ -546,8 +556,9 @@ static void evaluate_agreement(struct agreement *agreement, struct bundles_chang
     agreement->is_dirty = false;
     agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &inputs, now);
     changes->must_send_goals |= has_active_bundle_changed(agreement, now) ||
-                                ((done_steps_mask >> BUNDLE_STEP_RESTART) & 1) != 0;
-    changes->must_recompute_defaults |= update_running_config(agreement, inputs.running_digest);
+                                ((done_steps_mask >> BUNDLE_STEP_RESTART_REGISTRY) & 1) != 0;
+    changes->must_recompute_defaults |=
+        update_running_config(agreement, inputs.running_bundle_digest);
     bundle_show_update(agreement);
 }
 
@@ -563,7 +574,7 @@ static int64_t poll_interval_ns(const struct bundles *bundles)
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->agreement;
 
-        if (!bundle_order_has_majority(&agreement->state.order))
+        if (!bundle_consensus_has_majority(&agreement->state.consensus))
             return POLL_INTERVAL_FAST_NS;
         is_idle &= bundle_step_is_idle(&agreement->state) && !agreement->delay_reason;
     }
@@ -644,8 +655,8 @@ static bool update_node_digests(struct bundles *bundles)
 /* Discards the other nodes' reports, which are invalid after the node list has changed. */
 static void reset_peer_reports(struct agreement *agreement, size_t self_index, struct monotime now)
 {
-    struct bundle_order *order = &agreement->state.order;
-    struct bundle_order_report own_report = order->reports[order->self_index];
+    struct bundle_consensus *order = &agreement->state.consensus;
+    struct bundle_consensus_report own_report = order->reports[order->self_index];
 
     memset(order, 0, sizeof(*order));
     order->self_index = self_index;
@@ -671,15 +682,15 @@ void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struc
         memset(bundles->peers, 0, sizeof(bundles->peers));
     for (size_t i = 0; i < world->registry_count; i++) {
         struct agreement *agreement = world->registries[i]->agreement;
-        struct bundle_order *order = &agreement->state.order;
+        struct bundle_consensus *order = &agreement->state.consensus;
 
         if (!agreement->bundles)
             agreement_load_from_disk(agreement, bundles, now);
         if (nodes_changed || order->node_count == 0 || order->self_index != self_index)
             reset_peer_reports(agreement, self_index, now);
         for (size_t node = 0; node < order->node_count; node++)
-            order->reports[node].has_files = !world->nodes[node]->settings.witness;
-        agreement->state.own_report.has_files = order->reports[self_index].has_files;
+            order->reports[node].has_config_files = !world->nodes[node]->settings.witness;
+        agreement->state.own_report.has_config_files = order->reports[self_index].has_config_files;
         agreement->is_dirty = true;
     }
     bundles->last_poll_at = (struct monotime){0}; /* Poll immediately. */
@@ -736,7 +747,7 @@ int bundles_send_to_launcher(const struct world_registry *registry, struct chann
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *blob =
-        agreement ? agreement_find_bundle(agreement, agreement->state.active.digest) : NULL;
+        agreement ? agreement_find_bundle(agreement, agreement->state.active_version.digest) : NULL;
     struct registry_bundle message = {.bundle_bytes = 0};
 
     if (!blob)

@@ -7,14 +7,14 @@
 static const struct wire_field registry_fields[] = {
     WIRE_TEXT(bundle_message_registry, name),
     WIRE_BOOL(bundle_message_registry, report.lacks_vote_record),
-    WIRE_INT(bundle_message_registry, report.acknowledged.generation),
-    WIRE_TEXT(bundle_message_registry, report.acknowledged.digest),
+    WIRE_INT(bundle_message_registry, report.last_vote.generation),
+    WIRE_TEXT(bundle_message_registry, report.last_vote.digest),
     WIRE_INT(bundle_message_registry, report.current.generation),
     WIRE_TEXT(bundle_message_registry, report.current.digest),
     WIRE_TEXT(bundle_message_registry, report.files_digest),
     WIRE_TEXT(bundle_message_registry, report.binary_digest),
     WIRE_INT(bundle_message_registry, report.highest_seen_generation),
-    WIRE_INT(bundle_message_registry, report.store_id),
+    WIRE_INT(bundle_message_registry, report.vote_record_id),
     WIRE_INT(bundle_message_registry, requester_vote_record_id),
     WIRE_END,
 };
@@ -57,13 +57,13 @@ static const struct wire_field version_fields[] = {
 static const struct wire_layout version_layout = {51, 2, sizeof(struct bundle_message_version),
                                                   version_fields, "version of a bundle"};
 
-static bool is_valid_version(const struct bundle_order_version *version)
+static bool is_valid_version(const struct bundle_consensus_version *version)
 {
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
 /* Rejects control characters, because the reason is shown to operators. */
-static bool is_valid_verification(const struct bundle_order_trial *verification)
+static bool is_valid_verification(const struct bundle_consensus_trial *verification)
 {
     for (const char *cursor = verification->reason; *cursor != '\0'; cursor++)
         if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
@@ -122,9 +122,9 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
     if (r == 0 && !digest_is_valid(ret_state->node_list_digest))
         return -EPROTO;
     for (size_t i = 0; r == 0 && i < ret_state->count; i++) {
-        const struct bundle_order_report *report = &ret_state->registries[i].report;
+        const struct bundle_consensus_report *report = &ret_state->registries[i].report;
 
-        if (report->store_id == 0 || !is_valid_version(&report->acknowledged) ||
+        if (report->vote_record_id == 0 || !is_valid_version(&report->last_vote) ||
             !is_valid_version(&report->current) ||
             (report->files_digest[0] != '\0' && !digest_is_valid(report->files_digest)) ||
             (report->binary_digest[0] != '\0' && !digest_is_valid(report->binary_digest)))

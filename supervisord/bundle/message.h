@@ -14,7 +14,7 @@
 #define SUPERVISORD_BUNDLE_MESSAGE_H
 
 #include "base/ipc/wire.h"
-#include "supervisord/policy/bundle_order.h"
+#include "supervisord/policy/bundle_consensus.h"
 
 #define BUNDLE_MESSAGE_NAME_BYTES          32
 #define BUNDLE_MESSAGE_REGISTRIES_MAX      16
@@ -24,7 +24,7 @@
 
 struct bundle_message_registry {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
-    struct bundle_order_report report; /* The sender's report on itself. */
+    struct bundle_consensus_report report; /* The sender's report on itself. */
     /* The requesting node's store_id as known to the sender; 0 if unknown. */
     uint64_t requester_vote_record_id;
 };
@@ -50,7 +50,7 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
 
 struct bundle_message_version {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
-    struct bundle_order_version version;
+    struct bundle_consensus_version version;
     uint64_t vote_record_id;                  /* Random ID of the sender's on-disk vote record. */
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
 };

@@ -15,10 +15,10 @@
  */
 #define GENERATIONS_SKIPPED_ON_FORGET 1000
 
-static int check_majority(const struct bundle_order *order, struct err *err)
+static int check_majority(const struct bundle_consensus *order, struct err *err)
 {
-    const size_t reachable_count = bundle_order_count_reachable(order),
-                 majority = bundle_order_majority_size(order->node_count);
+    const size_t reachable_count = bundle_consensus_count_reachable(order),
+                 majority = bundle_consensus_majority_size(order->node_count);
 
     return reachable_count >= majority
                ? 0
@@ -29,26 +29,26 @@ static int check_majority(const struct bundle_order *order, struct err *err)
 static int check_can_publish(const struct agreement *agreement, struct err *err)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order *order = &state->order;
+    const struct bundle_consensus *order = &state->consensus;
 
     if (agreement->bundles->blocked_reason)
         return err_set(err, EPERM, "%s", agreement->bundles->blocked_reason);
-    if (state->is_disk_broken)
+    if (state->has_save_failed)
         return err_set(err, EPERM, "%s", agreement->disk_error_message);
     if (state->own_report.lacks_vote_record)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
                        "must be, or see bundle forget",
-                       bundle_order_count_reachable(order), order->node_count);
+                       bundle_consensus_count_reachable(order), order->node_count);
     if (state->is_proposing)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->ballot.version.generation);
     if (bundle_show_describe_lost_votes(agreement, err->text, sizeof(err->text)))
         return -EPERM;
     const int r = check_majority(order, err);
-    if (r == 0 && bundle_order_undecided_version(order).generation > 0)
+    if (r == 0 && bundle_consensus_undecided_version(order).generation > 0)
         return err_set(err, EAGAIN, "generation %llu is being settled first, try again",
-                       (unsigned long long)bundle_order_undecided_version(order).generation);
+                       (unsigned long long)bundle_consensus_undecided_version(order).generation);
     return r;
 }
 
@@ -78,10 +78,12 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
 {
     struct agreement *agreement = registry->agreement;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_version current = bundle_order_current_version(&state->order);
+    const struct bundle_consensus_version current =
+        bundle_consensus_current_version(&state->consensus);
     const enum bundle_trial_cause cause =
-        generation > 0 ? BUNDLE_TRIAL_BY_ROLLBACK : BUNDLE_TRIAL_BY_PUBLISH;
-    struct bundle_order_version version = {bundle_order_next_generation(&state->order), ""};
+        generation > 0 ? BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK : BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH;
+    struct bundle_consensus_version version = {bundle_consensus_next_generation(&state->consensus),
+                                               ""};
 
     if (state->is_proposing && generation == 0 &&
         strcmp(state->ballot.version.digest, state->own_report.files_digest) == 0)
@@ -97,9 +99,10 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
      * A bundle that is still being verified (on trial) may be published again; this accepts it and
      * prevents a rollback.
      */
-    const bool is_current = strcmp(version.digest, current.digest) == 0 &&
-                            !bundle_order_is_disputed(&state->order, &current) &&
-                            !bundle_trial_is_in_progress(&state->own_report);
+    const bool is_current =
+        strcmp(version.digest, current.digest) == 0 &&
+        !bundle_consensus_has_conflicting_current(&state->consensus, &current) &&
+        !bundle_trial_is_in_progress(&state->own_report);
     if (!is_current)
         state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
     if (!is_current)
@@ -113,12 +116,12 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
 int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid, struct err *err)
 {
     struct agreement *agreement = registry->agreement;
-    const struct bundle_order *order = &agreement->state.order;
+    const struct bundle_consensus *order = &agreement->state.consensus;
     const struct monotime now = monotime_now();
 
     if (!agreement->state.own_report.lacks_vote_record)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
-    if (agreement->bundles->blocked_reason || agreement->state.is_disk_broken)
+    if (agreement->bundles->blocked_reason || agreement->state.has_save_failed)
         return err_set(err, EPERM, "%s", registry->bundle.issue);
     const int r = check_majority(order, err);
     if (r < 0)
@@ -127,10 +130,10 @@ int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid,
         agreement, LOG_LEVEL_WARNING, now,
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
-        (unsigned)uid, bundle_order_count_reachable(order), order->node_count);
+        (unsigned)uid, bundle_consensus_count_reachable(order), order->node_count);
     agreement_resume_voting(
-        agreement, bundle_step_highest_seen(&agreement->state) + GENERATIONS_SKIPPED_ON_FORGET,
-        now);
+        agreement,
+        bundle_step_highest_generation(&agreement->state) + GENERATIONS_SKIPPED_ON_FORGET, now);
     return 0;
 }
 
@@ -138,7 +141,8 @@ int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *files = agreement->local_bundle;
-    const struct blob *blob = agreement_find_bundle(agreement, agreement->state.active.digest);
+    const struct blob *blob =
+        agreement_find_bundle(agreement, agreement->state.active_version.digest);
     struct bundle current, local;
 
     if (!blob)

@@ -52,10 +52,10 @@ static void add_bucket_probe_result(const struct probe_state *bucket,
     const bool bucket_probe_failed =
         bucket->started_at.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
 
-    inputs->is_serving = bucket->success_started_at.ns > status->started_ns;
-    inputs->has_errors |= bucket_probe_failed && is_error_reply(bucket);
-    inputs->is_unproven = !inputs->is_serving && !bucket_probe_failed;
-    inputs->is_down |= bucket_probe_failed && bucket->health == PROBE_DOWN;
+    inputs->has_become_ready = bucket->success_started_at.ns > status->started_ns;
+    inputs->has_probe_error |= bucket_probe_failed && is_error_reply(bucket);
+    inputs->is_probe_inconclusive = !inputs->has_become_ready && !bucket_probe_failed;
+    inputs->is_probe_down |= bucket_probe_failed && bucket->health == PROBE_DOWN;
 }
 
 struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement *agreement,
@@ -68,19 +68,20 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
     const bool was_probed = probe && probe->started_at.ns > status->started_ns;
     const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
     struct bundle_trial_inputs inputs = {
-        .is_known = registry->is_reported && world->processes[WORLD_PROCESS_LAUNCHER].connected,
-        .is_serving = status->pid != 0 && world_ready_is_alive(registry) &&
-                      world_ready_serves(world, registry),
-        .has_errors = status->pid != 0 && was_probed && is_error_reply(probe),
-        .is_unproven = status->state == REGISTRY_RUNNING && was_probed &&
-                       probe->outcome == PROBE_OUTCOME_UNKNOWN,
+        .is_registry_state_known =
+            registry->is_reported && world->processes[WORLD_PROCESS_LAUNCHER].connected,
+        .has_become_ready = status->pid != 0 && world_ready_is_alive(registry) &&
+                            world_ready_serves(world, registry),
+        .has_probe_error = status->pid != 0 && was_probed && is_error_reply(probe),
+        .is_probe_inconclusive = status->state == REGISTRY_RUNNING && was_probed &&
+                                 probe->outcome == PROBE_OUTCOME_UNKNOWN,
         .is_crashing = is_crash_looping(status),
-        .is_down = probe && is_registry_down(world, registry, probe, now),
+        .is_probe_down = probe && is_registry_down(world, registry, probe, now),
         .start_count = status->start_count,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
-    if (bucket && inputs.is_serving)
+    if (bucket && inputs.has_become_ready)
         add_bucket_probe_result(bucket, status, &inputs);
     return inputs;
 }
@@ -119,8 +120,8 @@ static void describe_failure(const struct agreement *agreement, const struct blo
                                                            : "it does not run");
 }
 
-void bundle_rollback_begin(struct agreement *agreement, const struct bundle_order_version *version,
-                           struct monotime now)
+void bundle_rollback_begin(struct agreement *agreement,
+                           const struct bundle_consensus_version *version, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const unsigned long long generation = state->own_report.current.generation;
@@ -132,7 +133,7 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
         agreement_end_proposal(agreement, false, err.text, now);
         return;
     }
-    if (state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK)
+    if (state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK)
         describe_failure(agreement, blob, state->proposed_trial.reason,
                          sizeof(state->proposed_trial.reason));
     agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
@@ -143,12 +144,13 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
 }
 
 void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_order_trial *previous_verification,
+                                 const struct bundle_consensus_trial *previous_verification,
                                  struct monotime now)
 {
-    const struct bundle_order_report *own_report = &agreement->state.own_report;
-    const bool was_being_verified = previous_verification->state == BUNDLE_ORDER_TRIAL_NEW ||
-                                    previous_verification->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    const struct bundle_consensus_report *own_report = &agreement->state.own_report;
+    const bool was_being_verified =
+        previous_verification->state == BUNDLE_CONSENSUS_TRIAL_NEW ||
+        previous_verification->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
 
     if (was_being_verified && previous_verification->generation == own_report->trial.generation &&
         !bundle_trial_is_in_progress(own_report) &&

@@ -12,15 +12,15 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
                                                          struct monotime now);
 
 /* Starts publishing the previous bundle, with the reason why the current one has failed. */
-void bundle_rollback_begin(struct agreement *agreement, const struct bundle_order_version *version,
-                           struct monotime now);
+void bundle_rollback_begin(struct agreement *agreement,
+                           const struct bundle_consensus_version *version, struct monotime now);
 
 /*
  * Logs a success if the verification (trial) of the current generation has just ended with a
  * serving registry. `previous_trial` is the trial's state before this evaluation.
  */
 void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_order_trial *previous_verification,
+                                 const struct bundle_consensus_trial *previous_verification,
                                  struct monotime now);
 
 #endif

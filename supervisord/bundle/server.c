@@ -16,16 +16,17 @@ static void send_state(const struct bundles *bundles, const struct incoming_requ
     memcpy(state.node_list_digest, bundles->node_list_digest, sizeof(state.node_list_digest));
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->agreement;
-        const struct bundle_order *order = &agreement->state.order;
+        const struct bundle_consensus *order = &agreement->state.consensus;
         struct bundle_message_registry *registry = &state.registries[state.count++];
 
         memcpy(registry->name, world->registries[i]->settings.params.name, sizeof(registry->name));
         registry->report = order->reports[order->self_index];
-        registry->report.highest_seen_generation = bundle_step_highest_seen(&agreement->state);
+        registry->report.highest_seen_generation =
+            bundle_step_highest_generation(&agreement->state);
         memcpy(registry->report.binary_digest, world->registries[i]->status.binary_digest,
                sizeof(registry->report.binary_digest));
         registry->requester_vote_record_id =
-            call->node < order->node_count ? order->reports[call->node].store_id : 0;
+            call->node < order->node_count ? order->reports[call->node].vote_record_id : 0;
     }
     int length = bundle_message_encode_state(&state, bytes);
     const int verification_bytes =
@@ -42,15 +43,15 @@ static void send_state(const struct bundles *bundles, const struct incoming_requ
  * a refused offer.
  */
 static void log_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
-                             const struct bundle_order_version *offer, int result,
+                             const struct bundle_consensus_version *offer, int result,
                              struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
     const bool is_accepted =
-        result == BUNDLE_ORDER_VOTE_YES || result == BUNDLE_ORDER_VOTE_DUPLICATE;
+        result == BUNDLE_CONSENSUS_VOTE_YES || result == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 
     agreement->registry->bundle.offer_counts[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
-    if (bundle_order_is_same_version(&agreement->logged_offer, offer) &&
+    if (bundle_consensus_is_same_version(&agreement->logged_offer, offer) &&
         agreement->logged_offer_result == result)
         return;
     agreement->logged_offer = *offer;
@@ -61,7 +62,7 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
                   call->node < world->node_count ? world->nodes[call->node]->settings.name : "?",
                   (unsigned)call->uid,
                   result < 0 ? strerror(-result)
-                             : bundle_order_vote_text((enum bundle_order_vote)result));
+                             : bundle_consensus_vote_text((enum bundle_consensus_vote)result));
 }
 
 /*
@@ -72,7 +73,7 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
                                  const struct bundle_message_version *offer,
                                  const struct blob *blob)
 {
-    const struct bundle_order *order = &agreement->state.order;
+    const struct bundle_consensus *order = &agreement->state.consensus;
     struct bundle bundle;
 
     if (!blob)
@@ -82,13 +83,13 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
         agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_OFFERED]++;
         return -EPROTO;
     }
-    if (agreement->state.is_disk_broken)
+    if (agreement->state.has_save_failed)
         return -EROFS;
     if (strcmp(offer->node_list_digest, agreement->bundles->node_list_digest) != 0)
-        return BUNDLE_ORDER_NODES_DIFFER;
-    if (node >= order->node_count || (order->reports[node].store_id != 0 &&
-                                      order->reports[node].store_id != offer->vote_record_id))
-        return BUNDLE_ORDER_STALE_SENDER;
+        return BUNDLE_CONSENSUS_VOTE_NODES_DIFFER;
+    if (node >= order->node_count || (order->reports[node].vote_record_id != 0 &&
+                                      order->reports[node].vote_record_id != offer->vote_record_id))
+        return BUNDLE_CONSENSUS_VOTE_STALE_SENDER;
     return (int)bundle_step_check_offer(&agreement->state, &offer->version);
 }
 
@@ -99,21 +100,22 @@ static int handle_bundle_offer(struct agreement *agreement, const struct incomin
 {
     struct blob *blob = blob_new(call->body + header_bytes, call->body_bytes - header_bytes);
     const int result = validate_bundle_offer(agreement, call->node, offer, blob);
-    const struct bundle_order *order = &agreement->state.order;
-    const bool is_saved = bundle_order_is_same_version(
-        &order->reports[order->self_index].acknowledged, &offer->version);
+    const struct bundle_consensus *order = &agreement->state.consensus;
+    const bool is_saved = bundle_consensus_is_same_version(
+        &order->reports[order->self_index].last_vote, &offer->version);
 
     log_bundle_offer(agreement, call, &offer->version, result, now);
-    if (result == BUNDLE_ORDER_VOTE_YES)
+    if (result == BUNDLE_CONSENSUS_VOTE_YES)
         agreement_vote_for_bundle(agreement, &offer->version, blob);
     blob_unref(blob);
-    if (result != BUNDLE_ORDER_VOTE_YES && (result != BUNDLE_ORDER_VOTE_DUPLICATE || is_saved))
+    if (result != BUNDLE_CONSENSUS_VOTE_YES &&
+        (result != BUNDLE_CONSENSUS_VOTE_DUPLICATE || is_saved))
         return result;
     if (agreement->offer_request_id != 0)
         request_transport_send_reply(agreement->bundles->requests, agreement->offer_request_id,
                                      -EAGAIN, NULL, 0);
     agreement->offer_request_id = call->call_id;
-    agreement->state.offer = offer->version;
+    agreement->state.pending_offer = offer->version;
     agreement->is_dirty = true;
     return -EINPROGRESS;
 }
@@ -121,17 +123,19 @@ static int handle_bundle_offer(struct agreement *agreement, const struct incomin
 void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
-    const int result = bundle_order_is_same_version(&saved_report->acknowledged, &state->offer)
-                           ? BUNDLE_ORDER_VOTE_YES
-                       : agreement->disk_error < 0 ? agreement->disk_error
-                                                   : BUNDLE_ORDER_VOTE_TOO_OLD;
+    const struct bundle_consensus_report *saved_report =
+        &state->consensus.reports[state->consensus.self_index];
+    const int result =
+        bundle_consensus_is_same_version(&saved_report->last_vote, &state->pending_offer)
+            ? BUNDLE_CONSENSUS_VOTE_YES
+        : agreement->disk_error < 0 ? agreement->disk_error
+                                    : BUNDLE_CONSENSUS_VOTE_TOO_OLD;
 
     (void)now;
     request_transport_send_reply(agreement->bundles->requests, agreement->offer_request_id, result,
                                  NULL, 0);
     agreement->offer_request_id = 0;
-    state->offer = (struct bundle_order_version){.generation = 0};
+    state->pending_offer = (struct bundle_consensus_version){.generation = 0};
 }
 
 /*
@@ -141,10 +145,10 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
 static int handle_commit_request(struct agreement *agreement, size_t node,
                                  const struct bundle_message_version *message)
 {
-    struct bundle_order *order = &agreement->state.order;
+    struct bundle_consensus *order = &agreement->state.consensus;
 
     if (strcmp(message->node_list_digest, agreement->bundles->node_list_digest) != 0)
-        return BUNDLE_ORDER_NODES_DIFFER;
+        return BUNDLE_CONSENSUS_VOTE_NODES_DIFFER;
     if (node < order->node_count &&
         message->version.generation > order->reports[node].current.generation)
         order->reports[node].current = message->version;

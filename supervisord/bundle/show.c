@@ -11,13 +11,13 @@
 static void count_nodes_with_other_binary(const struct agreement *agreement,
                                           struct world_bundle *bundle_status)
 {
-    const struct bundle_order *order = &agreement->state.order;
+    const struct bundle_consensus *order = &agreement->state.consensus;
 
     memcpy(bundle_status->binary_digest, agreement->registry->status.binary_digest,
            sizeof(bundle_status->binary_digest));
     bundle_status->other_binary_count = 0;
     for (size_t i = 0; i < order->node_count; i++) {
-        const struct bundle_order_report *report = &order->reports[i];
+        const struct bundle_consensus_report *report = &order->reports[i];
 
         if (i == order->self_index || !report->is_reachable || report->binary_digest[0] == '\0' ||
             bundle_status->binary_digest[0] == '\0' ||
@@ -32,10 +32,10 @@ static void count_nodes_with_other_binary(const struct agreement *agreement,
 bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *message,
                                      size_t size_bytes)
 {
-    const struct bundle_order *order = &agreement->state.order;
+    const struct bundle_consensus *order = &agreement->state.consensus;
 
-    if (bundle_order_has_majority(order) ||
-        bundle_order_count_reachable(order) < bundle_order_majority_size(order->node_count))
+    if (bundle_consensus_has_majority(order) ||
+        bundle_consensus_count_reachable(order) < bundle_consensus_majority_size(order->node_count))
         return false;
     for (size_t i = 0; i < order->node_count; i++) {
         if (i == order->self_index || !order->reports[i].is_reachable ||
@@ -61,7 +61,7 @@ static void describe_replication_problem(const struct agreement *agreement, char
     size_t mismatched_node = 0;
 
     message[0] = '\0';
-    while (mismatched_node < agreement->state.order.node_count &&
+    while (mismatched_node < agreement->state.consensus.node_count &&
            !bundles->peers[mismatched_node].node_list_differs)
         mismatched_node++;
     if (agreement->disk_error_message[0] != '\0')
@@ -70,7 +70,7 @@ static void describe_replication_problem(const struct agreement *agreement, char
         snprintf(message, size_bytes, "%s", bundles->blocked_reason);
     else if (agreement->delay_reason)
         snprintf(message, size_bytes, "%s", agreement->delay_reason);
-    else if (mismatched_node < agreement->state.order.node_count)
+    else if (mismatched_node < agreement->state.consensus.node_count)
         snprintf(message, size_bytes, "%s has another list of nodes, and does not count",
                  bundles->world->nodes[mismatched_node]->settings.name);
     else if (agreement->state.own_report.lacks_vote_record)
@@ -86,10 +86,10 @@ void bundle_show_update(struct agreement *agreement)
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
     bundle_status->can_agree = !agreement->bundles->blocked_reason;
-    bundle_status->is_ready = state->is_ready;
-    bundle_status->is_confirmed = state->is_confirmed;
-    bundle_status->generation = state->active.generation;
-    memcpy(bundle_status->digest, state->active.digest, sizeof(bundle_status->digest));
+    bundle_status->is_ready = state->is_active_version_known;
+    bundle_status->is_confirmed = state->is_confirmed_by_majority;
+    bundle_status->generation = state->active_version.generation;
+    memcpy(bundle_status->digest, state->active_version.digest, sizeof(bundle_status->digest));
     memcpy(bundle_status->files_digest, state->own_report.files_digest,
            sizeof(bundle_status->files_digest));
     bundle_status->differs_from_local_files =
@@ -97,11 +97,12 @@ void bundle_show_update(struct agreement *agreement)
         strcmp(bundle_status->digest, bundle_status->files_digest) != 0;
     count_nodes_with_other_binary(agreement, bundle_status);
     bundle_status->lacks_vote_record = state->own_report.lacks_vote_record;
-    bundle_status->undecided_generation = bundle_order_undecided_version(&state->order).generation;
-    bundle_status->reachable_count = bundle_order_count_reachable(&state->order);
-    bundle_status->node_count = state->order.node_count;
+    bundle_status->undecided_generation =
+        bundle_consensus_undecided_version(&state->consensus).generation;
+    bundle_status->reachable_count = bundle_consensus_count_reachable(&state->consensus);
+    bundle_status->node_count = state->consensus.node_count;
     bundle_status->mismatched_nodes = 0;
-    for (size_t i = 0; i < state->order.node_count; i++)
+    for (size_t i = 0; i < state->consensus.node_count; i++)
         bundle_status->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;
     bundle_status->trial = state->own_report.trial;
     bundle_status->trial.state = (uint8_t)bundle_trial_state(&state->own_report);

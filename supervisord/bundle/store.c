@@ -29,15 +29,15 @@ static const struct wire_field history_entry_fields[] = {
 };
 
 static const struct wire_field state_fields[] = {
-    WIRE_INT(bundle_store_state, own_report.acknowledged.generation),
-    WIRE_TEXT(bundle_store_state, own_report.acknowledged.digest),
+    WIRE_INT(bundle_store_state, own_report.last_vote.generation),
+    WIRE_TEXT(bundle_store_state, own_report.last_vote.digest),
     WIRE_INT(bundle_store_state, own_report.current.generation),
     WIRE_TEXT(bundle_store_state, own_report.current.digest),
     WIRE_ARRAY(bundle_store_state, history, history_count, history_entry_fields),
-    WIRE_INT(bundle_store_state, own_report.store_id),
+    WIRE_INT(bundle_store_state, own_report.vote_record_id),
     WIRE_BOOL(bundle_store_state, own_report.lacks_vote_record),
-    WIRE_INT(bundle_store_state, own_report.vote_floor),
-    WIRE_TEXT(bundle_store_state, own_report.replaced_files_digest),
+    WIRE_INT(bundle_store_state, own_report.vote_generation_floor),
+    WIRE_TEXT(bundle_store_state, own_report.superseded_files_digest),
     WIRE_INT(bundle_store_state, own_report.trial.generation),
     WIRE_INT(bundle_store_state, own_report.trial.state),
     WIRE_INT(bundle_store_state, own_report.trial.other_version.generation),
@@ -53,7 +53,7 @@ static const struct wire_field state_fields[] = {
 static const struct wire_layout state_layout = {49, 2, sizeof(struct bundle_store_state),
                                                 state_fields, "state of a bundle"};
 
-static bool is_valid_version(const struct bundle_order_version *version)
+static bool is_valid_version(const struct bundle_consensus_version *version)
 {
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
@@ -71,7 +71,7 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
     if (memcmp(digest, file->bytes + length_bytes, sizeof(digest)) != 0 ||
         wire_decode(&state_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
-        state.own_report.store_id == 0 || !is_valid_version(&state.own_report.acknowledged) ||
+        state.own_report.vote_record_id == 0 || !is_valid_version(&state.own_report.last_vote) ||
         !is_valid_version(&state.own_report.current) ||
         !is_valid_version(&state.own_report.trial.other_version))
         return false;
@@ -162,7 +162,7 @@ static int write_state(int dir, const struct bundle_store_state *state)
 static bool is_referenced(const struct bundle_store_state *state, const char *name)
 {
     const size_t length = DIGEST_TEXT_BYTES - 1;
-    bool is_in_use = strncmp(name, state->own_report.acknowledged.digest, length) == 0 ||
+    bool is_in_use = strncmp(name, state->own_report.last_vote.digest, length) == 0 ||
                      strncmp(name, state->own_report.current.digest, length) == 0 ||
                      strncmp(name, state->own_report.trial.other_version.digest, length) == 0;
 

@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "base/os/child_job.h"
 #include "supervisord/bundle/blob.h"
-#include "supervisord/policy/bundle_order.h"
+#include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/world/world.h"
 
 #define BUNDLE_STORE_PATH_BYTES 256
@@ -22,7 +22,7 @@ struct bundle_store_state {
      * This node's votes and current bundle. The fields files_digest, binary_digest and is_reachable
      * are not saved.
      */
-    struct bundle_order_report own_report;
+    struct bundle_consensus_report own_report;
     uint8_t history_count; /* Number of entries in `history`, which is ordered newest first. */
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };

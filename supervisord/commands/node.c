@@ -34,14 +34,14 @@ static int wait_until_operator_state_saved(struct command_call *call)
 
 int command_node_return_to_service(struct command_call *call)
 {
-    core_operator_set_mode(call->context->core, OPERATOR_READY, call->uid, 0, call->now);
+    core_operator_set_mode(call->context->core, OPERATOR_MODE_READY, call->uid, 0, call->now);
     fputs("this node takes part again\n", call->out);
     return wait_until_operator_state_saved(call);
 }
 
 int command_node_pause(struct command_call *call)
 {
-    int64_t until_ns = OPERATOR_FOREVER, duration_ns = 0;
+    int64_t until_ns = OPERATOR_PAUSE_FOREVER, duration_ns = 0;
     char text[DISPLAY_TIME_TEXT_BYTES];
 
     if (call->argument_count > 0 &&
@@ -52,11 +52,11 @@ int command_node_pause(struct command_call *call)
     /* A duration that overflows the clock means forever. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
-        until_ns = OPERATOR_FOREVER;
+        until_ns = OPERATOR_PAUSE_FOREVER;
     core_operator_pause(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "paused until %s: nothing changes by itself\n",
-            until_ns != OPERATOR_FOREVER ? display_format_local_time(until_ns, text)
-                                         : "it is resumed");
+            until_ns != OPERATOR_PAUSE_FOREVER ? display_format_local_time(until_ns, text)
+                                               : "it is resumed");
     return wait_until_operator_state_saved(call);
 }
 
@@ -191,7 +191,7 @@ static int poll_drain_progress(struct command_call *call)
     const struct world_registry *running_registry = find_running_registry(world);
     const struct world_share *draining_port = lb_ports_find_draining_port(world, NULL);
 
-    if (world->operator.mode == OPERATOR_READY)
+    if (world->operator.mode == OPERATOR_MODE_READY)
         return command_call_finish(call, WORLD_RESULT_FAILED,
                                    "somebody said that this node is ready");
     if (failed_router && !world->operator_forced) {
@@ -256,8 +256,8 @@ int command_node_drain(struct command_call *call)
 
     if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
-    if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_READY)
-        return start_drain(call, OPERATOR_DRAINED, flags);
+    if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_MODE_READY)
+        return start_drain(call, OPERATOR_MODE_DRAINED, flags);
     /*
      * "drain --once" (used before shutdown) keeps an existing drain or maintenance mode, which must
      * not be weakened.
@@ -295,7 +295,7 @@ static int poll_minio_maintenance_query(struct command_call *call)
         return command_call_finish(
             call, WORLD_RESULT_PRECONDITION_UNMET,
             "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
-    return start_drain(call, OPERATOR_MAINTENANCE, 0);
+    return start_drain(call, OPERATOR_MODE_MAINTENANCE, 0);
 }
 
 int command_node_enter_maintenance(struct command_call *call)
@@ -306,7 +306,7 @@ int command_node_enter_maintenance(struct command_call *call)
     if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
     if (flags & CORE_OPERATOR_MODE_FORCED)
-        return start_drain(call, OPERATOR_MAINTENANCE, flags);
+        return start_drain(call, OPERATOR_MODE_MAINTENANCE, flags);
     if (!can_drain(call))
         return WORLD_RESULT_PRECONDITION_UNMET;
     maintenance_query_start(&core->maintenance_query, core->world.settings, call->now);

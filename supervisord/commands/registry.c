@@ -101,13 +101,15 @@ int command_registry_run_action(struct command_call *call)
     if (strcmp(action, "restart") == 0)
         return restart_registry(call, registry);
     if (strcmp(action, "stop") == 0)
-        r = core_operator_set_run_override(core, name, OPERATOR_RUN_STOP, call->uid, &err);
+        r = core_operator_set_run_override(core, name, OPERATOR_RUN_OVERRIDE_STOP, call->uid, &err);
     else if (strcmp(action, "start") == 0)
-        r = core_operator_set_run_override(core, name, OPERATOR_RUN_AUTO, call->uid, &err);
+        r = core_operator_set_run_override(core, name, OPERATOR_RUN_OVERRIDE_AUTO, call->uid, &err);
     else if (strcmp(action, "readonly") == 0)
-        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_READONLY, call->uid, &err);
+        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_OVERRIDE_READONLY,
+                                             call->uid, &err);
     else if (strcmp(action, "readwrite") == 0)
-        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
+        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_OVERRIDE_READWRITE,
+                                             call->uid, &err);
     else
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "\"%.40s\" is none of start, stop, restart, readonly, readwrite",

@@ -301,7 +301,7 @@ static bool is_takeover_confirmed(const struct world *world, const struct world_
 static int report_handover_failure(struct command_call *call, const struct world_router *router)
 {
     const bool was_rolled_back = router->status.state == VRRP_ACTIVE;
-    const int target_node = handover_destination(&router->handover);
+    const int target_node = handover_destination_node(&router->handover);
 
     return command_call_finish(
         call, WORLD_RESULT_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
@@ -316,7 +316,7 @@ static int report_handover_done(struct command_call *call, const struct world_ro
                                 bool is_confirmed)
 {
     const struct world *world = &call->context->core->world;
-    const char *target_name = world->nodes[router->handover.successor]->settings.name;
+    const char *target_name = world->nodes[router->handover.successor_node]->settings.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES], group[SYNC_GROUP_PHRASE_BYTES];
 
     command_call_format_elapsed(call, duration);
@@ -344,11 +344,11 @@ static int poll_handover(struct command_call *call)
                                    call->arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)
         return report_handover_failure(call, router);
-    if (router->handover.phase == HANDOVER_DONE && router->handover.successor >= 0) {
+    if (router->handover.phase == HANDOVER_DONE && router->handover.successor_node >= 0) {
         const struct monotime deadline =
             monotime_add(router->handover.phase_started_at, TAKEOVER_CONFIRM_TIMEOUT_NS);
         const bool is_confirmed =
-            is_takeover_confirmed(world, router, world->nodes[router->handover.successor]);
+            is_takeover_confirmed(world, router, world->nodes[router->handover.successor_node]);
 
         if (is_confirmed || monotime_reached(deadline, call->now))
             return report_handover_done(call, router, is_confirmed);

@@ -141,7 +141,7 @@ static void abort_handover(struct world_router *router, const char *reason)
 
     *handover = (struct handover){
         .phase = in_progress ? HANDOVER_FAILED : HANDOVER_NONE,
-        .successor = -1,
+        .successor_node = -1,
         .phase_started_at = handover->phase_started_at,
         .started_at = handover->started_at,
     };
@@ -192,7 +192,7 @@ static void copy_sync_group_state(const struct world *next_world)
 
         if (router->leader && router->leader != router)
             router->role_memory = router->leader->role_memory;
-        router->role_memory.failure_expired = false;
+        router->role_memory.has_failure_expired = false;
         /* The index of the responsible probe or registry may be invalid under the new settings. */
         router->role_memory.last_verdict.cause_index = -1;
     }

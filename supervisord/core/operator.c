@@ -46,13 +46,13 @@ void core_operator_load_overrides(struct core *core, const char *path)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
     /* A transient operator mode ends when reghad restarts. */
     if (world->operator.mode_is_transient)
-        world->operator.mode = OPERATOR_READY;
+        world->operator.mode = OPERATOR_MODE_READY;
     world->operator.mode_is_transient = false;
 }
 
 void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
 {
-    struct operator_state *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.operator;
     const int64_t wall_offset_ns = wall_ns - now.ns,
                   jump_ns = wall_offset_ns - core->wall_clock_offset_ns;
     const bool clock_was_set =
@@ -60,7 +60,7 @@ void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
 
     core->wall_clock_offset_ns = wall_offset_ns;
     if (!clock_was_set || !operator_is_paused(state, wall_ns - jump_ns) ||
-        state->paused_until_wall_ns == OPERATOR_FOREVER)
+        state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER)
         return;
     state->paused_until_wall_ns += jump_ns;
     save_overrides(core, now);
@@ -74,15 +74,16 @@ void core_operator_fini(struct core *core)
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
                             struct monotime now)
 {
-    struct operator_state *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.operator;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "",
                                         operator_mode_name(state->mode), operator_mode_name(mode)};
 
     core->world.operator_forced = flags & CORE_OPERATOR_MODE_FORCED;
-    state->mode_is_transient = (flags & CORE_OPERATOR_MODE_UNTIL_RESTART) && mode != OPERATOR_READY;
+    state->mode_is_transient =
+        (flags & CORE_OPERATOR_MODE_UNTIL_RESTART) && mode != OPERATOR_MODE_READY;
     state->mode = mode;
-    state->mode_wall_ns = wall_clock_ns();
-    state->mode_uid = uid;
+    state->mode_set_at_wall_ns = wall_clock_ns();
+    state->mode_set_by_uid = uid;
     /* A new operator mode unpins the virtual routers that a forced handover pinned to this node. */
     for (size_t i = 0; i < core->world.router_count; i++)
         core->world.routers[i]->pinned_until = (struct monotime){0};
@@ -93,21 +94,21 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
 
 void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now)
 {
-    struct operator_state *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.operator;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "", "",
                                         until_wall_ns != 0 ? "paused" : "resumed"};
 
     state->paused_until_wall_ns = until_wall_ns;
-    state->paused_wall_ns = wall_clock_ns();
-    state->paused_uid = uid;
+    state->paused_at_wall_ns = wall_clock_ns();
+    state->paused_by_uid = uid;
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
     save_overrides(core, now);
 }
 
-static struct operator_registry *get_or_add_registry_override(struct core *core, const char *name,
-                                                              uid_t uid, struct err *err)
+static struct operator_registry_override *
+get_or_add_registry_override(struct core *core, const char *name, uid_t uid, struct err *err)
 {
-    struct operator_registry *registry = NULL;
+    struct operator_registry_override *registry = NULL;
     bool registry_exists = false;
 
     for (size_t i = 0; i < core->world.registry_count; i++)
@@ -116,13 +117,13 @@ static struct operator_registry *get_or_add_registry_override(struct core *core,
         err_set(err, ENOENT, "there is no registry \"%s\"", name);
         return NULL;
     }
-    registry = operator_add_registry(&core->world.operator, name);
+    registry = operator_add_registry_override(&core->world.operator, name);
     if (!registry) {
         err_set(err, ENOSPC, "something was said of %d registries already",
-                OPERATOR_REGISTRIES_MAX);
+                OPERATOR_REGISTRY_OVERRIDES_MAX);
         return NULL;
     }
-    registry->wall_ns = wall_clock_ns();
+    registry->set_at_wall_ns = wall_clock_ns();
     registry->uid = uid;
     return registry;
 }
@@ -134,28 +135,32 @@ static void log_action_and_save_overrides(struct core *core, const char *name, c
     const struct monotime now = monotime_now();
 
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
-    operator_prune(&core->world.operator);
+    operator_prune_overrides(&core->world.operator);
     save_overrides(core, now);
 }
 
 int core_operator_set_run_override(struct core *core, const char *name,
-                                   enum operator_run run_override, uid_t uid, struct err *err)
+                                   enum operator_run_override run_override, uid_t uid,
+                                   struct err *err)
 {
-    struct operator_registry *registry = get_or_add_registry_override(core, name, uid, err);
+    struct operator_registry_override *registry =
+        get_or_add_registry_override(core, name, uid, err);
 
     if (!registry)
         return -ENOENT;
     registry->run_override = run_override;
-    log_action_and_save_overrides(core, name, run_override == OPERATOR_RUN_STOP ? "stop" : "start",
-                                  uid);
+    log_action_and_save_overrides(
+        core, name, run_override == OPERATOR_RUN_OVERRIDE_STOP ? "stop" : "start", uid);
     return 0;
 }
 
 int core_operator_set_write_override(struct core *core, const char *name,
-                                     enum operator_write write_override, uid_t uid, struct err *err)
+                                     enum operator_write_override write_override, uid_t uid,
+                                     struct err *err)
 {
     static const char *const action_names[] = {"as the store is", "readonly", "readwrite"};
-    struct operator_registry *registry = get_or_add_registry_override(core, name, uid, err);
+    struct operator_registry_override *registry =
+        get_or_add_registry_override(core, name, uid, err);
 
     if (!registry)
         return -ENOENT;
@@ -167,17 +172,18 @@ int core_operator_set_write_override(struct core *core, const char *name,
 int core_operator_set_probe_enabled(struct core *core, const char *name, bool enabled, uid_t uid,
                                     struct err *err)
 {
-    struct operator_state *state = &core->world.operator;
-    struct operator_probe probe = {.wall_ns = wall_clock_ns(), .uid = uid};
+    struct operator_overrides *state = &core->world.operator;
+    struct operator_probe_override probe = {.disabled_at_wall_ns = wall_clock_ns(), .uid = uid};
 
     /* A disabled probe can be enabled even if it is no longer configured. */
-    if (!probe_set_find(core->world.probes, name) && (!enabled || !operator_probe(state, name)))
+    if (!probe_set_find(core->world.probes, name) &&
+        (!enabled || !operator_probe_override(state, name)))
         return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", name);
     snprintf(probe.name, sizeof(probe.name), "%s", name);
     if (enabled)
         operator_enable_probe(state, name);
     else if (!operator_disable_probe(state, &probe))
-        return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_PROBES_MAX);
+        return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_DISABLED_PROBES_MAX);
     log_action_and_save_overrides(core, name, enabled ? "probe enabled" : "probe disabled", uid);
     return 0;
 }
@@ -194,8 +200,8 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
         if (!registry->tracked_router ||
             (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        role_clear_failure(&registry->tracked_router->leader->role_memory, &registry->recovery,
-                           now);
+        role_clear_registry_failure(&registry->tracked_router->leader->role_memory,
+                                    &registry->recovery, now);
         registry->failed_at = (struct monotime){0};
         /* Restart the registry if the launcher has stopped retrying it. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
@@ -206,12 +212,13 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
 
 void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now)
 {
-    struct operator_registry *registry = operator_add_registry(&core->world.operator, name);
+    struct operator_registry_override *registry =
+        operator_add_registry_override(&core->world.operator, name);
 
     if (!registry)
         return;
-    registry->write_override = OPERATOR_WRITE_AUTO;
-    operator_prune(&core->world.operator);
+    registry->write_override = OPERATOR_WRITE_OVERRIDE_AUTO;
+    operator_prune_overrides(&core->world.operator);
     save_overrides(core, now);
 }
 

@@ -47,9 +47,10 @@ void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, st
  * functions return -ENOENT if the registry does not exist or too many registries have overrides.
  */
 int core_operator_set_run_override(struct core *core, const char *name,
-                                   enum operator_run run_override, uid_t uid, struct err *err);
+                                   enum operator_run_override run_override, uid_t uid,
+                                   struct err *err);
 int core_operator_set_write_override(struct core *core, const char *name,
-                                     enum operator_write write_override, uid_t uid,
+                                     enum operator_write_override write_override, uid_t uid,
                                      struct err *err);
 
 /*

@@ -9,7 +9,7 @@
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/inputs/storage_watch.h"
-#include "supervisord/policy/role_store.h"
+#include "supervisord/policy/role_storage.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/leader.h"
@@ -161,10 +161,10 @@ static void add_routers_to_status(const struct world *world, struct peer_status 
         if (router->eligible && can_add_virtual_addresses(router))
             entry->flags |= PEER_STATUS_MAY_BECOME_ACTIVE;
         if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
-            entry->handover_target_hash = hash_node_name(world, handover->successor);
+            entry->handover_target_hash = hash_node_name(world, handover->successor_node);
         if (handover->is_forced && entry->handover_target_hash != 0)
             entry->flags |= PEER_STATUS_HANDOVER_FORCED;
-        if (handover->phase == HANDOVER_REVERTING && handover->is_requesting_return)
+        if (handover->phase == HANDOVER_REVERTING && handover->requests_failback)
             entry->handover_target_hash = hash_node_name(world, world->settings->self);
     }
 }
@@ -249,7 +249,7 @@ static void update_peer_success_times(const struct probe_set *local_probes, stru
             monotime_add(node->status_at, -peer_probe->success_age_ns);
 
         if (!peer_status_is_probe_healthy(peer_probe) ||
-            !role_store_is_success_newer(
+            !role_storage_is_peer_success_newer(
                 peer_success_started,
                 find_local_failure_start(local_probes, peer_probe->name_hash)))
             continue;
@@ -266,7 +266,7 @@ static void save_node_status(struct world_node *node, const struct peer_status *
     node->status = *status;
     /* A newer regha version may send an unknown operator mode; treat the node as in maintenance. */
     if (node->status.mode >= OPERATOR_MODE_COUNT)
-        node->status.mode = OPERATOR_MAINTENANCE;
+        node->status.mode = OPERATOR_MODE_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
     memcpy(node->digest, status->registries[0].digest, sizeof(node->digest));
     node->registry_state = status->registries[0].state < REGISTRY_STATE_COUNT

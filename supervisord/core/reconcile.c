@@ -35,8 +35,8 @@ static struct vrrp_goal build_router_goal(const struct core *core,
     struct vrrp_goal goal = {
         .params = router->settings.params,
         .priority = verdict->priority,
-        .candidate = verdict->is_candidate,
-        .yield = verdict->should_yield,
+        .candidate = verdict->may_become_active,
+        .yield = verdict->should_hand_over,
         .successor = verdict->is_successor,
         .orphan_grace_ns = core->world.settings->policy.orphan_grace_ns,
     };
@@ -208,14 +208,15 @@ static void log_failover_decision(struct core *core, struct world_router *router
     const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
     const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
-        WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        WORLD_EVENT_DECISION,
+        verdict->cause > ROLE_CAUSE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, role_cause_text(previous_verdict->cause),
         role_cause_text(verdict->cause)};
     char inputs_text[160], duration[DISPLAY_DURATION_TEXT_BYTES];
 
     policy_inputs_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s",
-                cause_name, cause_name[0] ? " " : "", verdict->is_candidate ? "yes" : "no",
+                cause_name, cause_name[0] ? " " : "", verdict->may_become_active ? "yes" : "no",
                 verdict->priority,
                 previous_change_at.ns != 0
                     ? display_format_duration(monotime_since(previous_change_at, now), duration)
@@ -230,8 +231,8 @@ static void log_failover_decision(struct core *core, struct world_router *router
  */
 static bool is_eligible_as_successor(const struct role_verdict *verdict)
 {
-    return verdict->is_candidate &&
-           (verdict->cause == ROLE_HEALTHY || verdict->cause == ROLE_STEPPING_ASIDE);
+    return verdict->may_become_active && (verdict->cause == ROLE_CAUSE_HEALTHY ||
+                                          verdict->cause == ROLE_CAUSE_OTHER_NODES_HANDOVER);
 }
 
 static void record_failover_verdict(struct core *core, struct world_router *router,
@@ -247,7 +248,7 @@ static void record_failover_verdict(struct core *core, struct world_router *rout
              router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
              cause_name);
     if (verdict->cause != previous_verdict->cause ||
-        verdict->is_candidate != previous_verdict->is_candidate)
+        verdict->may_become_active != previous_verdict->may_become_active)
         log_failover_decision(core, router, gathered_inputs, verdict, now);
     router->verdict = *verdict;
 }
@@ -259,14 +260,15 @@ static void record_failover_verdict(struct core *core, struct world_router *rout
 static bool should_be_readonly(struct core *core, const char *name,
                                const struct role_verdict *verdict, struct monotime now)
 {
-    const struct operator_registry *override = operator_registry(&core->world.operator, name);
+    const struct operator_registry_override *override =
+        operator_registry_override(&core->world.operator, name);
 
-    if (!override || override->write_override == OPERATOR_WRITE_AUTO)
-        return verdict->readonly;
-    if (override->write_override == OPERATOR_WRITE_READONLY)
+    if (!override || override->write_override == OPERATOR_WRITE_OVERRIDE_AUTO)
+        return verdict->is_readonly;
+    if (override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY)
         return true;
     /* If the storage is writable again, the read-write override is no longer needed. */
-    if (!verdict->readonly)
+    if (!verdict->is_readonly)
         core_operator_clear_write_override(core, name, now);
     return false;
 }
@@ -314,7 +316,7 @@ static void adopt_existing_readonly_mode(struct world_router *router,
         if (registry->is_adopted || !registry->is_reported)
             continue;
         registry->is_adopted = true;
-        router->role_memory.readonly |= registry->status.readonly && registry->status.pid != 0;
+        router->role_memory.is_readonly |= registry->status.readonly && registry->status.pid != 0;
     }
 }
 
@@ -332,15 +334,15 @@ static void apply_verdict_to_registries(struct core *core,
                                             registry->settings.params.name, "", "restarted"};
         const uint32_t registry_bit = UINT32_C(1) << i;
 
-        if (verdict->restart_mask & registry_bit)
+        if (verdict->restart_registry_mask & registry_bit)
             journal_add(&core->world, now, &entry, "its probe fails while it runs");
-        if (verdict->retry_mask & registry_bit)
+        if (verdict->retry_registry_mask & registry_bit)
             journal_add(&core->world, now, &entry, "tried again after its failure");
-        if ((verdict->restart_mask | verdict->retry_mask) & registry_bit)
+        if ((verdict->restart_registry_mask | verdict->retry_registry_mask) & registry_bit)
             registry->restart_serial++;
-        if (verdict->recovered_mask & registry_bit)
+        if (verdict->recovered_registry_mask & registry_bit)
             registry->failed_at = (struct monotime){0};
-        if (verdict->failed_mask & registry_bit)
+        if (verdict->failed_registry_mask & registry_bit)
             registry->failed_at = now;
         apply_readonly_mode(core, registry, gathered_inputs, verdict, now);
     }
@@ -355,25 +357,26 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
     return (struct run_policy_inputs){
         .mode = registry->settings.mode,
         .is_router_state_known = router->is_decided,
-        .is_electing = router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
-        .is_in_startup_wait = router->verdict.cause == ROLE_STARTING,
-        .role_requires_run = router->verdict.should_run_registries,
-        .is_candidate = router->verdict.is_candidate,
+        .is_election_pending =
+            router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
+        .is_in_startup_wait = router->verdict.cause == ROLE_CAUSE_STARTING,
+        .is_active_or_taking_over = router->verdict.should_run_registries,
+        .may_become_active = router->verdict.may_become_active,
         .is_stopped_for_storage = router->verdict.is_stopped_for_storage,
-        .is_lingering =
+        .was_recently_active =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
              !monotime_reached(monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
         .is_config_pending = !registry->is_config_read && !world_has_bad_config(registry),
-        .bundle_pending = core->bundles && !registry->bundle.is_ready,
-        .is_gc_paused = world_gc_has_effect(&core->world.gc_pause, registry->settings.params.name,
-                                            WORLD_GC_STOPPED),
+        .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_ready,
+        .is_stopped_for_gc = world_gc_has_effect(&core->world.gc_pause,
+                                                 registry->settings.params.name, WORLD_GC_STOPPED),
         .is_stopped_by_operator =
             operator_has_stopped_registry(&core->world.operator, registry->settings.params.name),
-        .stops_for_handover = router->handover.must_stop_registries,
-        .is_finishing = lb_ports_find_draining_port(&core->world, registry),
+        .must_stop_for_handover = router->handover.must_stop_registries,
+        .is_draining_connections = lb_ports_find_draining_port(&core->world, registry),
         .was_run_desired = registry->should_run,
-        .found_running = registry->is_reported && registry->status.should_run,
+        .was_already_started = registry->is_reported && registry->status.should_run,
     };
 }
 
@@ -395,7 +398,7 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
  * Writes to `registry->reason` a human-readable explanation of why the registry runs or is stopped.
  */
 static void describe_run_reason(const struct core *core, struct world_registry *registry,
-                                enum run_reason reason)
+                                enum run_decision_reason reason)
 {
     const struct world_router *router = registry->tracked_router->leader;
     const char *name = registry->settings.params.name, *router_name = registry->settings.follows;
@@ -403,35 +406,35 @@ static void describe_run_reason(const struct core *core, struct world_registry *
     const size_t size_bytes = sizeof(registry->reason);
 
     switch (reason) {
-    case RUN_GC_PAUSED:
+    case RUN_REASON_STOPPED_FOR_GC:
         snprintf(text, size_bytes, "closed for gc");
         return;
-    case RUN_STOPPED_BY_OPERATOR:
+    case RUN_REASON_STOPPED_BY_OPERATOR:
         snprintf(text, size_bytes, "stopped by uid %u; registry %s start ends it",
-                 (unsigned)operator_registry(&core->world.operator, name)->uid, name);
+                 (unsigned)operator_registry_override(&core->world.operator, name)->uid, name);
         return;
-    case RUN_HANDED_OVER:
+    case RUN_REASON_STOPPED_FOR_HANDOVER:
         snprintf(text, size_bytes, "%s is handed over", router_name);
         return;
-    case RUN_KEEPS_EXISTING_STATE:
+    case RUN_REASON_UNCHANGED_DURING_STARTUP:
         snprintf(text, size_bytes, "as found: %s is not elected yet", router_name);
         return;
-    case RUN_AWAITS_CONFIG:
+    case RUN_REASON_WAITING_FOR_CONFIG:
         snprintf(text, size_bytes, "its configuration is being read");
         return;
-    case RUN_AWAITS_ELECTION:
+    case RUN_REASON_WAITING_FOR_ELECTION:
         snprintf(text, size_bytes, "%s is not elected yet", router_name);
         return;
-    case RUN_AWAITS_BUNDLE:
+    case RUN_REASON_WAITING_FOR_BUNDLE:
         snprintf(text, size_bytes,
                  "waits until a majority of the nodes says which bundle is current");
         return;
-    case RUN_FINISHING_CONNECTIONS:
+    case RUN_REASON_DRAINING_CONNECTIONS:
         snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
         return;
-    case RUN_LINGERING:
+    case RUN_REASON_RECENTLY_ACTIVE:
         return; /* Keep the previous explanation while the registry briefly continues to run. */
-    case RUN_BY_ROLE:
+    case RUN_REASON_FOLLOWS_VRRP_STATE:
         snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
                  router_name, vrrp_message_state_name(router->status.state),
@@ -450,7 +453,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
 
     registry->should_run = decision.should_run;
     describe_run_reason(core, registry, decision.reason);
-    if (decision.reason == RUN_LINGERING)
+    if (decision.reason == RUN_REASON_RECENTLY_ACTIVE)
         schedule_delayed_registry_stop(core, registry->tracked_router->leader, now);
 }
 
@@ -467,20 +470,21 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
                                         registry->settings.params.name, "", "restarted"};
     const struct monotime last_restart = registry->purging_restart_at;
     const struct monotime router_state_since = {router->status.since_ns};
-    const struct run_policy_purging purging_inputs = {
+    const struct run_policy_upload_purge_inputs purging_inputs = {
         .mode = registry->settings.mode,
         .is_active = is_active,
         .is_running = registry->is_reported && registry->should_run &&
                       registry->status.state == REGISTRY_RUNNING,
         .is_purging_disabled = registry->status.no_upload_purging,
         .restarts_gracefully = registry->settings.params.supports_handover,
-        .is_busy = lb_ports_have_recent_traffic(&core->world, registry, now),
+        .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
         .router_state_since = monotime_max(last_restart, router_state_since),
     };
     struct monotime next_check;
 
-    registry->is_purging_disabled = run_policy_disables_purging(registry->settings.mode, is_active);
+    registry->is_purging_disabled =
+        run_policy_must_disable_purging(registry->settings.mode, is_active);
     if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check)) {
         registry->restart_serial++;
         registry->purging_restart_at = now;
@@ -553,7 +557,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     record_failover_verdict(core, router, &gathered_inputs, &verdict, now);
     apply_verdict_to_registries(core, &gathered_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                         monotime_min(core->evaluation_timer.deadline, verdict.next_check));
+                         monotime_min(core->evaluation_timer.deadline, verdict.next_check_at));
     for (size_t index_in_group = 0; index_in_group < gathered_inputs.inputs.registry_count;
          index_in_group++) {
         update_registry_should_run(core, gathered_inputs.registries[index_in_group], now);

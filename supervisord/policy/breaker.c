@@ -13,66 +13,66 @@
  * multiple of the slowest response. If all peers respond quickly, answer_timeout applies.
  */
 
-#define RESPONSE_WINDOW_NS (10 * NS_PER_S)
+#define LATENCY_WINDOW_NS (10 * NS_PER_S)
 /*
  * The timeout is SLOW_FACTOR times the slowest response, but at most MAX_FACTOR times
  * answer_timeout.
  */
-#define SLOW_FACTOR 8
-#define MAX_FACTOR  6
+#define TIMEOUT_LATENCY_MULTIPLIER 8
+#define TIMEOUT_MAX_MULTIPLIER     6
 
-void breaker_timeout_record(struct breaker_timeout *history, int64_t response_ns,
+void breaker_record_latency(struct breaker_latency_history *history, int64_t response_ns,
                             struct monotime now)
 {
     const int64_t age_ns = monotime_since(history->window_start, now);
 
-    if (age_ns >= RESPONSE_WINDOW_NS) {
-        history->previous_slowest_ns = age_ns >= 2 * RESPONSE_WINDOW_NS ? 0 : history->slowest_ns;
+    if (age_ns >= LATENCY_WINDOW_NS) {
+        history->previous_slowest_ns = age_ns >= 2 * LATENCY_WINDOW_NS ? 0 : history->slowest_ns;
         history->slowest_ns = 0;
         history->window_start = now;
     }
     history->slowest_ns = MAX(history->slowest_ns, response_ns);
 }
 
-int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history)
+int64_t breaker_max_recent_latency_ns(const struct breaker_latency_history *history)
 {
     return MAX(history->slowest_ns, history->previous_slowest_ns);
 }
 
 /* Returns how long a peer with a reachable host may fail to reply before it is cut off. */
-static int64_t breaker_timeout_ns(const struct breaker_inputs *inputs)
+static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs)
 {
     const int64_t min_ns = inputs->params.answer_timeout_ns;
     int64_t slowest_ns = 0;
 
     for (size_t i = 0; i < inputs->peer_count; i++)
-        if (!inputs->peers[i].is_excluded)
+        if (!inputs->peers[i].is_local_host)
             slowest_ns = MAX(slowest_ns, inputs->peers[i].slowest_response_ns);
-    if (slowest_ns >= min_ns * MAX_FACTOR / SLOW_FACTOR)
-        return min_ns * MAX_FACTOR;
-    return MAX(min_ns, slowest_ns * SLOW_FACTOR);
+    if (slowest_ns >= min_ns * TIMEOUT_MAX_MULTIPLIER / TIMEOUT_LATENCY_MULTIPLIER)
+        return min_ns * TIMEOUT_MAX_MULTIPLIER;
+    return MAX(min_ns, slowest_ns * TIMEOUT_LATENCY_MULTIPLIER);
 }
 
 /* Evaluation interval while all peers answer. It is short enough to detect stalls of reghad. */
-#define EVALUATION_INTERVAL_NS        (250 * NS_PER_MS)
-#define URGENT_EVALUATION_INTERVAL_NS (25 * NS_PER_MS)
+#define EVALUATION_INTERVAL_NS      (250 * NS_PER_MS)
+#define FAST_EVALUATION_INTERVAL_NS (25 * NS_PER_MS)
 /*
  * Time allowed for the last two probes before a breaker opens. A link that recovers just as the
  * silence period ends answers the first probe. The second probe starts after half of this time, to
  * allow for clock differences.
  */
-#define FINAL_PROBE_NS   (10 * NS_PER_MS)
-#define URGENT_PERIOD_NS (5 * NS_PER_S)
+#define FINAL_PROBES_DURATION_NS    (10 * NS_PER_MS)
+#define FAST_EVALUATION_DURATION_NS (5 * NS_PER_S)
 /* A second connection attempt shortly after the first distinguishes packet loss from silence. */
 #define CONNECT_ATTEMPTS_MIN 2
 /* A peer that replied within this many probe intervals counts as responsive. */
-#define RECENT_REPLY_INTERVALS 2
-#define BACKOFF_FIRST_NS       (1 * NS_PER_S)
-#define BACKOFF_MAX_NS         (60 * NS_PER_S)
+#define REPLY_MAX_AGE_INTERVALS 2
+#define BACKOFF_INITIAL_NS      (1 * NS_PER_S)
+#define BACKOFF_MAX_NS          (60 * NS_PER_S)
 /* The backoff is reset once the breaker has been closed for this long. */
 #define BACKOFF_RESET_NS (120 * NS_PER_S)
 /* Probe intervals for which a half-open peer must answer before its breaker closes. */
-#define HALF_OPEN_INTERVALS 1
+#define HALF_OPEN_PROBE_INTERVALS 1
 
 static const char *const state_names[BREAKER_STATE_COUNT] = {
     [BREAKER_CLOSED] = "closed",
@@ -85,10 +85,10 @@ static const char *const reason_names[BREAKER_REASON_COUNT] = {
     [BREAKER_REASON_HOST_SILENT] = "host-silent",
     [BREAKER_REASON_HOST_FROZEN] = "host-frozen",
     [BREAKER_REASON_NO_ANSWER] = "no-answer",
-    [BREAKER_REASON_TOO_EARLY] = "early",
-    [BREAKER_REASON_EXCLUDED] = "this-host",
+    [BREAKER_REASON_TIMEOUT_PENDING] = "early",
+    [BREAKER_REASON_LOCAL_HOST] = "this-host",
     [BREAKER_REASON_NO_PEER_ANSWERS] = "alone",
-    [BREAKER_REASON_LIMIT] = "limit",
+    [BREAKER_REASON_TOO_MANY_UNAVAILABLE] = "limit",
     [BREAKER_REASON_BACKOFF] = "backoff",
     [BREAKER_REASON_DISABLED] = "off",
 };
@@ -106,20 +106,20 @@ const char *breaker_reason_name(enum breaker_reason reason)
 unsigned breaker_max_unavailable_peers(const struct breaker_params *params)
 {
     if (params->drives_per_node == 0 || params->drives_per_set == 0 || params->read_quorum == 0)
-        return MIN(params->max_open, 1);
+        return MIN(params->max_open_breakers, 1);
     if (params->drives_per_set <= params->read_quorum)
         return 0;
-    const unsigned spare_nodes =
+    const unsigned tolerable_node_losses =
         (params->drives_per_set - params->read_quorum) / params->drives_per_node;
-    return MIN(spare_nodes, params->max_open);
+    return MIN(tolerable_node_losses, params->max_open_breakers);
 }
 
 /*
  * Returns how long the peer has not answered; 0 if it answered the last probe. Time in which reghad
  * stalled is excluded, because no reply could be received during a stall.
  */
-static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker_inputs *inputs,
-                             size_t i, struct monotime now)
+static int64_t get_unanswered_ns(const struct breaker *breaker, const struct breaker_inputs *inputs,
+                                 size_t i, struct monotime now)
 {
     const struct breaker_peer_state *peer_state = &breaker->peers[i];
     const struct monotime unanswered_since = inputs->peers[i].unanswered_since;
@@ -132,15 +132,15 @@ static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker
     return elapsed_ns > 0 ? elapsed_ns : 0;
 }
 
-static bool is_refusing(const struct breaker_peer *peer)
+static bool is_refusing_connections(const struct breaker_peer *peer)
 {
     return peer->refused_at.ns > peer->answered_at.ns;
 }
 
-static bool is_silent(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
-                      struct monotime now)
+static bool has_probe_timed_out(const struct breaker *breaker, const struct breaker_inputs *inputs,
+                                size_t i, struct monotime now)
 {
-    return unanswered_ns(breaker, inputs, i, now) >= inputs->params.connect_timeout_ns;
+    return get_unanswered_ns(breaker, inputs, i, now) >= inputs->params.connect_timeout_ns;
 }
 
 /*
@@ -150,7 +150,7 @@ static bool is_silent(const struct breaker *breaker, const struct breaker_inputs
 static bool is_unreachable(const struct breaker *breaker, const struct breaker_inputs *inputs,
                            size_t i, struct monotime now)
 {
-    return inputs->peers[i].connected_at.ns == 0 && is_silent(breaker, inputs, i, now);
+    return inputs->peers[i].connected_at.ns == 0 && has_probe_timed_out(breaker, inputs, i, now);
 }
 
 /* Whether the peer has answered or refused a probe that started at or after `since`. */
@@ -170,7 +170,8 @@ static struct monotime last_response_time(const struct breaker_peer *peer)
  * proves that the local node and its network work. If the local link fails, all peers stop
  * answering together, but their timeouts expire at different times.
  */
-static bool other_peer_responds(const struct breaker_inputs *inputs, size_t i, struct monotime now)
+static bool is_other_peer_responding(const struct breaker_inputs *inputs, size_t i,
+                                     struct monotime now)
 {
     const struct breaker_peer *peer = &inputs->peers[i];
     struct monotime since = peer->unanswered_since;
@@ -178,10 +179,10 @@ static bool other_peer_responds(const struct breaker_inputs *inputs, size_t i, s
     if (peer->host_reachability == BREAKER_HOST_SILENT && peer->heartbeat_missed_at.ns > since.ns)
         since = peer->heartbeat_missed_at;
     for (size_t other = 0; other < inputs->peer_count; other++)
-        if (other != i && !inputs->peers[other].is_excluded &&
+        if (other != i && !inputs->peers[other].is_local_host &&
             has_responded(&inputs->peers[other], since) &&
             monotime_since(last_response_time(&inputs->peers[other]), now) <
-                RECENT_REPLY_INTERVALS * inputs->params.interval_ns)
+                REPLY_MAX_AGE_INTERVALS * inputs->params.probe_interval_ns)
             return true;
     return false;
 }
@@ -197,21 +198,21 @@ static bool other_peer_responds(const struct breaker_inputs *inputs, size_t i, s
  * off FINAL_PROBE_NS after the end; any earlier would be unsafe. From an Active node, a message is
  * due every half advert interval.
  */
-static struct monotime silence_period_end(const struct breaker_params *params,
-                                          const struct breaker_peer *peer, int64_t elapsed_ns,
-                                          struct monotime now)
+static struct monotime get_host_silence_deadline(const struct breaker_params *params,
+                                                 const struct breaker_peer *peer,
+                                                 int64_t elapsed_ns, struct monotime now)
 {
     const int64_t overdue_ns = monotime_since(peer->heartbeat_missed_at, now);
 
     if (peer->host_reachability != BREAKER_HOST_SILENT || peer->heartbeat_missed_at.ns == 0)
         return MONOTIME_NEVER;
-    return monotime_add(now,
-                        params->silence_ns - (overdue_ns - elapsed_ns <= params->suspect_interval_ns
-                                                  ? overdue_ns
-                                                  : elapsed_ns));
+    return monotime_add(now, params->host_silence_timeout_ns -
+                                 (overdue_ns - elapsed_ns <= params->suspect_probe_interval_ns
+                                      ? overdue_ns
+                                      : elapsed_ns));
 }
 
-static int64_t cap_to_elapsed(int64_t duration_ns, struct monotime since, struct monotime now)
+static int64_t limit_to_time_since(int64_t duration_ns, struct monotime since, struct monotime now)
 {
     const int64_t elapsed_ns = monotime_since(since, now);
 
@@ -222,55 +223,58 @@ static int64_t cap_to_elapsed(int64_t duration_ns, struct monotime since, struct
  * Like unanswered_ns(), but excludes any period in which all peers were unreachable, because this
  * node may have been isolated then.
  */
-static int64_t counted_silence_ns(const struct breaker *breaker,
-                                  const struct breaker_inputs *inputs, size_t i,
-                                  struct monotime now)
+static int64_t get_peer_silence_ns(const struct breaker *breaker,
+                                   const struct breaker_inputs *inputs, size_t i,
+                                   struct monotime now)
 {
-    return cap_to_elapsed(unanswered_ns(breaker, inputs, i, now), breaker->last_isolated_at, now);
+    return limit_to_time_since(get_unanswered_ns(breaker, inputs, i, now),
+                               breaker->last_isolated_at, now);
 }
 
 /*
  * Whether the two final probes have had time to complete. They start at `silence_end_at` and
  * FINAL_PROBE_NS / 2 later.
  */
-static bool final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
-                              struct monotime silence_end_at, struct monotime now)
+static bool are_final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
+                                  struct monotime silence_end_at, struct monotime now)
 {
-    return monotime_reached(monotime_add(silence_end_at, FINAL_PROBE_NS / 2),
+    return monotime_reached(monotime_add(silence_end_at, FINAL_PROBES_DURATION_NS / 2),
                             peer->last_attempt_at) &&
            monotime_reached(breaker->last_stall_at, peer->last_attempt_at) &&
-           monotime_since(peer->last_attempt_at, now) >= FINAL_PROBE_NS / 2;
+           monotime_since(peer->last_attempt_at, now) >= FINAL_PROBES_DURATION_NS / 2;
 }
 
 /*
  * Like counted_silence_ns(), for a peer whose host sends no heartbeats either. Counts only from
  * reghad's last stall, because regha-vrrp may have stalled too and not read the heartbeats.
  */
-static int64_t counted_host_silence_ns(const struct breaker *breaker,
-                                       const struct breaker_inputs *inputs, size_t i,
-                                       struct monotime now)
+static int64_t get_host_silence_ns(const struct breaker *breaker,
+                                   const struct breaker_inputs *inputs, size_t i,
+                                   struct monotime now)
 {
-    return cap_to_elapsed(counted_silence_ns(breaker, inputs, i, now), breaker->last_stall_at, now);
+    return limit_to_time_since(get_peer_silence_ns(breaker, inputs, i, now), breaker->last_stall_at,
+                               now);
 }
 
 /*
  * Whether both the host's heartbeats and the peer's storage port have been silent long enough to
  * open the breaker.
  */
-static bool is_dead(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
-                    struct monotime now)
+static bool is_host_dead(const struct breaker *breaker, const struct breaker_inputs *inputs,
+                         size_t i, struct monotime now)
 {
     const struct breaker_params *params = &inputs->params;
     const struct breaker_peer *peer = &inputs->peers[i];
-    const int64_t silent_ns = counted_host_silence_ns(breaker, inputs, i, now);
+    const int64_t silent_ns = get_host_silence_ns(breaker, inputs, i, now);
 
     if (silent_ns < params->connect_timeout_ns ||
-        !final_probes_done(breaker, peer, silence_period_end(params, peer, silent_ns, now), now))
+        !are_final_probes_done(breaker, peer,
+                               get_host_silence_deadline(params, peer, silent_ns, now), now))
         return false;
     /* A peer that has just recovered accepts connections at once, but replies a little later. */
     return peer->connected_at.ns == 0 ||
-           cap_to_elapsed(monotime_since(peer->connected_at, now), breaker->last_stall_at, now) >=
-               2 * params->connect_timeout_ns;
+           limit_to_time_since(monotime_since(peer->connected_at, now), breaker->last_stall_at,
+                               now) >= 2 * params->connect_timeout_ns;
 }
 
 /*
@@ -283,31 +287,31 @@ static enum breaker_reason classify_silence(const struct breaker *breaker,
 {
     const struct breaker_params *params = &inputs->params;
     const struct breaker_peer *peer = &inputs->peers[i];
-    const int64_t silent_ns = counted_silence_ns(breaker, inputs, i, now);
+    const int64_t silent_ns = get_peer_silence_ns(breaker, inputs, i, now);
     const int64_t reply_age_ns = monotime_since(peer->answered_at, now);
     const bool has_ever_answered = peer->answered_at.ns != 0;
 
-    if (!is_silent(breaker, inputs, i, now))
+    if (!has_probe_timed_out(breaker, inputs, i, now))
         return BREAKER_REASON_NONE;
     if (silent_ns < params->connect_timeout_ns)
-        return BREAKER_REASON_TOO_EARLY;
+        return BREAKER_REASON_TIMEOUT_PENDING;
     if (peer->attempt_count < CONNECT_ATTEMPTS_MIN ||
         monotime_since(peer->second_attempt_at, now) < params->connect_timeout_ns / 2)
-        return BREAKER_REASON_TOO_EARLY;
+        return BREAKER_REASON_TIMEOUT_PENDING;
     if ((!has_ever_answered ||
-         reply_age_ns >= RECENT_REPLY_INTERVALS * params->suspect_interval_ns) &&
-        is_dead(breaker, inputs, i, now))
+         reply_age_ns >= REPLY_MAX_AGE_INTERVALS * params->suspect_probe_interval_ns) &&
+        is_host_dead(breaker, inputs, i, now))
         return peer->connected_at.ns == 0 ? BREAKER_REASON_HOST_SILENT : BREAKER_REASON_HOST_FROZEN;
-    if (silent_ns >= breaker_timeout_ns(inputs) &&
-        (!has_ever_answered || reply_age_ns >= RECENT_REPLY_INTERVALS * params->interval_ns))
+    if (silent_ns >= get_reply_timeout_ns(inputs) &&
+        (!has_ever_answered || reply_age_ns >= REPLY_MAX_AGE_INTERVALS * params->probe_interval_ns))
         return BREAKER_REASON_NO_ANSWER;
-    return BREAKER_REASON_TOO_EARLY;
+    return BREAKER_REASON_TIMEOUT_PENDING;
 }
 
-static bool is_hung(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
-                    struct monotime now)
+static bool has_reply_timed_out(const struct breaker *breaker, const struct breaker_inputs *inputs,
+                                size_t i, struct monotime now)
 {
-    return unanswered_ns(breaker, inputs, i, now) >= inputs->params.answer_timeout_ns;
+    return get_unanswered_ns(breaker, inputs, i, now) >= inputs->params.answer_timeout_ns;
 }
 
 /* Counts the peers other than `i` that are, or may soon be, unavailable to the storage. */
@@ -319,13 +323,14 @@ static unsigned count_possibly_unavailable(const struct breaker *breaker,
 
     for (size_t other = 0; other < inputs->peer_count; other++) {
         const struct breaker_peer *peer = &inputs->peers[other];
-        if (other == i || peer->is_excluded)
+        if (other == i || peer->is_local_host)
             continue;
-        unavailable_count += breaker->peers[other].state == BREAKER_OPEN || is_refusing(peer) ||
+        unavailable_count += breaker->peers[other].state == BREAKER_OPEN ||
+                             is_refusing_connections(peer) ||
                              is_unreachable(breaker, inputs, other, now) ||
-                             is_hung(breaker, inputs, other, now) ||
+                             has_reply_timed_out(breaker, inputs, other, now) ||
                              (peer->host_reachability == BREAKER_HOST_SILENT &&
-                              is_silent(breaker, inputs, other, now));
+                              has_probe_timed_out(breaker, inputs, other, now));
     }
     return unavailable_count;
 }
@@ -341,34 +346,34 @@ static unsigned count_certainly_unavailable(const struct breaker *breaker,
     unsigned unavailable_count = 0;
 
     for (size_t other = 0; other < inputs->peer_count; other++)
-        unavailable_count +=
-            other != i && !inputs->peers[other].is_excluded &&
-            (breaker->peers[other].state == BREAKER_OPEN || is_refusing(&inputs->peers[other]) ||
-             is_hung(breaker, inputs, other, now));
+        unavailable_count += other != i && !inputs->peers[other].is_local_host &&
+                             (breaker->peers[other].state == BREAKER_OPEN ||
+                              is_refusing_connections(&inputs->peers[other]) ||
+                              has_reply_timed_out(breaker, inputs, other, now));
     return unavailable_count;
 }
 
-static enum breaker_reason decide_open(const struct breaker *breaker,
-                                       const struct breaker_inputs *inputs, size_t i,
-                                       struct monotime now)
+static enum breaker_reason decide_whether_to_open(const struct breaker *breaker,
+                                                  const struct breaker_inputs *inputs, size_t i,
+                                                  struct monotime now)
 {
     const enum breaker_reason reason = classify_silence(breaker, inputs, i, now);
     const struct breaker_peer_state *peer_state = &breaker->peers[i];
 
-    if (reason == BREAKER_REASON_NONE || reason == BREAKER_REASON_TOO_EARLY)
+    if (reason == BREAKER_REASON_NONE || reason == BREAKER_REASON_TIMEOUT_PENDING)
         return reason;
-    if (inputs->peers[i].is_excluded)
-        return BREAKER_REASON_EXCLUDED;
+    if (inputs->peers[i].is_local_host)
+        return BREAKER_REASON_LOCAL_HOST;
     if (inputs->is_disabled)
         return BREAKER_REASON_DISABLED;
-    if (!other_peer_responds(inputs, i, now))
+    if (!is_other_peer_responding(inputs, i, now))
         return BREAKER_REASON_NO_PEER_ANSWERS;
-    if (inputs->peers[i].unanswered_since.ns < peer_state->reset_at.ns ||
+    if (inputs->peers[i].unanswered_since.ns < peer_state->ignore_failures_before.ns ||
         !monotime_reached(peer_state->backoff_until, now))
         return BREAKER_REASON_BACKOFF;
     if (count_possibly_unavailable(breaker, inputs, i, now) + 1 >
         breaker_max_unavailable_peers(&inputs->params))
-        return BREAKER_REASON_LIMIT;
+        return BREAKER_REASON_TOO_MANY_UNAVAILABLE;
     return reason;
 }
 
@@ -383,78 +388,80 @@ static void open_breaker(struct breaker_peer_state *peer_state, enum breaker_rea
                          struct monotime now)
 {
     if (monotime_since(peer_state->state_entered_at, now) >= BACKOFF_RESET_NS)
-        peer_state->open_streak = 0;
-    peer_state->open_streak++;
-    peer_state->open_counts[reason]++;
+        peer_state->consecutive_open_count = 0;
+    peer_state->consecutive_open_count++;
+    peer_state->open_counts_by_reason[reason]++;
     set_state(peer_state, BREAKER_OPEN, now);
 }
 
 /* Exponential backoff: 1, 2, 4 ... 60 s. */
-static int64_t backoff_ns(unsigned open_streak)
+static int64_t get_backoff_ns(unsigned consecutive_open_count)
 {
-    int64_t duration_ns = BACKOFF_FIRST_NS;
+    int64_t duration_ns = BACKOFF_INITIAL_NS;
 
-    for (unsigned count = 1; count < open_streak && duration_ns < BACKOFF_MAX_NS; count++)
+    for (unsigned count = 1; count < consecutive_open_count && duration_ns < BACKOFF_MAX_NS;
+         count++)
         duration_ns *= 2;
     return MIN(duration_ns, BACKOFF_MAX_NS);
 }
 
 /* Stops cutting off the peer. A failure that began before now cannot reopen the breaker. */
-static void release_peer(struct breaker_peer_state *peer_state, enum breaker_state state,
-                         struct monotime now)
+static void stop_cutting_off_peer(struct breaker_peer_state *peer_state, enum breaker_state state,
+                                  struct monotime now)
 {
     set_state(peer_state, state, now);
-    peer_state->reset_at = now;
-    peer_state->backoff_until = monotime_add(now, backoff_ns(peer_state->open_streak));
+    peer_state->ignore_failures_before = now;
+    peer_state->backoff_until =
+        monotime_add(now, get_backoff_ns(peer_state->consecutive_open_count));
 }
 
-static enum breaker_reason evaluate_closed(struct breaker *breaker,
-                                           const struct breaker_inputs *inputs, size_t i,
-                                           struct monotime now)
+static enum breaker_reason evaluate_closed_breaker(struct breaker *breaker,
+                                                   const struct breaker_inputs *inputs, size_t i,
+                                                   struct monotime now)
 {
     struct breaker_peer_state *peer_state = &breaker->peers[i];
-    const enum breaker_reason reason = decide_open(breaker, inputs, i, now);
+    const enum breaker_reason reason = decide_whether_to_open(breaker, inputs, i, now);
 
     if (reason >= BREAKER_REASON_HOST_SILENT && reason <= BREAKER_REASON_NO_ANSWER)
         open_breaker(peer_state, reason, now);
     else if (peer_state->state == BREAKER_HALF_OPEN && reason == BREAKER_REASON_NONE &&
              monotime_since(peer_state->state_entered_at, now) >=
-                 HALF_OPEN_INTERVALS * inputs->params.interval_ns &&
+                 HALF_OPEN_PROBE_INTERVALS * inputs->params.probe_interval_ns &&
              inputs->peers[i].unanswered_since.ns == 0)
         set_state(peer_state, BREAKER_CLOSED, now);
     return reason;
 }
 
-static enum breaker_reason evaluate_open(struct breaker *breaker,
-                                         const struct breaker_inputs *inputs, size_t i,
-                                         struct monotime now)
+static enum breaker_reason evaluate_open_breaker(struct breaker *breaker,
+                                                 const struct breaker_inputs *inputs, size_t i,
+                                                 struct monotime now)
 {
     struct breaker_peer_state *peer_state = &breaker->peers[i];
     const struct breaker_peer *peer = &inputs->peers[i];
 
-    if (peer->is_excluded || inputs->is_disabled) {
-        release_peer(peer_state, BREAKER_CLOSED, now);
-        return peer->is_excluded ? BREAKER_REASON_EXCLUDED : BREAKER_REASON_DISABLED;
+    if (peer->is_local_host || inputs->is_disabled) {
+        stop_cutting_off_peer(peer_state, BREAKER_CLOSED, now);
+        return peer->is_local_host ? BREAKER_REASON_LOCAL_HOST : BREAKER_REASON_DISABLED;
     }
     if (has_responded(peer, peer_state->state_entered_at)) {
-        release_peer(peer_state, BREAKER_HALF_OPEN, now);
+        stop_cutting_off_peer(peer_state, BREAKER_HALF_OPEN, now);
         return BREAKER_REASON_NONE;
     }
     if (count_certainly_unavailable(breaker, inputs, i, now) + 1 >
         breaker_max_unavailable_peers(&inputs->params)) {
-        release_peer(peer_state, BREAKER_CLOSED, now);
-        return BREAKER_REASON_LIMIT;
+        stop_cutting_off_peer(peer_state, BREAKER_CLOSED, now);
+        return BREAKER_REASON_TOO_MANY_UNAVAILABLE;
     }
     return classify_silence(breaker, inputs, i, now);
 }
 
-static bool all_peers_unreachable(const struct breaker *breaker,
-                                  const struct breaker_inputs *inputs, struct monotime now)
+static bool are_all_peers_unreachable(const struct breaker *breaker,
+                                      const struct breaker_inputs *inputs, struct monotime now)
 {
     bool is_any_unreachable = false;
 
     for (size_t i = 0; i < inputs->peer_count; i++) {
-        if (inputs->peers[i].is_excluded)
+        if (inputs->peers[i].is_local_host)
             continue;
         if (!is_unreachable(breaker, inputs, i, now))
             return false;
@@ -483,22 +490,24 @@ static void add_stall_time(struct breaker_peer_state *peer_state, struct monotim
 static bool detect_stall(struct breaker *breaker, const struct breaker_inputs *inputs, size_t count,
                          struct monotime now)
 {
-    const bool has_stalled = breaker->evaluated_at.ns != 0 &&
-                             monotime_since(breaker->next_check, now) >= BREAKER_STALL_THRESHOLD_NS;
+    const bool has_stalled =
+        breaker->evaluated_at.ns != 0 &&
+        monotime_since(breaker->next_evaluation_at, now) >= BREAKER_STALL_THRESHOLD_NS;
     const int64_t duration_ns = has_stalled ? monotime_since(breaker->evaluated_at, now) : 0;
 
     if (has_stalled)
         breaker->last_stall_at = now;
     for (size_t i = 0; i < count; i++) {
         add_stall_time(&breaker->peers[i], inputs->peers[i].unanswered_since, duration_ns);
-        if (duration_ns >= BREAKER_RULE_LIFETIME_NS && breaker->peers[i].state == BREAKER_OPEN)
+        if (duration_ns >= BREAKER_KERNEL_RULE_LIFETIME_NS &&
+            breaker->peers[i].state == BREAKER_OPEN)
             set_state(&breaker->peers[i], BREAKER_CLOSED, now);
     }
     return has_stalled;
 }
 
-static struct monotime earlier_if_future(struct monotime next_check_at, struct monotime candidate,
-                                         struct monotime now)
+static struct monotime pick_earlier_future_time(struct monotime next_check_at,
+                                                struct monotime candidate, struct monotime now)
 {
     return monotime_reached(candidate, now) ? next_check_at
                                             : monotime_min(next_check_at, candidate);
@@ -508,39 +517,41 @@ static struct monotime earlier_if_future(struct monotime next_check_at, struct m
  * Returns when to evaluate this peer next. The periodic evaluation is too coarse for the final
  * probes and timeouts.
  */
-static struct monotime schedule_next_check(const struct breaker *breaker,
-                                           const struct breaker_inputs *inputs, size_t i,
-                                           struct breaker_peer_verdict *verdict,
-                                           struct monotime now)
+static struct monotime get_next_evaluation_time(const struct breaker *breaker,
+                                                const struct breaker_inputs *inputs, size_t i,
+                                                struct breaker_peer_verdict *verdict,
+                                                struct monotime now)
 {
     const struct breaker_params *params = &inputs->params;
     const struct breaker_peer *peer = &inputs->peers[i];
-    const int64_t silent_ns = counted_silence_ns(breaker, inputs, i, now);
+    const int64_t silent_ns = get_peer_silence_ns(breaker, inputs, i, now);
     const struct monotime silence_end_at =
-        silence_period_end(params, peer, counted_host_silence_ns(breaker, inputs, i, now), now);
-    struct monotime next_check_at = earlier_if_future(MONOTIME_NEVER, silence_end_at, now);
+        get_host_silence_deadline(params, peer, get_host_silence_ns(breaker, inputs, i, now), now);
+    struct monotime next_check_at = pick_earlier_future_time(MONOTIME_NEVER, silence_end_at, now);
 
-    if (verdict->state == BREAKER_OPEN || verdict->reason != BREAKER_REASON_TOO_EARLY)
+    if (verdict->state == BREAKER_OPEN || verdict->reason != BREAKER_REASON_TIMEOUT_PENDING)
         return next_check_at;
-    next_check_at = earlier_if_future(
-        next_check_at, monotime_add(now, breaker_timeout_ns(inputs) - silent_ns), now);
+    next_check_at = pick_earlier_future_time(
+        next_check_at, monotime_add(now, get_reply_timeout_ns(inputs) - silent_ns), now);
     if (!monotime_reached(silence_end_at, now))
         return next_check_at;
-    const struct monotime second_probe_at = monotime_add(silence_end_at, FINAL_PROBE_NS / 2);
+    const struct monotime second_probe_at =
+        monotime_add(silence_end_at, FINAL_PROBES_DURATION_NS / 2);
     verdict->probe_now =
         !monotime_reached(monotime_reached(second_probe_at, now) ? second_probe_at : silence_end_at,
                           peer->last_attempt_at);
     const struct monotime probe_time = verdict->probe_now ? now : peer->last_attempt_at;
-    next_check_at = earlier_if_future(next_check_at,
-                                      monotime_reached(second_probe_at, probe_time)
-                                          ? monotime_add(probe_time, FINAL_PROBE_NS / 2)
-                                          : second_probe_at,
-                                      now);
+    next_check_at =
+        pick_earlier_future_time(next_check_at,
+                                 monotime_reached(second_probe_at, probe_time)
+                                     ? monotime_add(probe_time, FINAL_PROBES_DURATION_NS / 2)
+                                     : second_probe_at,
+                                 now);
     return peer->connected_at.ns == 0
                ? next_check_at
-               : earlier_if_future(next_check_at,
-                                   monotime_add(peer->connected_at, 2 * params->connect_timeout_ns),
-                                   now);
+               : pick_earlier_future_time(
+                     next_check_at,
+                     monotime_add(peer->connected_at, 2 * params->connect_timeout_ns), now);
 }
 
 static void evaluate_peer(struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
@@ -549,18 +560,20 @@ static void evaluate_peer(struct breaker *breaker, const struct breaker_inputs *
     struct breaker_peer_state *peer_state = &breaker->peers[i];
     struct breaker_peer_verdict *peer = &verdict->peers[i];
 
-    peer->reason = peer_state->state == BREAKER_OPEN ? evaluate_open(breaker, inputs, i, now)
-                                                     : evaluate_closed(breaker, inputs, i, now);
+    peer->reason = peer_state->state == BREAKER_OPEN
+                       ? evaluate_open_breaker(breaker, inputs, i, now)
+                       : evaluate_closed_breaker(breaker, inputs, i, now);
     peer->state = peer_state->state;
     peer->is_suspect = peer_state->state != BREAKER_CLOSED || peer->reason != BREAKER_REASON_NONE ||
                        (inputs->peers[i].heartbeat_missed_at.ns != 0 &&
                         inputs->peers[i].answered_at.ns < inputs->peers[i].heartbeat_missed_at.ns);
     verdict->open_count += peer_state->state == BREAKER_OPEN;
-    verdict->is_urgent |= peer_state->state != BREAKER_OPEN && peer->is_suspect &&
-                          monotime_since(inputs->peers[i].unanswered_since, now) < URGENT_PERIOD_NS;
-    verdict->has_suspect_peer |= peer->is_suspect && !inputs->peers[i].is_excluded;
-    verdict->next_check =
-        monotime_min(verdict->next_check, schedule_next_check(breaker, inputs, i, peer, now));
+    verdict->may_open_soon |=
+        peer_state->state != BREAKER_OPEN && peer->is_suspect &&
+        monotime_since(inputs->peers[i].unanswered_since, now) < FAST_EVALUATION_DURATION_NS;
+    verdict->has_suspect_peer |= peer->is_suspect && !inputs->peers[i].is_local_host;
+    verdict->next_evaluation_at = monotime_min(
+        verdict->next_evaluation_at, get_next_evaluation_time(breaker, inputs, i, peer, now));
 }
 
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
@@ -573,11 +586,11 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
     memset(&verdict, 0, sizeof(verdict));
     for (size_t i = 0; i < count; i++)
         previous_states[i] = breaker->peers[i].state;
-    verdict.has_stalled = detect_stall(breaker, inputs, count, now);
-    if (all_peers_unreachable(breaker, inputs, now))
+    verdict.has_reghad_stalled = detect_stall(breaker, inputs, count, now);
+    if (are_all_peers_unreachable(breaker, inputs, now))
         breaker->last_isolated_at = now;
-    verdict.unavailable_limit = breaker_max_unavailable_peers(&inputs->params);
-    verdict.next_check = MONOTIME_NEVER;
+    verdict.max_unavailable_peers = breaker_max_unavailable_peers(&inputs->params);
+    verdict.next_evaluation_at = MONOTIME_NEVER;
     /* Evaluate open breakers first, because closing one breaker may allow another to open. */
     for (size_t i = 0; i < count; i++)
         if (breaker->peers[i].state == BREAKER_OPEN)
@@ -590,14 +603,15 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
     for (size_t i = 0; i < count; i++)
         verdict.peers[i].has_changed = previous_states[i] != breaker->peers[i].state;
     breaker->evaluated_at = now;
-    breaker->next_check = monotime_min(
-        verdict.next_check, monotime_add(now, verdict.is_urgent ? URGENT_EVALUATION_INTERVAL_NS
-                                                                : EVALUATION_INTERVAL_NS));
-    verdict.next_check = breaker->next_check;
+    breaker->next_evaluation_at =
+        monotime_min(verdict.next_evaluation_at,
+                     monotime_add(now, verdict.may_open_soon ? FAST_EVALUATION_INTERVAL_NS
+                                                             : EVALUATION_INTERVAL_NS));
+    verdict.next_evaluation_at = breaker->next_evaluation_at;
     return verdict;
 }
 
-void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count)
+void breaker_remap_peers(struct breaker *breaker, const size_t *old_index, size_t count)
 {
     struct breaker_peer_state remapped_states[BREAKER_PEERS_MAX];
 

@@ -34,10 +34,10 @@
  */
 #define BREAKER_STALL_THRESHOLD_NS (100 * NS_PER_MS)
 /* The kernel rule of an open breaker expires after this time unless it is renewed. */
-#define BREAKER_RULE_LIFETIME_NS (900 * NS_PER_MS)
+#define BREAKER_KERNEL_RULE_LIFETIME_NS (900 * NS_PER_MS)
 
 /* Reachability of the host that runs a storage peer, based on its heartbeats and VRRP adverts. */
-enum breaker_host {
+enum breaker_host_reachability {
     /* The host is not a regha node, or is not being monitored at the moment. */
     BREAKER_HOST_UNKNOWN,
     /* Messages arrive from the host, or the host announced its shutdown. */
@@ -46,20 +46,21 @@ enum breaker_host {
 };
 
 struct breaker_params {
-    int64_t interval_ns;         /* Probe interval while all peers answer. */
-    int64_t suspect_interval_ns; /* Probe interval for a peer that does not answer. */
-    int64_t connect_timeout_ns;  /* A connection attempt counts as failed after this time. */
+    int64_t probe_interval_ns;         /* Probe interval while all peers answer. */
+    int64_t suspect_probe_interval_ns; /* Probe interval for a peer that does not answer. */
+    int64_t connect_timeout_ns;        /* A connection attempt counts as failed after this time. */
     int64_t answer_timeout_ns; /* Minimum time that a peer on a reachable host may take to reply. */
-    int64_t silence_ns;        /* A host counts as silent only after this long without a message. */
-    unsigned max_open;
+    int64_t
+        host_silence_timeout_ns; /* A host counts as silent only after this long without a message. */
+    unsigned max_open_breakers;
     /* MinIO's erasure set layout, counted in drives; 0 means unknown. */
     unsigned drives_per_node, drives_per_set, read_quorum;
 };
 
 /* The results of this node's probes of one storage peer. A timestamp of 0 means never. */
 struct breaker_peer {
-    bool is_excluded; /* The peer is a loopback address or an address of this host. */
-    enum breaker_host host_reachability;
+    bool is_local_host; /* The peer is a loopback address or an address of this host. */
+    enum breaker_host_reachability host_reachability;
     struct monotime
         heartbeat_missed_at; /* When the host's first missing heartbeat or advert was due. */
     struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
@@ -83,18 +84,18 @@ struct breaker_inputs {
 };
 
 /* The slowest response times of one peer in two consecutive windows. Initially all zero. */
-struct breaker_timeout {
+struct breaker_latency_history {
     struct monotime window_start; /* Start of the current window. */
     int64_t slowest_ns;           /* Slowest response in the current window. */
     int64_t previous_slowest_ns;  /* Slowest response in the previous window. */
 };
 
 /* Records a storage peer's response time. Pass 0 if no reply has arrived. */
-void breaker_timeout_record(struct breaker_timeout *history, int64_t response_ns,
+void breaker_record_latency(struct breaker_latency_history *history, int64_t response_ns,
                             struct monotime now);
 
 /* Returns the slowest response time of the last 10 to 20 seconds, for struct breaker_peer. */
-int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history);
+int64_t breaker_max_recent_latency_ns(const struct breaker_latency_history *history);
 
 /* State of the circuit breaker of one storage peer. */
 
@@ -118,12 +119,12 @@ enum breaker_reason {
     /* Only the storage port is unresponsive, and the longer timeout has expired. */
     BREAKER_REASON_NO_ANSWER,
     /* Reasons for not opening the breaker: */
-    BREAKER_REASON_TOO_EARLY, /* The timeout has not expired, so the peer may still answer. */
-    BREAKER_REASON_EXCLUDED,  /* The peer is this host. */
+    BREAKER_REASON_TIMEOUT_PENDING, /* The timeout has not expired, so the peer may still answer. */
+    BREAKER_REASON_LOCAL_HOST,      /* The peer is this host. */
     /* No other peer answers either, so the fault is on this node or affects all peers. */
     BREAKER_REASON_NO_PEER_ANSWERS,
     /* Cutting off another peer would cost the storage its read quorum or exceed max_open. */
-    BREAKER_REASON_LIMIT,
+    BREAKER_REASON_TOO_MANY_UNAVAILABLE,
     BREAKER_REASON_BACKOFF,  /* The peer was cut off recently, and its backoff has not expired. */
     BREAKER_REASON_DISABLED, /* Disabled because the nodes cannot exchange heartbeats. */
     BREAKER_REASON_COUNT,
@@ -133,20 +134,21 @@ enum breaker_reason {
 struct breaker_peer_state {
     enum breaker_state state;
     struct monotime state_entered_at; /* When the current state was entered. */
-    unsigned open_streak;             /* Number of times the breaker opened in quick succession. */
+    unsigned consecutive_open_count;  /* Number of times the breaker opened in quick succession. */
     struct monotime backoff_until;    /* The breaker does not open again before this time. */
-    struct monotime reset_at; /* Probe failures that began before this time no longer count. */
+    struct monotime
+        ignore_failures_before; /* Probe failures that began before this time no longer count. */
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
     int64_t stalled_ns; /* How long reghad has stalled since unanswered_since. */
-    uint64_t open_counts[BREAKER_REASON_COUNT];
+    uint64_t open_counts_by_reason[BREAKER_REASON_COUNT];
 };
 
 /* Breaker state for one storage cluster. Peers are identified by their array index. */
 struct breaker {
     struct breaker_peer_state peers[BREAKER_PEERS_MAX];
     /* Time of the last evaluation, and the time scheduled for the next; 0 means never. */
-    struct monotime evaluated_at, next_check;
+    struct monotime evaluated_at, next_evaluation_at;
     struct monotime last_stall_at; /* When reghad last stalled; 0 means never. */
     /* When all peers were last unreachable at once; 0 means never. */
     struct monotime last_isolated_at;
@@ -164,16 +166,17 @@ struct breaker_peer_verdict {
 struct breaker_verdict {
     struct breaker_peer_verdict peers[BREAKER_PEERS_MAX];
     size_t open_count;
-    unsigned unavailable_limit; /* Maximum number of peers that may be cut off or lost at once. */
+    unsigned
+        max_unavailable_peers; /* Maximum number of peers that may be cut off or lost at once. */
     /* At least one peer does not answer or has a breaker that is not closed. */
     bool has_suspect_peer;
-    bool is_urgent; /* A peer may be cut off soon. */
+    bool may_open_soon; /* A peer may be cut off soon. */
     /*
      * reghad itself stalled. All peers must be probed again, because probes in flight are
      * unreliable.
      */
-    bool has_stalled;
-    struct monotime next_check; /* Latest time for the next evaluation. */
+    bool has_reghad_stalled;
+    struct monotime next_evaluation_at; /* Latest time for the next evaluation. */
 };
 
 /*
@@ -187,7 +190,7 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
  * Adapts the breaker states to a new peer list. `old_index[i]` is the previous index of peer `i`,
  * or BREAKER_PEERS_MAX for a new peer. The state of removed peers is dropped.
  */
-void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count);
+void breaker_remap_peers(struct breaker *breaker, const size_t *old_index, size_t count);
 
 /* Returns how many peers may be unavailable at the same time. */
 unsigned breaker_max_unavailable_peers(const struct breaker_params *params);

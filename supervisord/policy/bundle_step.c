@@ -8,78 +8,80 @@ static bool is_same_text(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-static const struct bundle_order_report *saved_report(const struct bundle_step_state *state)
+static const struct bundle_consensus_report *get_saved_report(const struct bundle_step_state *state)
 {
-    return &state->order.reports[state->order.self_index];
+    return &state->consensus.reports[state->consensus.self_index];
 }
 
-static struct bundle_order order_with_unsaved(const struct bundle_step_state *state)
+static struct bundle_consensus
+get_consensus_with_unsaved_changes(const struct bundle_step_state *state)
 {
-    struct bundle_order order = state->order;
+    struct bundle_consensus consensus = state->consensus;
 
-    order.reports[order.self_index] = state->own_report;
-    return order;
+    consensus.reports[consensus.self_index] = state->own_report;
+    return consensus;
 }
 
-enum bundle_order_vote bundle_step_check_offer(const struct bundle_step_state *state,
-                                               const struct bundle_order_version *offered_version)
+enum bundle_consensus_vote
+bundle_step_check_offer(const struct bundle_step_state *state,
+                        const struct bundle_consensus_version *offered_version)
 {
-    const struct bundle_order order = order_with_unsaved(state);
+    const struct bundle_consensus consensus = get_consensus_with_unsaved_changes(state);
 
-    return bundle_order_check_offer(&order, offered_version);
+    return bundle_consensus_check_offer(&consensus, offered_version);
 }
 
-uint64_t bundle_step_highest_seen(const struct bundle_step_state *state)
+uint64_t bundle_step_highest_generation(const struct bundle_step_state *state)
 {
-    const struct bundle_order order = order_with_unsaved(state);
+    const struct bundle_consensus consensus = get_consensus_with_unsaved_changes(state);
 
-    return bundle_order_highest_seen(&order);
+    return bundle_consensus_highest_generation(&consensus);
 }
 
 static bool is_report_saved(const struct bundle_step_state *state)
 {
-    const struct bundle_order_report *disk_report = saved_report(state),
-                                     *unsaved_report = &state->own_report;
+    const struct bundle_consensus_report *disk_report = get_saved_report(state),
+                                         *unsaved_report = &state->own_report;
 
-    return bundle_order_is_same_version(&disk_report->acknowledged,
-                                        &unsaved_report->acknowledged) &&
-           bundle_order_is_same_version(&disk_report->current, &unsaved_report->current) &&
+    return bundle_consensus_is_same_version(&disk_report->last_vote, &unsaved_report->last_vote) &&
+           bundle_consensus_is_same_version(&disk_report->current, &unsaved_report->current) &&
            disk_report->lacks_vote_record == unsaved_report->lacks_vote_record &&
-           disk_report->vote_floor == unsaved_report->vote_floor &&
+           disk_report->vote_generation_floor == unsaved_report->vote_generation_floor &&
            disk_report->trial.generation == unsaved_report->trial.generation &&
            disk_report->trial.state == unsaved_report->trial.state &&
            disk_report->trial.other_version.generation ==
                unsaved_report->trial.other_version.generation &&
            is_same_text(disk_report->trial.reason, unsaved_report->trial.reason) &&
-           is_same_text(disk_report->replaced_files_digest, unsaved_report->replaced_files_digest);
+           is_same_text(disk_report->superseded_files_digest,
+                        unsaved_report->superseded_files_digest);
 }
 
-static bool must_save(const struct bundle_step_state *state, struct monotime now)
+static bool must_save_state(const struct bundle_step_state *state, struct monotime now)
 {
-    return !state->is_saving && (state->is_disk_broken ? monotime_reached(state->retry_at, now)
-                                                       : !is_report_saved(state));
+    return !state->is_saving && (state->has_save_failed ? monotime_reached(state->retry_at, now)
+                                                        : !is_report_saved(state));
 }
 
 /* Whether our vote for `version` was abandoned and will never be saved. */
 static bool is_vote_abandoned(const struct bundle_step_state *state,
-                              const struct bundle_order_version *version)
+                              const struct bundle_consensus_version *version)
 {
     return !state->is_saving &&
-           !bundle_order_is_same_version(&state->own_report.acknowledged, version);
+           !bundle_consensus_is_same_version(&state->own_report.last_vote, version);
 }
 
 static bool is_vote_saved(const struct bundle_step_state *state,
-                          const struct bundle_order_version *version)
+                          const struct bundle_consensus_version *version)
 {
-    return bundle_order_is_same_version(&saved_report(state)->acknowledged, version);
+    return bundle_consensus_is_same_version(&get_saved_report(state)->last_vote, version);
 }
 
 static bool has_proposal_failed(const struct bundle_step_state *state, struct monotime now)
 {
     return state->is_proposing &&
-           (monotime_reached(state->deadline, now) ||
-            bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_BALLOT_LOST ||
-            (!state->is_offered && is_vote_abandoned(state, &state->ballot.version)));
+           (monotime_reached(state->proposal_deadline, now) ||
+            bundle_consensus_ballot_outcome(&state->ballot) == BUNDLE_CONSENSUS_BALLOT_LOST ||
+            (!state->is_offer_sent && is_vote_abandoned(state, &state->ballot.version)));
 }
 
 /*
@@ -89,33 +91,35 @@ static bool has_proposal_failed(const struct bundle_step_state *state, struct mo
 static void choose_active_bundle(struct bundle_step_state *state,
                                  const struct bundle_step_inputs *inputs)
 {
-    const struct bundle_order *order = &state->order;
-    const struct bundle_order_version current = bundle_order_current_version(order);
-    const bool has_current = bundle_order_is_same_version(&state->own_report.current, &current);
-    bool is_confirmed = false;
+    const struct bundle_consensus *consensus = &state->consensus;
+    const struct bundle_consensus_version current = bundle_consensus_current_version(consensus);
+    const bool has_current_bundle =
+        bundle_consensus_is_same_version(&state->own_report.current, &current);
+    bool is_confirmed_by_majority = false;
 
-    switch (bundle_order_start(order, inputs->wait_expired || inputs->is_standalone)) {
-    case BUNDLE_ORDER_START_WAIT:
+    switch (bundle_consensus_start_decision(consensus, inputs->majority_wait_expired ||
+                                                           inputs->is_standalone)) {
+    case BUNDLE_CONSENSUS_START_WAIT:
         return; /* Keep the active bundle. */
-    case BUNDLE_ORDER_START_WITH_CURRENT:
-        if (!has_current && !inputs->wait_expired)
+    case BUNDLE_CONSENSUS_START_WITH_CURRENT:
+        if (!has_current_bundle && !inputs->majority_wait_expired)
             return; /* The current bundle is still being fetched. */
-        is_confirmed = has_current;
+        is_confirmed_by_majority = has_current_bundle;
         break;
-    case BUNDLE_ORDER_START_WITH_LOCAL_FILES:
+    case BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES:
         /*
          * The local files count as confirmed only if a majority is reachable and no vote is
          * undecided.
          */
-        is_confirmed = bundle_order_has_majority(order) &&
-                       bundle_order_undecided_version(order).generation == 0;
+        is_confirmed_by_majority = bundle_consensus_has_majority(consensus) &&
+                                   bundle_consensus_undecided_version(consensus).generation == 0;
         break;
-    case BUNDLE_ORDER_START_WITH_UNCONFIRMED:
+    case BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED:
         break;
     }
-    state->active = state->own_report.current;
-    state->is_ready = true;
-    state->is_confirmed = is_confirmed;
+    state->active_version = state->own_report.current;
+    state->is_active_version_known = true;
+    state->is_confirmed_by_majority = is_confirmed_by_majority;
 }
 
 /* Whether this node may start a proposal on its own. */
@@ -123,21 +127,24 @@ static bool may_propose(const struct bundle_step_state *state,
                         const struct bundle_step_inputs *inputs, struct monotime now)
 {
     /* Right after a commit, the other nodes' reports lag behind our current version. */
-    const bool is_ahead = state->own_report.current.generation >
-                          bundle_order_current_version(&state->order).generation;
+    const bool is_ahead_of_peers = state->own_report.current.generation >
+                                   bundle_consensus_current_version(&state->consensus).generation;
 
-    return !is_ahead && !state->is_proposing && !state->own_report.lacks_vote_record &&
-           !inputs->is_standalone && !state->is_disk_broken &&
-           monotime_reached(state->retry_at, now) && bundle_order_has_majority(&state->order);
+    return !is_ahead_of_peers && !state->is_proposing && !state->own_report.lacks_vote_record &&
+           !inputs->is_standalone && !state->has_save_failed &&
+           monotime_reached(state->retry_at, now) &&
+           bundle_consensus_has_majority(&state->consensus);
 }
 
-static bool should_reoffer_undecided(const struct bundle_step_state *state,
-                                     const struct bundle_step_inputs *inputs, struct monotime now)
+static bool should_reoffer_undecided_version(const struct bundle_step_state *state,
+                                             const struct bundle_step_inputs *inputs,
+                                             struct monotime now)
 {
-    const struct bundle_order_version undecided = bundle_order_undecided_version(&state->order);
+    const struct bundle_consensus_version undecided_version =
+        bundle_consensus_undecided_version(&state->consensus);
 
-    return may_propose(state, inputs, now) && undecided.generation > 0 &&
-           is_vote_saved(state, &undecided) && inputs->has_voted_bundle;
+    return may_propose(state, inputs, now) && undecided_version.generation > 0 &&
+           is_vote_saved(state, &undecided_version) && inputs->is_voted_bundle_stored;
 }
 
 /*
@@ -151,31 +158,33 @@ static bool should_publish(const struct bundle_step_state *state,
      * A node that has not yet fetched the newest bundle would wrongly regard the superseded files
      * as new.
      */
-    const bool is_behind = state->own_report.current.generation <
-                           bundle_order_current_version(&state->order).generation;
+    const bool is_behind_cluster = state->own_report.current.generation <
+                                   bundle_consensus_current_version(&state->consensus).generation;
 
-    return state->common_files_digest[0] != '\0' && !is_behind && may_propose(state, inputs, now) &&
-           bundle_order_undecided_version(&state->order).generation == 0;
+    return state->common_files_digest[0] != '\0' && !is_behind_cluster &&
+           may_propose(state, inputs, now) &&
+           bundle_consensus_undecided_version(&state->consensus).generation == 0;
 }
 
 bool bundle_step_needs_rollback(const struct bundle_step_state *state)
 {
-    return state->has_failed && bundle_trial_is_in_progress(&state->own_report);
+    return state->has_registry_failed && bundle_trial_is_in_progress(&state->own_report);
 }
 
 static bool may_roll_back(const struct bundle_step_state *state,
                           const struct bundle_step_inputs *inputs, struct monotime now)
 {
-    const struct bundle_order_version current = bundle_order_current_version(&state->order);
+    const struct bundle_consensus_version current =
+        bundle_consensus_current_version(&state->consensus);
 
     return bundle_step_needs_rollback(state) && may_propose(state, inputs, now) &&
-           bundle_order_is_same_version(&current, &state->own_report.current) &&
-           bundle_order_undecided_version(&state->order).generation == 0;
+           bundle_consensus_is_same_version(&current, &state->own_report.current) &&
+           bundle_consensus_undecided_version(&state->consensus).generation == 0;
 }
 
-static const char *publish_delay_reason(const struct bundle_step_state *state,
-                                        const struct bundle_step_inputs *inputs,
-                                        struct monotime now)
+static const char *get_publish_delay_reason(const struct bundle_step_state *state,
+                                            const struct bundle_step_inputs *inputs,
+                                            struct monotime now)
 {
     const bool is_first_bundle = state->own_report.current.generation == 0;
 
@@ -186,11 +195,11 @@ static const char *publish_delay_reason(const struct bundle_step_state *state,
     if (!is_first_bundle &&
         monotime_since(state->common_files_since, now) < inputs->auto_publish_delay_ns)
         return "all nodes have the same new files: published once they have stayed the same";
-    if (!bundle_order_is_publisher(&state->order))
+    if (!bundle_consensus_is_auto_publisher(&state->consensus))
         return NULL;
     if (bundle_trial_has_failed(&state->own_report, state->common_files_digest))
         return "all nodes have files that did not serve: see bundle publish";
-    if (is_same_text(state->common_files_digest, state->own_report.replaced_files_digest))
+    if (is_same_text(state->common_files_digest, state->own_report.superseded_files_digest))
         return "all nodes have the same files, and another bundle was published later: see bundle "
                "publish";
     /* Publishing would replace a running registry with one that cannot start. */
@@ -200,29 +209,32 @@ static const char *publish_delay_reason(const struct bundle_step_state *state,
                              : NULL;
 }
 
-bool bundle_step_awaits_restart(const struct bundle_step_state *state, const char *running_digest)
+bool bundle_step_is_restart_pending(const struct bundle_step_state *state,
+                                    const char *running_bundle_digest)
 {
-    return running_digest[0] != '\0' && !is_same_text(running_digest, state->active.digest) &&
-           !bundle_order_is_same_version(&state->restarted_version, &state->active);
+    return running_bundle_digest[0] != '\0' &&
+           !is_same_text(running_bundle_digest, state->active_version.digest) &&
+           !bundle_consensus_is_same_version(&state->last_restart_version, &state->active_version);
 }
 
 static bool should_restart(const struct bundle_step_state *state,
                            const struct bundle_step_inputs *inputs)
 {
-    return bundle_step_awaits_restart(state, inputs->running_digest) && inputs->should_run &&
-           state->is_confirmed && state->active.digest[0] != '\0';
+    return bundle_step_is_restart_pending(state, inputs->running_bundle_digest) &&
+           inputs->should_run_registry && state->is_confirmed_by_majority &&
+           state->active_version.digest[0] != '\0';
 }
 
-static const char *restart_delay_reason(const struct bundle_step_state *state,
-                                        const struct bundle_step_inputs *inputs,
-                                        struct monotime now)
+static const char *get_restart_delay_reason(const struct bundle_step_state *state,
+                                            const struct bundle_step_inputs *inputs,
+                                            struct monotime now)
 {
     /*
      * Delay longer for an unverified bundle, so that the first node can detect a failure before the
      * others restart.
      */
     const int64_t delay_factor =
-        bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_NEW ? 2 : 1;
+        bundle_trial_state(&state->own_report) == BUNDLE_CONSENSUS_TRIAL_NEW ? 2 : 1;
 
     if (inputs->is_paused)
         return "the registry runs with another one: restarted after the pause";
@@ -235,24 +247,26 @@ const char *bundle_step_delay_reason(const struct bundle_step_state *state,
                                      const struct bundle_step_inputs *inputs, struct monotime now)
 {
     if (should_restart(state, inputs))
-        return restart_delay_reason(state, inputs, now);
+        return get_restart_delay_reason(state, inputs, now);
     if (bundle_step_needs_rollback(state))
         return inputs->is_paused
                    ? "the current one does not serve: the former one comes back after the pause"
                    : "the current one does not serve: the former one comes back once a majority "
                      "agrees";
-    return should_publish(state, inputs, now) ? publish_delay_reason(state, inputs, now) : NULL;
+    return should_publish(state, inputs, now) ? get_publish_delay_reason(state, inputs, now) : NULL;
 }
 
-struct bundle_order_version bundle_step_version_to_propose(const struct bundle_step_state *state)
+struct bundle_consensus_version
+bundle_step_version_to_propose(const struct bundle_step_state *state)
 {
-    struct bundle_order_version version = bundle_order_version_to_settle(&state->order);
+    struct bundle_consensus_version version =
+        bundle_consensus_version_to_reoffer(&state->consensus);
     const char *digest = bundle_step_needs_rollback(state)
                              ? state->own_report.trial.other_version.digest
                              : state->common_files_digest;
 
     if (version.generation == 0) {
-        version.generation = bundle_order_next_generation(&state->order);
+        version.generation = bundle_consensus_next_generation(&state->consensus);
         memcpy(version.digest, digest, sizeof(version.digest));
     }
     return version;
@@ -261,7 +275,8 @@ struct bundle_order_version bundle_step_version_to_propose(const struct bundle_s
 bool bundle_step_is_idle(const struct bundle_step_state *state)
 {
     return !state->is_proposing && !state->is_fetching && !state->is_saving &&
-           !bundle_trial_is_in_progress(&state->own_report) && bundle_order_is_idle(&state->order);
+           !bundle_trial_is_in_progress(&state->own_report) &&
+           bundle_consensus_is_idle(&state->consensus);
 }
 
 /*
@@ -271,7 +286,7 @@ static void update_timestamps(struct bundle_step_state *state,
                               const struct bundle_step_inputs *inputs, struct monotime now)
 {
     const char *files_digest =
-        inputs->auto_publish ? bundle_order_common_files_digest(&state->order) : NULL;
+        inputs->auto_publish ? bundle_consensus_common_files_digest(&state->consensus) : NULL;
 
     if (!is_same_text(state->common_files_digest, files_digest ? files_digest : "")) {
         memset(state->common_files_digest, 0, sizeof(state->common_files_digest));
@@ -280,8 +295,9 @@ static void update_timestamps(struct bundle_step_state *state,
         state->common_files_since = now;
     }
     if (should_restart(state, inputs) && !inputs->is_paused &&
-        !bundle_order_is_same_version(&state->restart_version, &state->active)) {
-        state->restart_version = state->active;
+        !bundle_consensus_is_same_version(&state->pending_restart_version,
+                                          &state->active_version)) {
+        state->pending_restart_version = state->active_version;
         state->restart_due_since = now;
     }
 }
@@ -289,65 +305,70 @@ static void update_timestamps(struct bundle_step_state *state,
 /*
  * Whether the registry should run on this node and is running or starting with the current bundle.
  */
-static bool is_on_trial_here(const struct bundle_step_state *state,
-                             const struct bundle_step_inputs *inputs)
+static bool is_running_current_bundle(const struct bundle_step_state *state,
+                                      const struct bundle_step_inputs *inputs)
 {
-    return inputs->should_run && inputs->trial.is_known && state->active.generation > 0 &&
-           bundle_order_is_same_version(&state->active, &state->own_report.current) &&
-           (inputs->running_digest[0] == '\0' ||
-            is_same_text(inputs->running_digest, state->active.digest));
+    return inputs->should_run_registry && inputs->trial.is_registry_state_known &&
+           state->active_version.generation > 0 &&
+           bundle_consensus_is_same_version(&state->active_version, &state->own_report.current) &&
+           (inputs->running_bundle_digest[0] == '\0' ||
+            is_same_text(inputs->running_bundle_digest, state->active_version.digest));
 }
 
 /*
  * Checks whether the local registry serves with the current bundle. If the registry was already
  * down with the previous bundle, a rollback would not help, so the new bundle is accepted.
  */
-static void monitor_trial(struct bundle_step_state *state, const struct bundle_step_inputs *inputs,
-                          struct monotime now)
+static void verify_current_bundle(struct bundle_step_state *state,
+                                  const struct bundle_step_inputs *inputs, struct monotime now)
 {
-    bundle_trial_merge(&state->order, &state->own_report);
-    if (bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_NEW && inputs->trial.is_down &&
-        is_same_text(inputs->running_digest, state->own_report.trial.other_version.digest) &&
-        should_restart(state, inputs) && !restart_delay_reason(state, inputs, now))
-        state->own_report.trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
-    if (!is_on_trial_here(state, inputs))
+    bundle_trial_merge_peer_reports(&state->consensus, &state->own_report);
+    if (bundle_trial_state(&state->own_report) == BUNDLE_CONSENSUS_TRIAL_NEW &&
+        inputs->trial.is_probe_down &&
+        is_same_text(inputs->running_bundle_digest, state->own_report.trial.other_version.digest) &&
+        should_restart(state, inputs) && !get_restart_delay_reason(state, inputs, now))
+        state->own_report.trial.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
+    if (!is_running_current_bundle(state, inputs))
         state->trial_monitor = (struct bundle_trial_watch){.version = {.generation = 0}};
-    state->has_failed =
-        is_on_trial_here(state, inputs) &&
+    state->has_registry_failed =
+        is_running_current_bundle(state, inputs) &&
         bundle_trial_watch(&state->trial_monitor, &state->own_report, &inputs->trial, now);
 }
 
-static bool step_applies(enum bundle_step step, const struct bundle_step_state *state,
-                         const struct bundle_step_inputs *inputs, struct monotime now)
+static bool is_step_due(enum bundle_step step, const struct bundle_step_state *state,
+                        const struct bundle_step_inputs *inputs, struct monotime now)
 {
-    const struct bundle_order_version *proposed_version = &state->ballot.version;
+    const struct bundle_consensus_version *proposed_version = &state->ballot.version;
 
     switch (step) {
-    case BUNDLE_STEP_SAVE:
-        return must_save(state, now);
-    case BUNDLE_STEP_REPLY:
-        return state->offer.generation > 0 &&
-               (is_vote_saved(state, &state->offer) || is_vote_abandoned(state, &state->offer));
-    case BUNDLE_STEP_OFFER:
-        return state->is_proposing && !state->is_offered && is_vote_saved(state, proposed_version);
+    case BUNDLE_STEP_SAVE_STATE:
+        return must_save_state(state, now);
+    case BUNDLE_STEP_REPLY_TO_OFFER:
+        return state->pending_offer.generation > 0 &&
+               (is_vote_saved(state, &state->pending_offer) ||
+                is_vote_abandoned(state, &state->pending_offer));
+    case BUNDLE_STEP_SEND_OFFER:
+        return state->is_proposing && !state->is_offer_sent &&
+               is_vote_saved(state, proposed_version);
     case BUNDLE_STEP_COMMIT:
         return state->is_proposing &&
-               bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_BALLOT_WON;
-    case BUNDLE_STEP_ABORT:
+               bundle_consensus_ballot_outcome(&state->ballot) == BUNDLE_CONSENSUS_BALLOT_WON;
+    case BUNDLE_STEP_ABORT_PROPOSAL:
         return has_proposal_failed(state, now);
     case BUNDLE_STEP_ADOPT_CURRENT:
-        return bundle_order_current_version(&state->order).generation >
+        return bundle_consensus_current_version(&state->consensus).generation >
                state->own_report.current.generation;
     case BUNDLE_STEP_RESUME_VOTING:
-        return state->own_report.lacks_vote_record && !state->is_disk_broken &&
-               !inputs->is_standalone && bundle_order_may_resume_voting(&state->order);
+        return state->own_report.lacks_vote_record && !state->has_save_failed &&
+               !inputs->is_standalone && bundle_consensus_may_resume_voting(&state->consensus);
     case BUNDLE_STEP_PROPOSE:
-        return should_reoffer_undecided(state, inputs, now) ||
+        return should_reoffer_undecided_version(state, inputs, now) ||
                (may_roll_back(state, inputs, now) && !inputs->is_paused) ||
-               (should_publish(state, inputs, now) && bundle_order_is_publisher(&state->order) &&
-                !publish_delay_reason(state, inputs, now));
-    case BUNDLE_STEP_RESTART:
-        return should_restart(state, inputs) && !restart_delay_reason(state, inputs, now);
+               (should_publish(state, inputs, now) &&
+                bundle_consensus_is_auto_publisher(&state->consensus) &&
+                !get_publish_delay_reason(state, inputs, now));
+    case BUNDLE_STEP_RESTART_REGISTRY:
+        return should_restart(state, inputs) && !get_restart_delay_reason(state, inputs, now);
     case BUNDLE_STEP_NONE:
         break;
     }
@@ -358,12 +379,12 @@ enum bundle_step bundle_step_next(struct bundle_step_state *state,
                                   const struct bundle_step_inputs *inputs, unsigned done_steps_mask,
                                   struct monotime now)
 {
-    enum bundle_step step = BUNDLE_STEP_SAVE;
+    enum bundle_step step = BUNDLE_STEP_SAVE_STATE;
 
     choose_active_bundle(state, inputs);
     update_timestamps(state, inputs, now);
-    monitor_trial(state, inputs, now);
-    while (((done_steps_mask >> step) & 1) != 0 || !step_applies(step, state, inputs, now))
+    verify_current_bundle(state, inputs, now);
+    while (((done_steps_mask >> step) & 1) != 0 || !is_step_due(step, state, inputs, now))
         step++;
     return step;
 }

@@ -14,35 +14,35 @@
 #include "supervisord/policy/bundle_trial.h"
 
 /* Delay before retrying after a failure. */
-#define BUNDLE_STEP_RETRY_NS (5 * NS_PER_S)
+#define BUNDLE_STEP_RETRY_DELAY_NS (5 * NS_PER_S)
 
 struct bundle_step_state {
     /* The reports of all nodes. The local node's entry reflects what is saved on disk. */
-    struct bundle_order order;
+    struct bundle_consensus consensus;
     /* Our own report as it will be once all changes are saved. */
-    struct bundle_order_report own_report;
+    struct bundle_consensus_report own_report;
     bool is_saving;
-    bool is_disk_broken; /* The last save failed. */
+    bool has_save_failed; /* The last save failed. */
     /*
      * A version offered by another node, whose reply waits until our vote is saved; generation 0 if
      * none.
      */
-    struct bundle_order_version offer;
+    struct bundle_consensus_version pending_offer;
 
     /* This node's own proposal to make a version current. */
     bool is_proposing;
-    bool is_offered; /* Our vote is on disk, and the offer was sent to the other nodes. */
-    struct bundle_order_ballot ballot;
-    struct monotime deadline; /* Deadline of the proposal. */
-    struct monotime retry_at; /* No new proposal starts before this time. */
+    bool is_offer_sent; /* Our vote is on disk, and the offer was sent to the other nodes. */
+    struct bundle_consensus_ballot ballot;
+    struct monotime proposal_deadline; /* Deadline of the proposal. */
+    struct monotime retry_at;          /* No new proposal starts before this time. */
     /* Verification (trial) state that the proposed version gets if it becomes current. */
-    struct bundle_order_trial proposed_trial;
+    struct bundle_consensus_trial proposed_trial;
     bool is_fetching;
 
     /* The bundle that the registry starts with; generation 0 means this node's local files. */
-    struct bundle_order_version active;
-    bool is_ready;     /* The bundle to start with has been determined. */
-    bool is_confirmed; /* A majority currently confirms the `active` bundle. */
+    struct bundle_consensus_version active_version;
+    bool is_active_version_known;  /* The bundle to start with has been determined. */
+    bool is_confirmed_by_majority; /* A majority currently confirms the `active` bundle. */
 
     /*
      * Digest of unpublished configuration files that are identical on all nodes; empty if there are
@@ -51,35 +51,36 @@ struct bundle_step_state {
     char common_files_digest[DIGEST_TEXT_BYTES];
     struct monotime common_files_since;
     /* The version that the registry must be restarted with. */
-    struct bundle_order_version restart_version;
+    struct bundle_consensus_version pending_restart_version;
     struct monotime restart_due_since;
     /*
      * The version for which the registry was last restarted. Each version causes at most one
      * restart.
      */
-    struct bundle_order_version restarted_version;
+    struct bundle_consensus_version last_restart_version;
 
     /* Monitors whether the local registry serves with the current bundle. */
     struct bundle_trial_watch trial_monitor;
-    bool has_failed; /* The local registry fails to serve with the current bundle. */
+    bool has_registry_failed; /* The local registry fails to serve with the current bundle. */
 };
 
 /* The inputs for choosing the next consensus step. */
 struct bundle_step_inputs {
     /* The "bundle_wait" timeout, for which a registry start waits for a majority, has expired. */
-    bool wait_expired;
-    bool is_standalone;    /* There is no cluster key, or this host is not in the node list. */
-    bool has_voted_bundle; /* The content of the last acknowledged bundle is stored locally. */
+    bool majority_wait_expired;
+    bool is_standalone; /* There is no cluster key, or this host is not in the node list. */
+    bool
+        is_voted_bundle_stored; /* The content of the last acknowledged bundle is stored locally. */
     /* Changed configuration files are published automatically once all nodes have them. */
     bool auto_publish;
-    bool is_paused;        /* An operator has paused all automatic changes. */
-    bool has_config_error; /* The registry's local configuration files are invalid. */
-    bool should_run;       /* The registry should run on this node. */
+    bool is_paused;           /* An operator has paused all automatic changes. */
+    bool has_config_error;    /* The registry's local configuration files are invalid. */
+    bool should_run_registry; /* The registry should run on this node. */
     /*
      * Digest of the bundle that the registry runs with; empty if it is not running or has no
      * bundle.
      */
-    const char *running_digest;
+    const char *running_bundle_digest;
     int64_t
         auto_publish_delay_ns; /* New files are published after staying unchanged for this long. */
     /* Delay of this node's registry restart relative to the first node's. */
@@ -88,15 +89,15 @@ struct bundle_step_inputs {
 };
 
 enum bundle_step {
-    BUNDLE_STEP_SAVE,   /* Write pending changes to disk. */
-    BUNDLE_STEP_REPLY,  /* Reply to another node's offer, now that saving our vote has finished. */
-    BUNDLE_STEP_OFFER,  /* Offer our version to the other nodes. */
-    BUNDLE_STEP_COMMIT, /* Make our proposal current, because a majority has acknowledged it. */
-    BUNDLE_STEP_ABORT,  /* Give up our proposal, which has failed. */
-    BUNDLE_STEP_ADOPT_CURRENT, /* Adopt the version that the nodes report as current. */
-    BUNDLE_STEP_RESUME_VOTING, /* Resume voting after this node lost its state. */
-    BUNDLE_STEP_PROPOSE,       /* Propose the version from bundle_step_version_to_propose(). */
-    BUNDLE_STEP_RESTART,       /* Restart the registry with the active bundle. */
+    BUNDLE_STEP_SAVE_STATE, /* Write pending changes to disk. */
+    BUNDLE_STEP_REPLY_TO_OFFER, /* Reply to another node's offer, now that saving our vote has finished. */
+    BUNDLE_STEP_SEND_OFFER, /* Offer our version to the other nodes. */
+    BUNDLE_STEP_COMMIT,     /* Make our proposal current, because a majority has acknowledged it. */
+    BUNDLE_STEP_ABORT_PROPOSAL,   /* Give up our proposal, which has failed. */
+    BUNDLE_STEP_ADOPT_CURRENT,    /* Adopt the version that the nodes report as current. */
+    BUNDLE_STEP_RESUME_VOTING,    /* Resume voting after this node lost its state. */
+    BUNDLE_STEP_PROPOSE,          /* Propose the version from bundle_step_version_to_propose(). */
+    BUNDLE_STEP_RESTART_REGISTRY, /* Restart the registry with the active bundle. */
     BUNDLE_STEP_NONE,
 };
 
@@ -114,14 +115,16 @@ enum bundle_step bundle_step_next(struct bundle_step_state *state,
  * - the previous bundle, if the current bundle has failed,
  * - the new configuration files that all nodes have.
  */
-struct bundle_order_version bundle_step_version_to_propose(const struct bundle_step_state *state);
+struct bundle_consensus_version
+bundle_step_version_to_propose(const struct bundle_step_state *state);
 
 /* Returns why a due publication or registry restart is being delayed, or NULL. */
 const char *bundle_step_delay_reason(const struct bundle_step_state *state,
                                      const struct bundle_step_inputs *inputs, struct monotime now);
 
 /* Whether the registry runs with a bundle other than the active one and still needs a restart. */
-bool bundle_step_awaits_restart(const struct bundle_step_state *state, const char *running_digest);
+bool bundle_step_is_restart_pending(const struct bundle_step_state *state,
+                                    const char *running_bundle_digest);
 
 /* Whether the current bundle has failed and must be rolled back. */
 bool bundle_step_needs_rollback(const struct bundle_step_state *state);
@@ -132,8 +135,9 @@ bool bundle_step_is_idle(const struct bundle_step_state *state);
 /*
  * Like bundle_order_check_offer() and bundle_order_highest_seen(), but including unsaved changes.
  */
-enum bundle_order_vote bundle_step_check_offer(const struct bundle_step_state *state,
-                                               const struct bundle_order_version *offered_version);
-uint64_t bundle_step_highest_seen(const struct bundle_step_state *state);
+enum bundle_consensus_vote
+bundle_step_check_offer(const struct bundle_step_state *state,
+                        const struct bundle_consensus_version *offered_version);
+uint64_t bundle_step_highest_generation(const struct bundle_step_state *state);
 
 #endif

@@ -8,74 +8,77 @@ static bool is_same_digest(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_report *report)
+enum bundle_consensus_trial_state bundle_trial_state(const struct bundle_consensus_report *report)
 {
-    const struct bundle_order_trial *trial = &report->trial;
+    const struct bundle_consensus_trial *trial = &report->trial;
 
     /* A later release may define more states. */
     return report->current.generation > 0 && trial->generation == report->current.generation &&
-                   trial->state < BUNDLE_ORDER_TRIAL_STATE_COUNT
-               ? (enum bundle_order_trial_state)trial->state
-               : BUNDLE_ORDER_TRIAL_NONE;
+                   trial->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT
+               ? (enum bundle_consensus_trial_state)trial->state
+               : BUNDLE_CONSENSUS_TRIAL_NONE;
 }
 
-bool bundle_trial_is_in_progress(const struct bundle_order_report *report)
+bool bundle_trial_is_in_progress(const struct bundle_consensus_report *report)
 {
-    const enum bundle_order_trial_state state = bundle_trial_state(report);
+    const enum bundle_consensus_trial_state state = bundle_trial_state(report);
 
-    return state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    return state == BUNDLE_CONSENSUS_TRIAL_NEW || state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
 }
 
-bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest)
+bool bundle_trial_has_failed(const struct bundle_consensus_report *report, const char *digest)
 {
-    const enum bundle_order_trial_state state = bundle_trial_state(report);
+    const enum bundle_consensus_trial_state state = bundle_trial_state(report);
 
-    return (state == BUNDLE_ORDER_TRIAL_ROLLBACK || state == BUNDLE_ORDER_TRIAL_ROLLED_BACK) &&
+    return (state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
+            state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK) &&
            is_same_digest(report->trial.other_version.digest, digest);
 }
 
-struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next_version,
-                                             enum bundle_trial_cause cause)
+struct bundle_consensus_trial
+bundle_trial_begin(const struct bundle_consensus_report *report,
+                   const struct bundle_consensus_version *next_version,
+                   enum bundle_trial_cause cause)
 {
-    const enum bundle_order_trial_state state = bundle_trial_state(report);
-    const bool is_other_version =
-        state != BUNDLE_ORDER_TRIAL_NONE && state != BUNDLE_ORDER_TRIAL_ACCEPTED &&
+    const enum bundle_consensus_trial_state state = bundle_trial_state(report);
+    const bool is_fallback_version =
+        state != BUNDLE_CONSENSUS_TRIAL_NONE && state != BUNDLE_CONSENSUS_TRIAL_ACCEPTED &&
         is_same_digest(report->trial.other_version.digest, next_version->digest);
-    struct bundle_order_trial trial = {.generation = next_version->generation,
-                                       .state = BUNDLE_ORDER_TRIAL_ACCEPTED};
+    struct bundle_consensus_trial trial = {.generation = next_version->generation,
+                                           .state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED};
 
-    if (report->current.generation == 0 || cause == BUNDLE_TRIAL_BY_ROLLBACK ||
+    if (report->current.generation == 0 || cause == BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK ||
         is_same_digest(report->current.digest, next_version->digest) ||
-        (cause == BUNDLE_TRIAL_BY_PUBLISH && is_other_version))
+        (cause == BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH && is_fallback_version))
         return trial;
-    trial.state = BUNDLE_ORDER_TRIAL_NEW;
+    trial.state = BUNDLE_CONSENSUS_TRIAL_NEW;
     trial.other_version = report->current;
-    if (is_other_version && state == BUNDLE_ORDER_TRIAL_NEW) {
-        trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
-    } else if (is_other_version && state == BUNDLE_ORDER_TRIAL_ROLLBACK) {
-        trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
+    if (is_fallback_version && state == BUNDLE_CONSENSUS_TRIAL_NEW) {
+        trial.state = BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+    } else if (is_fallback_version && state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK) {
+        trial.state = BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
         memcpy(trial.reason, report->trial.reason, sizeof(trial.reason));
-    } else if (state == BUNDLE_ORDER_TRIAL_NEW) {
+    } else if (state == BUNDLE_CONSENSUS_TRIAL_NEW) {
         /* The replaced bundle was never verified, so keep its rollback target. */
         trial.other_version = report->trial.other_version;
     }
     return trial;
 }
 
-struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next_version)
+struct bundle_consensus_trial
+bundle_trial_guess_state(const struct bundle_consensus_report *report,
+                         const struct bundle_consensus_version *next_version)
 {
-    const struct bundle_order_trial trial =
-        bundle_trial_begin(report, next_version, BUNDLE_TRIAL_AUTOMATIC);
+    const struct bundle_consensus_trial trial =
+        bundle_trial_begin(report, next_version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
 
     /*
      * Do not guess if a bundle from the previous trial is published again, because an operator may
      * have chosen it.
      */
-    if (trial.state != BUNDLE_ORDER_TRIAL_NEW ||
+    if (trial.state != BUNDLE_CONSENSUS_TRIAL_NEW ||
         is_same_digest(report->trial.other_version.digest, next_version->digest))
-        return (struct bundle_order_trial){.generation = next_version->generation};
+        return (struct bundle_consensus_trial){.generation = next_version->generation};
     return trial;
 }
 
@@ -83,58 +86,60 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
  * Whether the peer's trial state is newer than ours. A node that was down may have an outdated
  * rollback target.
  */
-static bool has_newer_trial(const struct bundle_order_report *peer_report,
-                            const struct bundle_order_report *own_report)
+static bool has_newer_trial_state(const struct bundle_consensus_report *peer_report,
+                                  const struct bundle_consensus_report *own_report)
 {
-    const struct bundle_order_trial *peer_trial = &peer_report->trial,
-                                    *own_trial = &own_report->trial;
+    const struct bundle_consensus_trial *peer_trial = &peer_report->trial,
+                                        *own_trial = &own_report->trial;
 
     if (bundle_trial_state(peer_report) != bundle_trial_state(own_report))
         return bundle_trial_state(peer_report) > bundle_trial_state(own_report);
-    if (bundle_trial_state(own_report) == BUNDLE_ORDER_TRIAL_NONE)
+    if (bundle_trial_state(own_report) == BUNDLE_CONSENSUS_TRIAL_NONE)
         return false;
     return peer_trial->other_version.generation != own_trial->other_version.generation
                ? peer_trial->other_version.generation > own_trial->other_version.generation
                : peer_trial->reason[0] != '\0' && own_trial->reason[0] == '\0';
 }
 
-void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own_report)
+void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
+                                     struct bundle_consensus_report *own_report)
 {
     for (size_t i = 0; i < order->node_count; i++) {
-        const struct bundle_order_report *report = &order->reports[i];
+        const struct bundle_consensus_report *report = &order->reports[i];
 
         if (i != order->self_index && report->is_reachable &&
-            bundle_order_is_same_version(&report->current, &own_report->current) &&
-            has_newer_trial(report, own_report))
+            bundle_consensus_is_same_version(&report->current, &own_report->current) &&
+            has_newer_trial_state(report, own_report))
             own_report->trial = report->trial;
     }
 }
 
 /* Ends the trial successfully, because the registry serves with the bundle. */
-static void accept_bundle(struct bundle_order_report *own_report)
+static void accept_bundle(struct bundle_consensus_report *own_report)
 {
-    const enum bundle_order_trial_state state = bundle_trial_state(own_report);
+    const enum bundle_consensus_trial_state state = bundle_trial_state(own_report);
 
-    if (state == BUNDLE_ORDER_TRIAL_ROLLBACK)
-        own_report->trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK;
-    else if (state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
-        own_report->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
+    if (state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK)
+        own_report->trial.state = BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
+    else if (state == BUNDLE_CONSENSUS_TRIAL_NEW || state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED)
+        own_report->trial.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
 }
 
-bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own_report,
+bool bundle_trial_watch(struct bundle_trial_watch *watch,
+                        struct bundle_consensus_report *own_report,
                         const struct bundle_trial_inputs *inputs, struct monotime now)
 {
-    if (!bundle_order_is_same_version(&watch->version, &own_report->current))
+    if (!bundle_consensus_is_same_version(&watch->version, &own_report->current))
         *watch = (struct bundle_trial_watch){.version = own_report->current,
                                              .started_at = now,
                                              .initial_start_count = inputs->start_count};
-    if (!inputs->has_errors)
+    if (!inputs->has_probe_error)
         watch->errors_since = (struct monotime){0};
     else if (watch->errors_since.ns == 0)
         watch->errors_since = now;
     const bool has_timed_out = monotime_since(watch->started_at, now) >= inputs->start_timeout_ns;
 
-    if (inputs->is_serving || (has_timed_out && inputs->is_unproven)) {
+    if (inputs->has_become_ready || (has_timed_out && inputs->is_probe_inconclusive)) {
         accept_bundle(own_report);
         return false;
     }
@@ -145,5 +150,5 @@ bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_re
     return has_timed_out ||
            (inputs->is_crashing && inputs->start_count - watch->initial_start_count >= 2) ||
            (watch->errors_since.ns != 0 &&
-            monotime_since(watch->errors_since, now) >= BUNDLE_TRIAL_ERROR_PERIOD_NS);
+            monotime_since(watch->errors_since, now) >= BUNDLE_TRIAL_MAX_ERROR_DURATION_NS);
 }

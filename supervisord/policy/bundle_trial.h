@@ -19,61 +19,65 @@
 #define SUPERVISORD_BUNDLE_TRIAL_H
 
 #include "base/monotime.h"
-#include "supervisord/policy/bundle_order.h"
+#include "supervisord/policy/bundle_consensus.h"
 
 /* A new bundle has failed if the registry's readiness probe returns only errors for this long. */
-#define BUNDLE_TRIAL_ERROR_PERIOD_NS (5 * NS_PER_S)
+#define BUNDLE_TRIAL_MAX_ERROR_DURATION_NS (5 * NS_PER_S)
 
 /* What caused a bundle to be published. */
 enum bundle_trial_cause {
-    BUNDLE_TRIAL_AUTOMATIC,
-    BUNDLE_TRIAL_BY_PUBLISH, /* An operator ran "bundle publish". */
-    BUNDLE_TRIAL_BY_ROLLBACK,
+    BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH,
+    BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH, /* An operator ran "bundle publish". */
+    BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK,
 };
 
 /*
  * Returns the initial trial state for `next_version`, which is about to replace `report->current`.
  */
-struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next_version,
-                                             enum bundle_trial_cause cause);
+struct bundle_consensus_trial
+bundle_trial_begin(const struct bundle_consensus_report *report,
+                   const struct bundle_consensus_version *next_version,
+                   enum bundle_trial_cause cause);
 
 /*
  * Guesses the trial state when another node has published `next_version`. The publisher's report
  * later replaces the guess, unless the publisher is down or too old to report trials.
  */
-struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next_version);
+struct bundle_consensus_trial
+bundle_trial_guess_state(const struct bundle_consensus_report *report,
+                         const struct bundle_consensus_version *next_version);
 
 /* Returns the trial state of the current generation, as far as it is known. */
-enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_report *report);
+enum bundle_consensus_trial_state bundle_trial_state(const struct bundle_consensus_report *report);
 
 /*
  * Whether the current bundle is still being verified: no registry has served with it yet, and it
  * may be rolled back.
  */
-bool bundle_trial_is_in_progress(const struct bundle_order_report *report);
+bool bundle_trial_is_in_progress(const struct bundle_consensus_report *report);
 
 /* Whether the bundle with this digest failed and was rolled back. */
-bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest);
+bool bundle_trial_has_failed(const struct bundle_consensus_report *report, const char *digest);
 
 /*
  * Updates the trial state in `own_report` from any reachable node that has newer information on the
  * same bundle version.
  */
-void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own_report);
+void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
+                                     struct bundle_consensus_report *own_report);
 
 /*
  * The local registry's health, from its readiness probe and regha-launcher. If the readiness probe
  * does not read from the storage, the S3 bucket probe counts too.
  */
 struct bundle_trial_inputs {
-    bool is_known;    /* The launcher has reported the registry's state. */
-    bool is_serving;  /* The registry has passed its ready probe since it started. */
-    bool has_errors;  /* The last probe reply was an error. */
-    bool is_unproven; /* The probe is inconclusive; the registry is only known to be running. */
-    bool is_crashing; /* The last process exited by itself, and the restart is pending. */
-    bool is_down;     /* The probe has failed long enough to count as down. */
+    bool is_registry_state_known; /* The launcher has reported the registry's state. */
+    bool has_become_ready;        /* The registry has passed its ready probe since it started. */
+    bool has_probe_error;         /* The last probe reply was an error. */
+    bool
+        is_probe_inconclusive; /* The probe is inconclusive; the registry is only known to be running. */
+    bool is_crashing;          /* The last process exited by itself, and the restart is pending. */
+    bool is_probe_down;        /* The probe has failed long enough to count as down. */
     /* Total number of registry starts. Used to count the starts since the trial began. */
     uint32_t start_count;
     int64_t start_timeout_ns;
@@ -81,7 +85,7 @@ struct bundle_trial_inputs {
 
 /* The progress of a bundle's trial on this node. Initially all zero. */
 struct bundle_trial_watch {
-    struct bundle_order_version version; /* The version on trial; generation 0 if none. */
+    struct bundle_consensus_version version; /* The version on trial; generation 0 if none. */
     struct monotime started_at;
     uint32_t initial_start_count; /* Number of registry starts before the trial began. */
     /*
@@ -94,7 +98,8 @@ struct bundle_trial_watch {
  * Monitors the local registry while the current bundle is being verified. Returns true if the
  * bundle has failed. Accepts the bundle if the registry serves.
  */
-bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own_report,
+bool bundle_trial_watch(struct bundle_trial_watch *watch,
+                        struct bundle_consensus_report *own_report,
                         const struct bundle_trial_inputs *inputs, struct monotime now);
 
 #endif

@@ -33,8 +33,8 @@ static bool is_eligible(const struct handover *handover, const struct handover_p
  */
 static int rank_peer(const struct handover *handover, const struct handover_peer *peer)
 {
-    return handover->avoided_nodes & node_bit(peer->node) ? peer->priority - VRRP_PRIORITY_RANGE
-                                                          : peer->priority;
+    return handover->avoided_node_mask & node_bit(peer->node) ? peer->priority - VRRP_PRIORITY_RANGE
+                                                              : peer->priority;
 }
 
 static int choose_successor(const struct handover *handover, const struct handover_inputs *inputs)
@@ -44,8 +44,8 @@ static int choose_successor(const struct handover *handover, const struct handov
     for (size_t i = 0; i < inputs->peer_count; i++) {
         const struct handover_peer *peer = &inputs->peers[i];
 
-        if ((handover->target != HANDOVER_ANY_NODE && peer->node != handover->target) ||
-            !is_eligible(handover, peer) || (handover->failed_nodes & node_bit(peer->node)))
+        if ((handover->target_node != HANDOVER_ANY_NODE && peer->node != handover->target_node) ||
+            !is_eligible(handover, peer) || (handover->failed_node_mask & node_bit(peer->node)))
             continue;
         if (!best_peer || rank_peer(handover, peer) > rank_peer(handover, best_peer))
             best_peer = peer;
@@ -55,7 +55,7 @@ static int choose_successor(const struct handover *handover, const struct handov
 
 int handover_choose_successor(const struct handover_inputs *inputs, int target)
 {
-    const struct handover handover = {.target = target};
+    const struct handover handover = {.target_node = target};
 
     return choose_successor(&handover, inputs);
 }
@@ -64,8 +64,8 @@ static void enter_phase(struct handover *handover, enum handover_phase phase, st
 {
     handover->phase = phase;
     handover->phase_started_at = now;
-    if (phase == HANDOVER_FAILED && handover->successor >= 0)
-        handover->failed_nodes |= node_bit(handover->successor);
+    if (phase == HANDOVER_FAILED && handover->successor_node >= 0)
+        handover->failed_node_mask |= node_bit(handover->successor_node);
     /* If the handover is aborted or reverted, the local registries keep serving. */
     handover->must_stop_registries = handover->must_stop_registries && phase == HANDOVER_RELEASING;
 }
@@ -89,16 +89,16 @@ static void fail_with_detail(struct handover *handover, const char *prefix, cons
     fail_handover(handover, message, now);
 }
 
-int handover_destination(const struct handover *handover)
+int handover_destination_node(const struct handover *handover)
 {
-    return handover->successor >= 0 ? handover->successor : handover->target;
+    return handover->successor_node >= 0 ? handover->successor_node : handover->target_node;
 }
 
 /* Fails the handover because neither the successor nor any other node can take over. */
 static void fail_no_candidate(struct handover *handover, const struct handover_inputs *inputs,
                               struct monotime now)
 {
-    const struct handover_peer *peer = find_peer(inputs, handover_destination(handover));
+    const struct handover_peer *peer = find_peer(inputs, handover_destination_node(handover));
 
     if (peer && peer->blocked_reason)
         fail_with_detail(handover, "the successor cannot take over: ", peer->blocked_reason, now);
@@ -112,22 +112,22 @@ void handover_begin(struct handover *handover, int target, int64_t prepare_timeo
     const struct handover previous_handover = *handover;
 
     *handover = (struct handover){
-        .target = target,
-        .successor = -1,
+        .target_node = target,
+        .successor_node = -1,
         .started_at = now,
         .prepare_timeout_ns = prepare_timeout_ns,
         .drain_timeout_ns = drain_timeout_ns,
     };
     if (previous_handover.phase == HANDOVER_FAILED) {
         handover->revert_count = previous_handover.revert_count;
-        handover->avoided_nodes = previous_handover.failed_nodes != 0
-                                      ? previous_handover.failed_nodes
-                                      : previous_handover.avoided_nodes;
+        handover->avoided_node_mask = previous_handover.failed_node_mask != 0
+                                          ? previous_handover.failed_node_mask
+                                          : previous_handover.avoided_node_mask;
     }
     enter_phase(handover, HANDOVER_PREPARING, now);
 }
 
-static bool phase_has_lasted(const struct handover *handover, int64_t duration_ns,
+static bool has_phase_lasted(const struct handover *handover, int64_t duration_ns,
                              struct monotime now)
 {
     return monotime_reached(monotime_add(handover->phase_started_at, duration_ns), now);
@@ -140,12 +140,12 @@ static bool phase_has_lasted(const struct handover *handover, int64_t duration_n
 static bool try_next_successor(struct handover *handover, const struct handover_inputs *inputs,
                                struct monotime now)
 {
-    if (handover->successor >= 0)
-        handover->failed_nodes |= node_bit(handover->successor);
+    if (handover->successor_node >= 0)
+        handover->failed_node_mask |= node_bit(handover->successor_node);
     const int next_node = choose_successor(handover, inputs);
     if (next_node < 0)
         return false;
-    handover->successor = next_node;
+    handover->successor_node = next_node;
     handover->phase_started_at = now;
     return true;
 }
@@ -153,21 +153,22 @@ static bool try_next_successor(struct handover *handover, const struct handover_
 static void step_preparing(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
-    const struct handover_peer *peer = find_peer(inputs, handover->successor);
+    const struct handover_peer *peer = find_peer(inputs, handover->successor_node);
 
     if (!inputs->is_active) {
         enter_phase(handover, HANDOVER_VERIFYING, now);
         return;
     }
-    handover->was_readable = handover->was_readable || inputs->test_read == HANDOVER_READ_SUCCEEDED;
+    handover->was_vip_reachable =
+        handover->was_vip_reachable || inputs->vip_probe_result == HANDOVER_VIP_PROBE_SUCCEEDED;
     if (!is_eligible(handover, peer)) { /* No successor chosen yet, or it is no longer eligible. */
         if (!try_next_successor(handover, inputs, now))
             fail_no_candidate(handover, inputs, now);
     } else if ((peer->is_ready || handover->is_forced) &&
-               phase_has_lasted(handover, HANDOVER_ANNOUNCE_DELAY_NS, now)) {
+               has_phase_lasted(handover, HANDOVER_SUCCESSOR_NOTICE_NS, now)) {
         enter_phase(handover, handover->syn_hold_ns > 0 ? HANDOVER_QUIESCING : HANDOVER_RELEASING,
                     now);
-    } else if (phase_has_lasted(handover, handover->prepare_timeout_ns, now) &&
+    } else if (has_phase_lasted(handover, handover->prepare_timeout_ns, now) &&
                !try_next_successor(handover, inputs, now)) {
         fail_handover(handover, "the successor did not get ready in time", now);
     }
@@ -177,7 +178,7 @@ static void step_preparing(struct handover *handover, const struct handover_inpu
 static struct monotime quiesce_deadline(const struct handover *handover)
 {
     return handover->syn_hold_since.ns == 0
-               ? monotime_add(handover->phase_started_at, HANDOVER_SYN_HOLD_SETUP_NS)
+               ? monotime_add(handover->phase_started_at, HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS)
                : monotime_add(handover->syn_hold_since, handover->syn_hold_ns);
 }
 
@@ -188,9 +189,9 @@ static bool has_quiesced(const struct handover *handover, const struct handover_
     const struct monotime grace_end =
         monotime_add(handover->syn_hold_since, HANDOVER_IN_FLIGHT_GRACE_NS);
 
-    if (!syn_hold->is_held || syn_hold->has_unsent_data)
+    if (!syn_hold->is_dropping_syns || syn_hold->has_unsent_data)
         return false;
-    if (!syn_hold->stops_gracefully)
+    if (!syn_hold->registry_stops_gracefully)
         return monotime_reached(grace_end, now);
     /*
      * The check for unsent data must be newer than the registry's exit, or it could miss the last
@@ -209,21 +210,23 @@ static void step_quiescing(struct handover *handover, const struct handover_inpu
         enter_phase(handover, HANDOVER_VERIFYING, now);
         return;
     }
-    if (!is_eligible(handover, find_peer(inputs, handover->successor))) {
+    if (!is_eligible(handover, find_peer(inputs, handover->successor_node))) {
         fail_no_candidate(handover, inputs, now);
         return;
     }
-    if (syn_hold->is_held && handover->syn_hold_since.ns == 0)
+    if (syn_hold->is_dropping_syns && handover->syn_hold_since.ns == 0)
         handover->syn_hold_since = now;
-    if (handover->syn_hold_since.ns != 0 && syn_hold->stops_gracefully &&
-        monotime_reached(monotime_add(handover->syn_hold_since, HANDOVER_ACCEPT_DELAY_NS), now))
+    if (handover->syn_hold_since.ns != 0 && syn_hold->registry_stops_gracefully &&
+        monotime_reached(monotime_add(handover->syn_hold_since, HANDOVER_REGISTRY_STOP_DELAY_NS),
+                         now))
         handover->must_stop_registries = true;
-    if (handover->must_stop_registries && inputs->is_drained && handover->quiesced_since.ns == 0)
+    if (handover->must_stop_registries && inputs->are_registries_stopped &&
+        handover->quiesced_since.ns == 0)
         handover->quiesced_since = now;
     if (has_quiesced(handover, syn_hold, now)) {
         enter_phase(handover, HANDOVER_RELEASING, now);
     } else if (monotime_reached(quiesce_deadline(handover), now)) {
-        handover->was_interrupted = true;
+        handover->interrupted_requests = true;
         enter_phase(handover, HANDOVER_RELEASING, now);
     }
 }
@@ -231,17 +234,17 @@ static void step_quiescing(struct handover *handover, const struct handover_inpu
 static void step_releasing(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
-    const struct handover_peer *peer = find_peer(inputs, handover->successor);
+    const struct handover_peer *peer = find_peer(inputs, handover->successor_node);
 
     if (!inputs->is_active)
         enter_phase(handover, HANDOVER_VERIFYING, now);
     else if (!is_eligible(handover, peer))
         fail_no_candidate(handover, inputs, now);
-    else if (phase_has_lasted(handover, HANDOVER_RELEASE_TIMEOUT_NS, now))
+    else if (has_phase_lasted(handover, HANDOVER_RELEASE_TIMEOUT_NS, now))
         fail_handover(handover, "the successor did not take over", now);
 }
 
-static void fail_returned_by_successor(struct handover *handover, struct monotime now)
+static void fail_because_vips_returned(struct handover *handover, struct monotime now)
 {
     handover->revert_count++;
     fail_handover(handover, "the successor gave it back", now);
@@ -251,26 +254,28 @@ static void fail_returned_by_successor(struct handover *handover, struct monotim
  * Whether the successor serves. If the test read never worked before the handover, it proves
  * nothing, and it suffices that another node is Active.
  */
-static bool successor_serves(const struct handover *handover, const struct handover_inputs *inputs)
+static bool is_successor_working(const struct handover *handover,
+                                 const struct handover_inputs *inputs)
 {
-    return inputs->is_other_active &&
-           (!handover->was_readable || inputs->test_read == HANDOVER_READ_SUCCEEDED);
+    return inputs->is_other_node_active &&
+           (!handover->was_vip_reachable ||
+            inputs->vip_probe_result == HANDOVER_VIP_PROBE_SUCCEEDED);
 }
 
 /* A forced handover does not require a successful test read. */
 static void step_verifying(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
-    handover->is_verified = handover->was_readable && successor_serves(handover, inputs);
+    handover->is_verified = handover->was_vip_reachable && is_successor_working(handover, inputs);
     if (inputs->is_active) {
-        fail_returned_by_successor(handover, now);
-    } else if (successor_serves(handover, inputs) || handover->is_forced) {
+        fail_because_vips_returned(handover, now);
+    } else if (is_successor_working(handover, inputs) || handover->is_forced) {
         enter_phase(handover, HANDOVER_DRAINING, now);
-    } else if (phase_has_lasted(handover, HANDOVER_VERIFY_TIMEOUT_NS, now)) {
+    } else if (has_phase_lasted(handover, HANDOVER_VERIFY_TIMEOUT_NS, now)) {
         handover->revert_count++;
-        if (inputs->is_other_active)
+        if (inputs->is_other_node_active)
             fail_with_detail(handover,
-                             "no read through the address worked: ", inputs->test_read_text, now);
+                             "no read through the address worked: ", inputs->vip_probe_text, now);
         else
             fail_handover(handover, no_active_message, now);
         enter_phase(handover, HANDOVER_REVERTING, now);
@@ -284,14 +289,14 @@ static void step_verifying(struct handover *handover, const struct handover_inpu
 static void step_reverting(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
-    handover->is_requesting_return = inputs->is_ready_here;
+    handover->requests_failback = inputs->are_local_registries_ready;
     /* The successor serves after all, so it keeps the virtual router. */
-    if (successor_serves(handover, inputs)) {
-        handover->is_requesting_return = false;
+    if (is_successor_working(handover, inputs)) {
+        handover->requests_failback = false;
         handover->failure_reason[0] = '\0';
         enter_phase(handover, HANDOVER_DRAINING, now);
-    } else if (inputs->is_active || phase_has_lasted(handover, handover->prepare_timeout_ns, now)) {
-        handover->is_requesting_return = false;
+    } else if (inputs->is_active || has_phase_lasted(handover, handover->prepare_timeout_ns, now)) {
+        handover->requests_failback = false;
         enter_phase(handover, HANDOVER_FAILED, now);
     }
 }
@@ -300,13 +305,13 @@ static void step_draining(struct handover *handover, const struct handover_input
                           struct monotime now)
 {
     if (inputs->is_active)
-        fail_returned_by_successor(handover, now);
-    else if (inputs->is_other_active && inputs->is_drained)
+        fail_because_vips_returned(handover, now);
+    else if (inputs->is_other_node_active && inputs->are_registries_stopped)
         enter_phase(handover, HANDOVER_DONE, now);
-    else if (phase_has_lasted(handover, handover->drain_timeout_ns, now))
+    else if (has_phase_lasted(handover, handover->drain_timeout_ns, now))
         fail_handover(handover,
-                      inputs->is_other_active ? "what served here did not end in time"
-                                              : no_active_message,
+                      inputs->is_other_node_active ? "what served here did not end in time"
+                                                   : no_active_message,
                       now);
 }
 
@@ -343,9 +348,9 @@ bool handover_step(struct handover *handover, const struct handover_inputs *inpu
     return handover->phase != previous_phase;
 }
 
-static struct monotime next_quiesce_check(const struct handover *handover, struct monotime now)
+static struct monotime next_quiesce_check_time(const struct handover *handover, struct monotime now)
 {
-    const int64_t delays_ns[] = {HANDOVER_ACCEPT_DELAY_NS, HANDOVER_IN_FLIGHT_GRACE_NS};
+    const int64_t delays_ns[] = {HANDOVER_REGISTRY_STOP_DELAY_NS, HANDOVER_IN_FLIGHT_GRACE_NS};
     struct monotime next_check_at = quiesce_deadline(handover);
 
     for (size_t i = 0; i < ARRAY_SIZE(delays_ns) && handover->syn_hold_since.ns != 0; i++) {
@@ -357,19 +362,20 @@ static struct monotime next_quiesce_check(const struct handover *handover, struc
     return next_check_at;
 }
 
-struct monotime handover_next_check(const struct handover *handover, struct monotime now)
+struct monotime handover_next_check_time(const struct handover *handover, struct monotime now)
 {
-    const struct monotime announce_end =
-        monotime_add(handover->phase_started_at, HANDOVER_ANNOUNCE_DELAY_NS);
+    const struct monotime notice_ends_at =
+        monotime_add(handover->phase_started_at, HANDOVER_SUCCESSOR_NOTICE_NS);
     const struct monotime prepare_deadline =
         monotime_add(handover->phase_started_at, handover->prepare_timeout_ns);
 
     switch (handover->phase) {
     case HANDOVER_PREPARING:
-        return monotime_reached(announce_end, now) ? prepare_deadline
-                                                   : monotime_min(announce_end, prepare_deadline);
+        return monotime_reached(notice_ends_at, now)
+                   ? prepare_deadline
+                   : monotime_min(notice_ends_at, prepare_deadline);
     case HANDOVER_QUIESCING:
-        return next_quiesce_check(handover, now);
+        return next_quiesce_check_time(handover, now);
     case HANDOVER_RELEASING:
         return monotime_add(handover->phase_started_at, HANDOVER_RELEASE_TIMEOUT_NS);
     case HANDOVER_REVERTING:

@@ -36,17 +36,17 @@
  * Minimum time between announcing the successor and moving the VIPs, so that all nodes receive the
  * announcement.
  */
-#define HANDOVER_ANNOUNCE_DELAY_NS (400 * NS_PER_MS)
+#define HANDOVER_SUCCESSOR_NOTICE_NS (400 * NS_PER_MS)
 /*
  * Timeout for the kernel to start dropping the SYNs of new connections (SYN hold). If it expires,
  * the handover proceeds and interrupts requests in flight.
  */
-#define HANDOVER_SYN_HOLD_SETUP_NS NS_PER_S
+#define HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS NS_PER_S
 /*
  * Delay between starting the SYN hold and stopping the registry, so that the registry can accept
  * connections that are already established.
  */
-#define HANDOVER_ACCEPT_DELAY_NS (20 * NS_PER_MS)
+#define HANDOVER_REGISTRY_STOP_DELAY_NS (20 * NS_PER_MS)
 /*
  * Time allowed for requests in flight to finish if the registry is not stopped before the VIPs
  * move.
@@ -81,25 +81,25 @@ enum handover_phase {
 
 struct handover {
     enum handover_phase phase;
-    int target;     /* The requested target node, or HANDOVER_ANY_NODE. */
-    int successor;  /* The node chosen to take over; -1 if none. */
-    bool is_forced; /* Hand over to `target` even if it is not healthy and ready. */
+    int target_node;    /* The requested target node, or HANDOVER_ANY_NODE. */
+    int successor_node; /* The node chosen to take over; -1 if none. */
+    bool is_forced;     /* Hand over to `target` even if it is not healthy and ready. */
     /* Maximum duration of the SYN hold, which delays new connections; 0 disables it. */
     int64_t syn_hold_ns;
     struct monotime syn_hold_since; /* When the SYN hold began; 0 if it has not begun. */
     /* When the local registries stopped serving; 0 while they serve. */
     struct monotime quiesced_since;
     bool must_stop_registries; /* The local registries must stop now, before the addresses move. */
-    bool was_interrupted;      /* Draining timed out, and responses in flight were interrupted. */
-    bool was_readable;         /* A test read through the addresses succeeded before the move. */
+    bool interrupted_requests; /* Draining timed out, and responses in flight were interrupted. */
+    bool was_vip_reachable;    /* A test read through the addresses succeeded before the move. */
     bool is_verified;          /* A test read succeeded after the move. */
     /* This node announces that it is ready to take the virtual router back. */
-    bool is_requesting_return;
+    bool requests_failback;
     /* Number of consecutive handovers after which the virtual router came back to this node. */
     unsigned revert_count;
-    uint32_t failed_nodes; /* Bit mask of the nodes already tried without success. */
+    uint32_t failed_node_mask; /* Bit mask of the nodes already tried without success. */
     /* Bit mask of the nodes that failed in the previous handover; others are preferred. */
-    uint32_t avoided_nodes;
+    uint32_t avoided_node_mask;
     struct monotime phase_started_at;
     struct monotime started_at; /* Start of the handover. */
     /*
@@ -123,29 +123,30 @@ struct handover_peer {
 
 /* State of the SYN hold, in which the kernel drops the SYNs of new connections to the VIPs. */
 struct handover_syn_hold {
-    bool is_held;         /* The kernel is dropping the SYNs. */
-    bool has_unsent_data; /* Some client has not yet received all data written to its socket. */
+    bool is_dropping_syns; /* The kernel is dropping the SYNs. */
+    bool has_unsent_data;  /* Some client has not yet received all data written to its socket. */
     struct monotime queried_at; /* When the kernel was queried for has_unsent_data. */
     /* The local registry finishes its requests in flight when it is stopped. */
-    bool stops_gracefully;
+    bool registry_stops_gracefully;
 };
 
 /* Result of a test read from this node through the virtual addresses, on a new connection. */
-enum handover_read_result {
-    HANDOVER_READ_NONE, /* No test read is possible. */
-    HANDOVER_READ_PENDING,
-    HANDOVER_READ_SUCCEEDED,
-    HANDOVER_READ_FAILED,
+enum handover_vip_probe_result {
+    HANDOVER_VIP_PROBE_NONE, /* No test read is possible. */
+    HANDOVER_VIP_PROBE_PENDING,
+    HANDOVER_VIP_PROBE_SUCCEEDED,
+    HANDOVER_VIP_PROBE_FAILED,
 };
 
 struct handover_inputs {
-    bool is_active;       /* This node is Active for the router. */
-    bool is_other_active; /* Another node advertises as Active. */
-    bool is_drained; /* All local registries that may run only on the Active node have stopped. */
-    bool is_ready_here; /* All registries of the virtual router serve on this node. */
+    bool is_active;            /* This node is Active for the router. */
+    bool is_other_node_active; /* Another node advertises as Active. */
+    bool
+        are_registries_stopped; /* All local registries that may run only on the Active node have stopped. */
+    bool are_local_registries_ready; /* All registries of the virtual router serve on this node. */
     struct handover_syn_hold syn_hold;
-    enum handover_read_result test_read;
-    const char *test_read_text; /* Description of the test read's result. */
+    enum handover_vip_probe_result vip_probe_result;
+    const char *vip_probe_text; /* Description of the test read's result. */
     size_t peer_count;
     struct handover_peer peers[HANDOVER_PEERS_MAX];
 };
@@ -168,13 +169,13 @@ bool handover_step(struct handover *handover, const struct handover_inputs *inpu
  * Returns when to call handover_step() again if no event occurs. The result is always after `now`,
  * to avoid a busy loop.
  */
-struct monotime handover_next_check(const struct handover *handover, struct monotime now);
+struct monotime handover_next_check_time(const struct handover *handover, struct monotime now);
 
 /* Returns when a failed handover may be retried automatically. */
 struct monotime handover_retry_time(const struct handover *handover);
 
 /* Returns the last announced successor, or else the requested target; -1 if there is neither. */
-int handover_destination(const struct handover *handover);
+int handover_destination_node(const struct handover *handover);
 
 bool handover_is_in_progress(const struct handover *handover);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/policy/hook_state.h"
 
-static enum registry_hook_state from_vrrp_state(enum vrrp_state state)
+static enum registry_hook_state hook_state_from_vrrp_state(enum vrrp_state state)
 {
     switch (state) {
     case VRRP_ACTIVE:
@@ -24,11 +24,11 @@ static void set_state(struct hook_state *hook_state, unsigned new_state, int64_t
 }
 
 void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,
-                              int64_t since_ns, bool is_decided)
+                              int64_t since_ns, bool is_state_known)
 {
-    const enum registry_hook_state new_state = from_vrrp_state(state);
+    const enum registry_hook_state new_state = hook_state_from_vrrp_state(state);
 
-    if (is_decided && new_state != hook_state->state)
+    if (is_state_known && new_state != hook_state->state)
         set_state(hook_state, new_state, since_ns);
 }
 

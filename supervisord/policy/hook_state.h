@@ -27,7 +27,7 @@ struct hook_state {
  * that regha-vrrp has determined its state after starting.
  */
 void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,
-                              int64_t since_ns, bool is_decided);
+                              int64_t since_ns, bool is_state_known);
 
 /*
  * Records a registry's state. `started_ns` is the start time of its process, or 0 if a restarted

@@ -15,86 +15,89 @@
 #include <sys/types.h>
 
 enum operator_mode {
-    OPERATOR_READY,
+    OPERATOR_MODE_READY,
     /*
      * The node hands over its virtual routers and does not become Active until it is set to ready.
      */
-    OPERATOR_DRAINED,
-    OPERATOR_MAINTENANCE, /* Like drained, after checking with MinIO that the node may go down. */
+    OPERATOR_MODE_DRAINED,
+    OPERATOR_MODE_MAINTENANCE, /* Like drained, after checking with MinIO that the node may go down. */
     OPERATOR_MODE_COUNT,
 };
 
-#define OPERATOR_FOREVER INT64_MAX
+#define OPERATOR_PAUSE_FOREVER INT64_MAX
 
 /* Operator override for running one registry on this node. It takes precedence over the policy. */
-enum operator_run {
-    OPERATOR_RUN_AUTO,
-    OPERATOR_RUN_STOP, /* The registry stays stopped here until an operator starts it. */
+enum operator_run_override {
+    OPERATOR_RUN_OVERRIDE_AUTO,
+    OPERATOR_RUN_OVERRIDE_STOP, /* The registry stays stopped here until an operator starts it. */
 };
 
-enum operator_write {
-    OPERATOR_WRITE_AUTO,
-    OPERATOR_WRITE_READONLY, /* Read-only until an operator sets it to readwrite. */
+enum operator_write_override {
+    OPERATOR_WRITE_OVERRIDE_AUTO,
+    OPERATOR_WRITE_OVERRIDE_READONLY, /* Read-only until an operator sets it to readwrite. */
     /* Writable although the storage is unhealthy. The override ends when the storage recovers. */
-    OPERATOR_WRITE_READWRITE,
+    OPERATOR_WRITE_OVERRIDE_READWRITE,
 };
 
-#define OPERATOR_NAME_BYTES     32
-#define OPERATOR_REGISTRIES_MAX 16
-#define OPERATOR_PROBES_MAX     24
+#define OPERATOR_NAME_BYTES             32
+#define OPERATOR_REGISTRY_OVERRIDES_MAX 16
+#define OPERATOR_DISABLED_PROBES_MAX    24
 
-struct operator_registry {
+struct operator_registry_override {
     char name[OPERATOR_NAME_BYTES];
-    enum operator_run run_override;
-    enum operator_write write_override;
-    int64_t wall_ns;
+    enum operator_run_override run_override;
+    enum operator_write_override write_override;
+    int64_t set_at_wall_ns;
     uid_t uid;
 };
 
 /* A disabled probe: it is not run and affects no decision. */
-struct operator_probe {
+struct operator_probe_override {
     char name[OPERATOR_NAME_BYTES];
-    int64_t wall_ns;
+    int64_t disabled_at_wall_ns;
     uid_t uid;
 };
 
-struct operator_state {
+struct operator_overrides {
     enum operator_mode mode;
     /* The mode lasts only until reghad restarts; used for a host shutdown. */
     bool mode_is_transient;
-    int64_t mode_wall_ns; /* CLOCK_REALTIME when the mode was set; 0 means never. */
-    uid_t mode_uid;
+    int64_t mode_set_at_wall_ns; /* CLOCK_REALTIME when the mode was set; 0 means never. */
+    uid_t mode_set_by_uid;
     int64_t paused_until_wall_ns; /* 0 if not paused; OPERATOR_FOREVER if paused until resumed. */
-    int64_t paused_wall_ns;
-    uid_t paused_uid;
+    int64_t paused_at_wall_ns;
+    uid_t paused_by_uid;
     size_t registry_count; /* Number of registries that have an override. */
-    struct operator_registry registries[OPERATOR_REGISTRIES_MAX];
-    size_t probe_count; /* Number of disabled probes. */
-    struct operator_probe probes[OPERATOR_PROBES_MAX];
+    struct operator_registry_override registries[OPERATOR_REGISTRY_OVERRIDES_MAX];
+    size_t disabled_probe_count; /* Number of disabled probes. */
+    struct operator_probe_override disabled_probes[OPERATOR_DISABLED_PROBES_MAX];
 };
 
-bool operator_is_paused(const struct operator_state *state, int64_t wall_ns);
+bool operator_is_paused(const struct operator_overrides *state, int64_t wall_ns);
 
 /* Returns the override for this registry, or NULL if there is none. */
-const struct operator_registry *operator_registry(const struct operator_state *state,
-                                                  const char *name);
+const struct operator_registry_override *
+operator_registry_override(const struct operator_overrides *state, const char *name);
 
 /* Whether an operator has stopped this registry on this node. */
-bool operator_has_stopped_registry(const struct operator_state *state, const char *name);
+bool operator_has_stopped_registry(const struct operator_overrides *state, const char *name);
 
 /*
  * Returns the registry's entry for modification, creating it if needed; NULL if the table is full.
  * operator_prune() removes entries that no longer override anything.
  */
-struct operator_registry *operator_add_registry(struct operator_state *state, const char *name);
-void operator_prune(struct operator_state *state);
+struct operator_registry_override *operator_add_registry_override(struct operator_overrides *state,
+                                                                  const char *name);
+void operator_prune_overrides(struct operator_overrides *state);
 
 /* Returns the override that disables this probe, or NULL if it is enabled. */
-const struct operator_probe *operator_probe(const struct operator_state *state, const char *name);
+const struct operator_probe_override *
+operator_probe_override(const struct operator_overrides *state, const char *name);
 
 /* Disables or re-enables a probe. Disabling returns false if the table is full. */
-bool operator_disable_probe(struct operator_state *state, const struct operator_probe *probe);
-void operator_enable_probe(struct operator_state *state, const char *name);
+bool operator_disable_probe(struct operator_overrides *state,
+                            const struct operator_probe_override *probe);
+void operator_enable_probe(struct operator_overrides *state, const char *name);
 
 const char *operator_mode_name(enum operator_mode mode); /* "ready", "drained" or "maintenance". */
 

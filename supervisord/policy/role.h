@@ -24,18 +24,19 @@
 
 #include "supervisord/policy/role_verdict.h"
 
-struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_memory *memory,
+struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_history *memory,
                                   struct monotime now);
 
 /*
  * Clears a registry's failures at an operator's request. The registry gets its start timeout before
  * it is evaluated again.
  */
-void role_clear_failure(struct role_memory *memory, struct role_recovery *registry,
-                        struct monotime now);
+void role_clear_registry_failure(struct role_history *memory,
+                                 struct role_recovery_attempts *registry, struct monotime now);
 
 /* Drops all references to a registry that has been removed. */
-void role_remove_registry(struct role_memory *memory, const struct role_recovery *registry);
+void role_remove_registry(struct role_history *memory,
+                          const struct role_recovery_attempts *registry);
 
 const char *role_cause_text(enum role_cause cause);
 

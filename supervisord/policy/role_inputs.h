@@ -12,49 +12,50 @@
 #include "vrrp/message.h"
 
 /* Maximum number of required probes in one sync group of virtual routers. */
-#define ROLE_REQUIREMENTS_MAX   64
-#define ROLE_REGISTRIES_MAX     16
-#define ROLE_STORAGE_PROBES_MAX 64
-#define ROLE_PEERS_MAX          32
-#define ROLE_NO_REGISTRY        (-1)
+#define ROLE_REQUIRED_PROBES_MAX 64
+#define ROLE_REGISTRIES_MAX      16
+#define ROLE_STORAGE_PROBES_MAX  64
+#define ROLE_PEERS_MAX           32
+#define ROLE_NO_REGISTRY         (-1)
 
 /*
  * State of a probe of a resource that all nodes use, such as the storage. It combines the local
  * result with the best result of any other node.
  */
-struct role_shared_probe {
+struct role_cluster_probe_state {
     enum probe_health health;
     struct monotime changed_at; /* When the health last changed; 0 means never. */
     /* Start of the first failure since the last success; 0 if not failing. */
-    struct monotime failure_started;
+    struct monotime failing_since;
     struct monotime failed_attempt_start; /* Start of the last attempt if it failed; otherwise 0. */
-    bool is_up_elsewhere;                 /* Another node last reported this probe as UP. */
+    bool is_up_on_other_node;             /* Another node last reported this probe as UP. */
     /*
      * Since when another node has reported a success that is newer than the local failure; 0 if
      * none has.
      */
-    struct monotime contradicted_since;
+    struct monotime peer_succeeded_since;
     int64_t interval_ns, timeout_ns;
-    bool is_refused; /* The last local attempt failed immediately with "connection refused". */
-    bool is_hanging; /* The last local attempt timed out. */
+    bool
+        was_connection_refused; /* The last local attempt failed immediately with "connection refused". */
+    bool has_timed_out;         /* The last local attempt timed out. */
 };
 
 /* Current state of a probe that the virtual router requires to be UP. */
-struct role_requirement {
+struct role_required_probe {
     enum probe_health health;
     enum probe_failure_scope scope;
-    bool is_storage; /* The probe queries the object storage directly. */
+    bool is_storage_probe; /* The probe queries the object storage directly. */
     /* The probe's target, such as a registry, reads from the storage to answer. */
     bool reads_storage;
     /* The storage may have caused this probe's failure, so it is not counted against this node. */
     bool is_storage_suspected;
     int registry_index; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
-    struct role_shared_probe shared_probe;
+    struct role_cluster_probe_state cluster_state;
     enum probe_failure_origin fault; /* Kind of the last failure. */
 };
 
 /* Times of the last attempts to recover a registry. Kept as long as the registry is configured. */
-struct role_recovery {
+struct role_recovery_attempts {
     /* When the registry was last retried after failing; 0 means never. */
     struct monotime retried_at;
     /* When the registry was last restarted because of its probe; 0 means never. */
@@ -63,10 +64,10 @@ struct role_recovery {
 
 /* A registry that runs where the virtual router is Active. */
 struct role_registry {
-    struct role_recovery *recovery;
-    bool is_known; /* regha-launcher is connected and has reported the registry's state. */
+    struct role_recovery_attempts *recovery;
+    bool is_state_known; /* regha-launcher is connected and has reported the registry's state. */
     /* The registry should run but does not, and no launcher is available to start it. */
-    bool is_lost;
+    bool is_down_without_launcher;
     bool is_config_unreadable; /* The registry's configuration cannot be read on this node. */
     enum registry_state state;
     struct monotime started_at; /* Start time of the running process; 0 if there is none. */
@@ -74,7 +75,7 @@ struct role_registry {
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     bool is_healthy;             /* The registry has served without failure for some time. */
     /* A pull-through cache, which starts only while its upstream registry answers. */
-    bool is_cache;
+    bool is_pull_through_cache;
 };
 
 /* The last reported state of another node that could become Active. */
@@ -86,19 +87,19 @@ struct role_peer {
      * One bit per registry. failed_mask: it failed recently (policy.forget). stopped_mask: an
      * operator stopped it.
      */
-    uint32_t failed_mask, stopped_mask;
-    uint32_t ready_mask; /* Bit per registry: has served since it started. */
+    uint32_t failed_registry_mask, stopped_registry_mask;
+    uint32_t ready_registry_mask; /* Bit per registry: has served since it started. */
 };
 
-enum role_store_use {
-    ROLE_STORE_READ = 1 << 0,
-    ROLE_STORE_WRITE = 1 << 1,
+enum role_storage_operation {
+    ROLE_STORAGE_OPERATION_READ = 1 << 0,
+    ROLE_STORAGE_OPERATION_WRITE = 1 << 1,
 };
 
 /* A probe of the object storage, whether or not a virtual router requires it. */
-struct role_store {
-    unsigned use_mask; /* What the probe tests; a mask of enum role_store_use. */
-    struct role_shared_probe shared_probe;
+struct role_storage_probe {
+    unsigned operation_mask; /* What the probe tests; a mask of enum role_store_use. */
+    struct role_cluster_probe_state cluster_state;
 };
 
 /* What registries do when the storage fails on all nodes (policy.on_store_*). */
@@ -110,76 +111,76 @@ enum role_storage_failure_action {
 };
 
 /* Values of policy.on_isolated: whether a node that reaches no other node keeps the VIPs. */
-enum role_on_isolated {
-    ROLE_ON_ISOLATED_HOLD_IF_GATEWAY,
-    ROLE_ON_ISOLATED_RELEASE,
-    ROLE_ON_ISOLATED_HOLD,
+enum role_isolation_action {
+    ROLE_ISOLATED_KEEP_VIPS_IF_GATEWAY_UP,
+    ROLE_ISOLATED_RELEASE_VIPS,
+    ROLE_ISOLATED_KEEP_VIPS,
 };
 
-struct role_policy {
-    int64_t startup_hold_ns;
+struct role_failover_policy {
+    int64_t startup_wait_ns;
     int64_t failure_lifetime_ns;
-    int64_t readonly_hold_ns;
-    enum role_storage_failure_action on_store_readonly, on_store_down;
-    enum role_on_isolated on_isolated;
+    int64_t readonly_delay_ns;
+    enum role_storage_failure_action on_storage_readonly, on_storage_down;
+    enum role_isolation_action on_isolated;
 };
 
 /* The mode that an operator set for this node. */
-enum role_mode {
+enum role_operator_mode {
     ROLE_MODE_READY,
     ROLE_MODE_DRAINED,
     ROLE_MODE_MAINTENANCE,
 };
 
 /* This node's part in a handover of the router. */
-enum role_handover {
+enum role_handover_part {
     ROLE_HANDOVER_NONE,
     ROLE_HANDOVER_OUTGOING, /* This node is handing over, and the successor is ready. */
     ROLE_HANDOVER_INCOMING, /* This node is the successor and must get ready. */
     /* This node takes the virtual router back, because the successor does not serve. */
     ROLE_HANDOVER_REVERTING,
     /* The handover is between two other nodes; this node lowers its priority. */
-    ROLE_HANDOVER_ELSEWHERE,
+    ROLE_HANDOVER_BETWEEN_OTHER_NODES,
 };
 
 struct role_inputs {
-    size_t requirement_count;
-    struct role_requirement requirements[ROLE_REQUIREMENTS_MAX];
+    size_t required_probe_count;
+    struct role_required_probe required_probes[ROLE_REQUIRED_PROBES_MAX];
     size_t registry_count;
     struct role_registry registries[ROLE_REGISTRIES_MAX];
     size_t storage_probe_count;
-    struct role_store storage_probes[ROLE_STORAGE_PROBES_MAX];
+    struct role_storage_probe storage_probes[ROLE_STORAGE_PROBES_MAX];
     /*
      * A storage peer is unresponsive or being cut off by the circuit breaker, so reads may stall.
      */
-    bool is_storage_unsettled;
+    bool is_storage_unstable;
     size_t peer_count;
     struct role_peer peers[ROLE_PEERS_MAX];
     /* All other nodes have stopped sending heartbeats without announcing a shutdown. */
-    bool is_alone;
+    bool are_all_peers_lost;
     /* Health of the gateway probe; UNKNOWN if there is no gateway. */
     enum probe_health gateway_health;
     enum vrrp_state state;        /* VRRP state of the router on this node. */
     uint8_t priority;             /* Configured priority. */
-    size_t higher_priority_nodes; /* Number of nodes with a higher configured priority. */
+    size_t higher_priority_count; /* Number of nodes with a higher configured priority. */
     bool is_witness, vrid_in_use; /* vrid_in_use: a keepalived on this host uses the VRID. */
     /*
      * interface_guessed: no network of this host contains the VIPs, so the interface is a guess.
      * receives_adverts: another node's adverts arrive on that interface.
      */
-    bool interface_guessed, receives_adverts;
+    bool is_interface_guessed, receives_adverts;
     bool interface_missing; /* The interface does not exist. */
-    enum role_mode mode;
-    bool is_forced; /* Apply drain or maintenance mode even if no other node takes over. */
+    enum role_operator_mode mode;
+    bool is_mode_forced; /* Apply drain or maintenance mode even if no other node takes over. */
     bool is_paused;
-    enum role_handover handover;
+    enum role_handover_part handover;
     /*
      * An operator recently forced the virtual router onto this node, so failing probes do not move
      * it.
      */
-    bool is_pinned;
+    bool is_forced_active;
     struct monotime probing_since; /* When reghad started to query its probes and processes. */
-    struct role_policy policy;
+    struct role_failover_policy policy;
 };
 
 #endif

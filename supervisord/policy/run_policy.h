@@ -30,54 +30,55 @@ enum run_mode {
 struct run_policy_inputs {
     enum run_mode mode;
     bool is_router_state_known; /* regha-vrrp has determined the virtual router's state. */
-    bool is_electing;           /* No node is known to be Active. */
+    bool is_election_pending;   /* No node is known to be Active. */
     /* There is no role decision yet, because the first probe results are pending. */
     bool is_in_startup_wait;
     /* The role decision requires active-standby registries to run on this node. */
-    bool role_requires_run;
-    bool is_candidate; /* The role decision allows this node to become Active. */
+    bool is_active_or_taking_over;
+    bool may_become_active; /* The role decision allows this node to become Active. */
     /* The role decision stops all registries because of a storage failure. */
     bool is_stopped_for_storage;
-    bool is_lingering; /* The Active role was lost a moment ago and may return. */
+    bool was_recently_active; /* The Active role was lost a moment ago and may return. */
     /* The node is leaving a load-balanced port but still has connections on it. */
-    bool is_finishing;
+    bool is_draining_connections;
     bool is_config_pending; /* The registry's configuration is still being read. */
-    bool bundle_pending; /* The nodes have not yet agreed on the registry's configuration bundle. */
-    bool is_gc_paused;   /* A garbage collector requires that no registry runs. */
+    bool
+        is_bundle_unconfirmed; /* The nodes have not yet agreed on the registry's configuration bundle. */
+    bool is_stopped_for_gc;      /* A garbage collector requires that no registry runs. */
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
-    bool stops_for_handover;
+    bool must_stop_for_handover;
     bool was_run_desired; /* The previous decision was that the registry should run. */
     /* regha-launcher was already instructed to run the registry, by this or a previous reghad. */
-    bool found_running;
+    bool was_already_started;
 };
 
 /* Why the registry runs or does not. The first reason that applies wins. */
-enum run_reason {
-    RUN_GC_PAUSED,
-    RUN_STOPPED_BY_OPERATOR,
-    RUN_HANDED_OVER,
+enum run_decision_reason {
+    RUN_REASON_STOPPED_FOR_GC,
+    RUN_REASON_STOPPED_BY_OPERATOR,
+    RUN_REASON_STOPPED_FOR_HANDOVER,
     /* No role decision yet: a registry that is already running keeps running. */
-    RUN_KEEPS_EXISTING_STATE,
-    RUN_AWAITS_CONFIG,   /* No start until the registry's configuration has been read. */
-    RUN_AWAITS_ELECTION, /* No start until a node is Active. */
-    RUN_AWAITS_BUNDLE,   /* No start until a majority has confirmed the configuration bundle. */
+    RUN_REASON_UNCHANGED_DURING_STARTUP,
+    RUN_REASON_WAITING_FOR_CONFIG, /* No start until the registry's configuration has been read. */
+    RUN_REASON_WAITING_FOR_ELECTION, /* No start until a node is Active. */
+    RUN_REASON_WAITING_FOR_BUNDLE, /* No start until a majority has confirmed the configuration bundle. */
     /* Keeps running until its load-balanced connections have finished. */
-    RUN_FINISHING_CONNECTIONS,
+    RUN_REASON_DRAINING_CONNECTIONS,
     /* The Active role was just lost; the previous decision stays for a grace period. */
-    RUN_LINGERING,
-    RUN_BY_ROLE, /* Determined by the role decision for the registry's virtual router. */
+    RUN_REASON_RECENTLY_ACTIVE,
+    RUN_REASON_FOLLOWS_VRRP_STATE, /* Determined by the role decision for the registry's virtual router. */
 };
 
 struct run_decision {
     bool should_run;
-    enum run_reason reason;
+    enum run_decision_reason reason;
 };
 
 struct run_decision run_policy_evaluate(const struct run_policy_inputs *inputs);
 
 /* Inputs for deciding whether a registry must be restarted to switch upload purging on or off. */
-struct run_policy_purging {
+struct run_policy_upload_purge_inputs {
     enum run_mode mode;
     bool is_active;
     bool is_running;
@@ -86,7 +87,7 @@ struct run_policy_purging {
     /*
      * The registry serves transfers on a load-balanced port, which may outlast its drain timeout.
      */
-    bool is_busy;
+    bool has_active_transfers;
     bool is_paused;                     /* Paused by an operator; evaluated again on resume. */
     struct monotime router_state_since; /* When the router entered its current state. */
 };
@@ -95,13 +96,13 @@ struct run_policy_purging {
  * Whether a registry started now must have upload purging disabled, because the Active node's
  * registry purges.
  */
-bool run_policy_disables_purging(enum run_mode mode, bool is_active);
+bool run_policy_must_disable_purging(enum run_mode mode, bool is_active);
 
 /*
  * Whether to restart the registry now to change its upload purging. `ret_next_check` is when to
  * call again, or MONOTIME_NEVER.
  */
-bool run_policy_needs_purging_restart(const struct run_policy_purging *purging, struct monotime now,
-                                      struct monotime *ret_next_check);
+bool run_policy_needs_purging_restart(const struct run_policy_upload_purge_inputs *inputs,
+                                      struct monotime now, struct monotime *ret_next_check);
 
 #endif

@@ -477,9 +477,9 @@ static const char *const on_down_names[] = {
  * network partition may serve.
  */
 static const char *const on_isolated_names[] = {
-    [ROLE_ON_ISOLATED_HOLD_IF_GATEWAY] = "hold-if-gateway",
-    [ROLE_ON_ISOLATED_RELEASE] = "release",
-    [ROLE_ON_ISOLATED_HOLD] = "hold",
+    [ROLE_ISOLATED_KEEP_VIPS_IF_GATEWAY_UP] = "hold-if-gateway",
+    [ROLE_ISOLATED_RELEASE_VIPS] = "release",
+    [ROLE_ISOLATED_KEEP_VIPS] = "hold",
 };
 
 static const struct key policy_keys[] = {

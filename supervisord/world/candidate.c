@@ -47,8 +47,9 @@ const char *world_candidate_blocked_reason(const struct world *world,
         return "it is not heard";
     if (!world_node_is_fresh(node, now))
         return "its last news are too old";
-    if (node->status.mode != OPERATOR_READY)
-        return node->status.mode == OPERATOR_DRAINED ? "it is drained" : "it is in maintenance";
+    if (node->status.mode != OPERATOR_MODE_READY)
+        return node->status.mode == OPERATOR_MODE_DRAINED ? "it is drained"
+                                                          : "it is in maintenance";
     if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
         return NULL;
     return has_registry_failed(world, leader, node) ? "its registry failed there"

@@ -28,7 +28,7 @@ bool world_ready_should_run_probe(const struct world *world, const char *probe)
                             probed_registry->tracked_router->status.state == VRRP_ACTIVE))
         return false; /* Probing the VIP from the Active node would not test the network path. */
     return (is_unrelated_to_registries || has_running_registry) &&
-           !operator_probe(&world->operator, probe);
+           !operator_probe_override(&world->operator, probe);
 }
 
 bool world_ready_may_write(const struct world *world, const struct probe_params *params)
@@ -45,8 +45,9 @@ bool world_ready_may_write(const struct world *world, const struct probe_params 
 
 const char *world_ready_health_name(const struct world *world, const struct probe_state *probe)
 {
-    return operator_probe(&world->operator, probe->params.name) ? "disabled"
-                                                                : probe_health_name(probe->health);
+    return operator_probe_override(&world->operator, probe->params.name)
+               ? "disabled"
+               : probe_health_name(probe->health);
 }
 
 const struct probe_state *world_ready_probe(const struct world *world,
@@ -54,7 +55,7 @@ const struct probe_state *world_ready_probe(const struct world *world,
 {
     const char *name = registry->settings.ready;
 
-    return world->probes && name[0] != '\0' && !operator_probe(&world->operator, name)
+    return world->probes && name[0] != '\0' && !operator_probe_override(&world->operator, name)
                ? probe_set_find(world->probes, name)
                : NULL;
 }
@@ -73,7 +74,7 @@ const struct probe_state *world_ready_bucket_probe(const struct world *world,
         if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
             strcmp(probe->params.registry_config_path, registry->settings.params.config_path) ==
                 0 &&
-            !operator_probe(&world->operator, probe->params.name))
+            !operator_probe_override(&world->operator, probe->params.name))
             return probe;
     }
     return NULL;

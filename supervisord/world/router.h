@@ -76,7 +76,7 @@ struct world_router {
     struct histogram failover_times;
 
     /* State that the policy keeps between evaluations. */
-    struct role_memory role_memory;
+    struct role_history role_memory;
     struct role_verdict verdict;
     struct monotime verdict_changed_at; /* When the role decision last changed; 0 means never. */
     /*

@@ -5,7 +5,7 @@
 #ifndef SUPERVISORD_WORLD_SHARE_H
 #define SUPERVISORD_WORLD_SHARE_H
 
-#include "supervisord/policy/share.h"
+#include "supervisord/policy/lb.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
 
@@ -19,7 +19,7 @@ struct world_share_node {
     struct peer_status_lb_port report;
     struct monotime report_at; /* Time of the last reload; 0 means never. */
     enum vrrp_ring_path ring_path;
-    enum share_state state;
+    enum lb_node_state state;
     struct monotime since; /* When `state` was entered. */
     /* When the node last rejoined the forwarding ring; 0 means never. */
     struct monotime rejoined_at;
@@ -44,8 +44,8 @@ struct world_share {
     uint32_t orphans_reset;
     struct address active_address; /* Address of the last known Active router. */
     uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
-    struct share_leave leave;
-    struct share_syn_backoff syn_backoff;
+    struct lb_drain leave;
+    struct lb_syn_backoff syn_backoff;
     bool is_finishing; /* This node accepts no new connections but still has some to finish. */
     size_t node_count;
     struct world_share_node nodes[SETTINGS_NODES_MAX]; /* In the order of the settings. */

@@ -14,7 +14,7 @@
 #include "registry-launcher/message.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/policy/breaker.h"
-#include "supervisord/policy/bundle_order.h"
+#include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/gc.h"
@@ -40,7 +40,7 @@ struct breaker_view_peer {
     /* Name of the node that hosts the peer; empty if it is not on a node. */
     char node[BREAKER_VIEW_NODE_BYTES];
     struct breaker_peer_verdict verdict;
-    enum breaker_host host_reachability;
+    enum breaker_host_reachability host_reachability;
     /*
      * The last connection was refused, so the storage process is down. MinIO detects this without
      * the breaker.
@@ -121,8 +121,8 @@ struct world_bundle_attempt {
  * Counters of this node's replies to bundle offers: one per enum bundle_order_vote, and one more
  * for errors.
  */
-#define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_ORDER_VOTE_COUNT
-#define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_ORDER_VOTE_COUNT + 1)
+#define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_CONSENSUS_VOTE_COUNT
+#define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_CONSENSUS_VOTE_COUNT + 1)
 
 /* Source of a damaged bundle, whose content did not match its digest. */
 enum world_bundle_damage_source {
@@ -162,7 +162,7 @@ struct world_bundle {
     bool is_unwritable;      /* The bundle directory is not writable; `issue` has the reason. */
     /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
     char issue[160];
-    struct bundle_order_trial trial; /* Verification (trial) state of the current generation. */
+    struct bundle_consensus_trial trial; /* Verification (trial) state of the current generation. */
     struct world_bundle_attempt attempt;
     uint64_t offer_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
     uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCES];
@@ -219,7 +219,7 @@ struct world_registry {
     char config_error[192];
 
     /* State that the policy keeps between evaluations. */
-    struct role_recovery recovery;
+    struct role_recovery_attempts recovery;
     uint32_t restart_serial;
     /* The process that is being restarted because settings.no_cache changed. */
     int64_t cache_restart_pid;
@@ -305,9 +305,9 @@ struct world {
      * Name of the command for each row of command_results, for example "show info"; NULL if unused.
      */
     const char *command_names[WORLD_COMMANDS_MAX];
-    struct operator_state operator;   /* Operator overrides for this node. */
-    struct maint_result maint_result; /* Whether the storage cluster can spare this node. */
-    bool operator_state_lost;         /* The saved operator overrides could not be read. */
+    struct operator_overrides operator; /* Operator overrides for this node. */
+    struct maint_result maint_result;   /* Whether the storage cluster can spare this node. */
+    bool operator_state_lost;           /* The saved operator overrides could not be read. */
     /* The operator overrides are not saved on disk yet, or cannot be saved. */
     bool operator_unsaved;
     bool operator_forced; /* Apply drain or maintenance mode even if no other node can take over. */

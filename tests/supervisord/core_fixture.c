@@ -66,7 +66,7 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)err;
     core_fixture.handovers++;
     router->handover = (struct handover){.phase = HANDOVER_PREPARING,
-                                         .successor = order->target_node,
+                                         .successor_node = order->target_node,
                                          .started_at = now,
                                          .is_forced = order->is_forced};
     return 0;

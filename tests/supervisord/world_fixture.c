@@ -298,11 +298,11 @@ static void init_share(struct world_fixture *fixture)
                        .received_bytes = 1 << 24,
                        .orphan_reset_count = 4},
             .report_at = AGO(1),
-            .state = SHARE_SERVING,
+            .state = LB_NODE_TAKING_CONNECTIONS,
             .since = AGO(890),
         };
     }
-    share->nodes[2].state = SHARE_LOST;
+    share->nodes[2].state = LB_NODE_UNREACHABLE;
     share->nodes[2].since = share->nodes[2].lost_at = AGO(74);
     share->nodes[2].lost_connections = 12;
 }
@@ -441,8 +441,8 @@ void world_fixture_init_down(struct world_fixture *fixture)
     struct world *world = &fixture->world;
 
     world_fixture_init(fixture);
-    world->shares[0].nodes[0].state = SHARE_PATH_DOWN;
-    world->shares[0].nodes[3].state = SHARE_ABSENT;
+    world->shares[0].nodes[0].state = LB_NODE_PATH_DOWN;
+    world->shares[0].nodes[3].state = LB_NODE_NOT_PARTICIPATING;
     world->reload.failures = 1;
     world->reload.last_succeeded = false;
     world->stopping = world->waiting_for_address = true;
@@ -454,7 +454,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].kernel_status.error = 1; /* EPERM */
     fixture->routers[0].kernel_status.guarded = false;
     fixture->routers[0].eligible = false;
-    fixture->routers[0].cause = ROLE_REQUIREMENT_DOWN;
+    fixture->routers[0].cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
     fixture->routers[0].status.orphaned = true;
     fixture->routers[0].status.priority = 1;
@@ -471,9 +471,9 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->probes.states[2].health = PROBE_UNKNOWN;
     SET_TEXT(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
     fixture->probes.states[3].storage_untested = true;
-    world->operator.probes[0] =(struct operator_probe){"minio-read",
-                                                       world->wall_ns - 300 * NS_PER_S, 1000};
-    world->operator.probe_count = 1;
+    world->operator.disabled_probes[0] =(struct operator_probe_override){
+        "minio-read", world->wall_ns - 300 * NS_PER_S, 1000};
+    world->operator.disabled_probe_count = 1;
 }
 
 void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_index,

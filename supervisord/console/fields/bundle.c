@@ -3,17 +3,17 @@
 #include "supervisord/console/format/display.h"
 
 FIELD_DEFINE_NUMBER_GETTER(get_majority_size, world_registry,
-                           (int64_t)bundle_order_majority_size(object->bundle.node_count))
+                           (int64_t)bundle_consensus_majority_size(object->bundle.node_count))
 FIELD_DEFINE_NUMBER_GETTER(get_tolerated_node_failures, world_registry,
-                           object->bundle.node_count
-                               ? (int64_t)bundle_order_tolerated_failures(object->bundle.node_count)
-                               : 0)
+                           object->bundle.node_count ? (int64_t)bundle_consensus_tolerated_failures(
+                                                           object->bundle.node_count)
+                                                     : 0)
 FIELD_DEFINE_NUMBER_GETTER(is_confirmed_by_majority, world_registry,
                            object->bundle.is_confirmed && object->bundle.generation > 0)
 FIELD_DEFINE_NUMBER_GETTER(was_rolled_back, world_registry,
                            object->bundle.differs_from_local_files &&
-                               (object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
-                                object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLED_BACK))
+                               (object->bundle.trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
+                                object->bundle.trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK))
 FIELD_DEFINE_NUMBER_GETTER(can_vote_on_config, world_registry,
                            object->bundle.can_agree && !object->bundle.lacks_vote_record)
 
@@ -35,16 +35,17 @@ static void write_publish_attempt(const struct field_context *ctx, FILE *out)
 
 static void write_rollout_check_state(const struct field_context *ctx, FILE *out)
 {
-    static const char *const state_texts[BUNDLE_ORDER_TRIAL_STATE_COUNT] = {
-        [BUNDLE_ORDER_TRIAL_NEW] = "has not served yet; else comes back",
-        [BUNDLE_ORDER_TRIAL_ROLLBACK] = "came back, has not served yet; did not serve",
-        [BUNDLE_ORDER_TRIAL_ROLLED_BACK] = "came back; did not serve",
-        [BUNDLE_ORDER_TRIAL_BOTH_FAILED] = "has not served; nor did",
+    static const char *const state_texts[BUNDLE_CONSENSUS_TRIAL_STATE_COUNT] = {
+        [BUNDLE_CONSENSUS_TRIAL_NEW] = "has not served yet; else comes back",
+        [BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK] = "came back, has not served yet; did not serve",
+        [BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK] = "came back; did not serve",
+        [BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED] = "has not served; nor did",
     };
-    const struct bundle_order_trial *rollout_check =
+    const struct bundle_consensus_trial *rollout_check =
         &((const struct world_registry *)ctx->object)->bundle.trial;
 
-    if (rollout_check->state < BUNDLE_ORDER_TRIAL_STATE_COUNT && state_texts[rollout_check->state])
+    if (rollout_check->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT &&
+        state_texts[rollout_check->state])
         fprintf(out, "%s generation %llu%s%s", state_texts[rollout_check->state],
                 (unsigned long long)rollout_check->other_version.generation,
                 rollout_check->reason[0] != '\0' ? ": " : "", rollout_check->reason);
@@ -54,7 +55,7 @@ static const char *offer_result_name(int result)
 {
     return result == WORLD_BUNDLE_OFFER_FAILED
                ? "failed"
-               : bundle_order_vote_name((enum bundle_order_vote)result);
+               : bundle_consensus_vote_name((enum bundle_consensus_vote)result);
 }
 
 static const char *corrupt_bundle_source_name(int source)

@@ -37,7 +37,7 @@ FIELD_DEFINE_ENUM_NAME_FN(type_name, request_transport_type_name, request_type)
 FIELD_DEFINE_ENUM_NAME_FN(outcome_name, request_transport_outcome_name, request_outcome)
 
 FIELD_DEFINE_NUMBER_GETTER(get_time_in_mode_ns, world,
-                           object->wall_ns - object->operator.mode_wall_ns)
+                           object->wall_ns - object->operator.mode_set_at_wall_ns)
 FIELD_DEFINE_NUMBER_GETTER(is_automation_paused, world,
                            operator_is_paused(&object->operator, object->wall_ns))
 
@@ -50,10 +50,10 @@ FIELD_DEFINE_NUMBER_GETTER(count_probes, world,
 static void write_disabled_probe_samples(const struct metric *metric, struct metric_labels *labels,
                                          const struct field_context *ctx)
 {
-    const struct operator_state *state = &ctx->world->operator;
+    const struct operator_overrides *state = &ctx->world->operator;
 
-    for (size_t i = 0; i < state->probe_count; i++)
-        metric_write_integer_with_label(metric, labels, "probe", state->probes[i].name, 1);
+    for (size_t i = 0; i < state->disabled_probe_count; i++)
+        metric_write_integer_with_label(metric, labels, "probe", state->disabled_probes[i].name, 1);
 }
 
 static int64_t count_peers(const struct world *world, bool only_reachable)
@@ -155,16 +155,17 @@ static const struct field info_fields[] = {
     {"mode", "mode", FIELD_STATE_MEMBER(world, operator.mode, mode_name, OPERATOR_MODE_COUNT),
      FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
     {"mode_seconds", "said, ago", FIELD_FROM_GETTER(DURATION, get_time_in_mode_ns),
-     .valid_if = FIELD_IF_SET(world, operator.mode_wall_ns),
+     .valid_if = FIELD_IF_SET(world, operator.mode_set_at_wall_ns),
      .help = "Time since an operator set the mode."},
-    {"mode_uid", "by uid", STATE_MEMBER(NUMBER, operator.mode_uid),
-     .valid_if = FIELD_IF_SET(world, operator.mode_wall_ns), .help = "User ID of that operator."},
+    {"mode_uid", "by uid", STATE_MEMBER(NUMBER, operator.mode_set_by_uid),
+     .valid_if = FIELD_IF_SET(world, operator.mode_set_at_wall_ns),
+     .help = "User ID of that operator."},
     {FIELD_FROM_GETTER(FLAG, is_automation_paused), FIELD_GAUGE("regha_paused"),
      .help = "Whether an operator paused automatic changes."},
     {"paused_until", "paused until", STATE_MEMBER(WALL_TIME, operator.paused_until_wall_ns),
      .valid_if = FIELD_IF_TRUE(is_automation_paused), .infinite_time_text = "resumed",
      .help = "End of the pause, or the word resumed if it lasts until reghactl resume."},
-    {"paused_uid", "paused by uid", STATE_MEMBER(NUMBER, operator.paused_uid),
+    {"paused_uid", "paused by uid", STATE_MEMBER(NUMBER, operator.paused_by_uid),
      .valid_if = FIELD_IF_TRUE(is_automation_paused),
      .help = "User ID of the operator who paused automatic changes."},
     {"started", "started", STATE_MEMBER(WALL_TIME, started_wall_ns),

@@ -27,7 +27,7 @@ static void add_port_and_node_labels(const struct field_context *ctx, struct met
     metric_add_label(labels, "node", lb_port->nodes[ctx->index].node->settings.name);
 }
 
-FIELD_DEFINE_ENUM_NAME_FN(state_name, share_state_name, share_state)
+FIELD_DEFINE_ENUM_NAME_FN(state_name, lb_node_state_name, lb_node_state)
 FIELD_DEFINE_STRUCT_GETTER(get_lb_node_state, world_share, &object->nodes[ctx->index])
 FIELD_DEFINE_STRUCT_GETTER(get_node, world_share, object->nodes[ctx->index].node)
 FIELD_DEFINE_NUMBER_GETTER(is_local_node, world_share, object->nodes[ctx->index].node->is_local)
@@ -67,7 +67,7 @@ static const struct field lb_port_fields[] = {
     {"port", "PORT", FIELD_MEMBER(NUMBER, world_share, settings.port), .help = "TCP port."},
     {"node", "NODE", FIELD_MEMBER(STRING, world_node, settings.name), .get_container = get_node,
      .help = "Node that may serve the port."},
-    {"state", "STATE", FIELD_STATE_MEMBER(world_share_node, state, state_name, SHARE_STATE_COUNT),
+    {"state", "STATE", FIELD_STATE_MEMBER(world_share_node, state, state_name, LB_NODE_STATE_COUNT),
      .get_container = get_lb_node_state, FIELD_GAUGE("regha_share_state", "state"),
      .help = "Part of the node in a shared port, as this node sees it."},
     {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, world_share_node, since),

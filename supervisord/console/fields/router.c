@@ -105,9 +105,9 @@ static const void *get_handover_target_node(const struct field_context *ctx)
 {
     const struct handover *handover = get_last_handover(ctx);
 
-    return handover && handover->successor >= 0 &&
-                   (size_t)handover->successor < ctx->world->node_count
-               ? ctx->world->nodes[handover->successor]
+    return handover && handover->successor_node >= 0 &&
+                   (size_t)handover->successor_node < ctx->world->node_count
+               ? ctx->world->nodes[handover->successor_node]
                : NULL;
 }
 

@@ -20,31 +20,32 @@
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_operator_overrides(struct health_report *report)
 {
-    const struct operator_state *state = &report->world->operator;
+    const struct operator_overrides *state = &report->world->operator;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES], time_text[DISPLAY_TIME_TEXT_BYTES];
 
-    if (state->mode != OPERATOR_READY)
-        health_report_add(
-            report, HEALTH_DEGRADED, "reghactl ready",
-            "this node has been %s for %s, by uid %u: it takes no virtual address",
-            state->mode == OPERATOR_DRAINED ? "drained" : "in maintenance",
-            display_format_duration(report->world->wall_ns - state->mode_wall_ns, duration_text),
-            (unsigned)state->mode_uid);
+    if (state->mode != OPERATOR_MODE_READY)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl ready",
+                          "this node has been %s for %s, by uid %u: it takes no virtual address",
+                          state->mode == OPERATOR_MODE_DRAINED ? "drained" : "in maintenance",
+                          display_format_duration(
+                              report->world->wall_ns - state->mode_set_at_wall_ns, duration_text),
+                          (unsigned)state->mode_set_by_uid);
     if (operator_is_paused(state, report->world->wall_ns))
-        health_report_add(
-            report, HEALTH_DEGRADED, "reghactl resume",
-            "paused for %s, by uid %u: nothing changes by itself until %s",
-            display_format_duration(report->world->wall_ns - state->paused_wall_ns, duration_text),
-            (unsigned)state->paused_uid,
-            state->paused_until_wall_ns == OPERATOR_FOREVER
-                ? "it is resumed"
-                : display_format_local_time(state->paused_until_wall_ns, time_text));
-    for (size_t i = 0; i < state->probe_count; i++)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl resume",
+                          "paused for %s, by uid %u: nothing changes by itself until %s",
+                          display_format_duration(report->world->wall_ns - state->paused_at_wall_ns,
+                                                  duration_text),
+                          (unsigned)state->paused_by_uid,
+                          state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER
+                              ? "it is resumed"
+                              : display_format_local_time(state->paused_until_wall_ns, time_text));
+    for (size_t i = 0; i < state->disabled_probe_count; i++)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl enable probe",
             "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
-            state->probes[i].name, (unsigned)state->probes[i].uid,
-            display_format_duration(report->world->wall_ns - state->probes[i].wall_ns,
+            state->disabled_probes[i].name, (unsigned)state->disabled_probes[i].uid,
+            display_format_duration(report->world->wall_ns -
+                                        state->disabled_probes[i].disabled_at_wall_ns,
                                     duration_text));
     if (report->world->operator_state_lost)
         health_report_add(report, HEALTH_DEGRADED,

@@ -246,18 +246,19 @@ static void check_registry_that_should_run(struct health_report *report,
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_registry_override(struct health_report *report, const char *name)
 {
-    const struct operator_registry *override = operator_registry(&report->world->operator, name);
+    const struct operator_registry_override *override =
+        operator_registry_override(&report->world->operator, name);
     char hint[64];
 
     if (!override)
         return;
     snprintf(hint, sizeof(hint), "reghactl registry %s %s", name,
-             override->run_override == OPERATOR_RUN_STOP ? "start" : "readwrite");
+             override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? "start" : "readwrite");
     health_report_add(report, HEALTH_DEGRADED, hint, "registry %s was set to%s%s by uid %u", name,
-                      override->run_override == OPERATOR_RUN_STOP ? " stop" : "",
-                      override->write_override == OPERATOR_WRITE_READONLY    ? " readonly"
-                      : override->write_override == OPERATOR_WRITE_READWRITE ? " readwrite"
-                                                                             : "",
+                      override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? " stop" : "",
+                      override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY    ? " readonly"
+                      : override->write_override == OPERATOR_WRITE_OVERRIDE_READWRITE ? " readwrite"
+                                                                                      : "",
                       (unsigned) override->uid);
 }
 
@@ -268,9 +269,9 @@ static void check_registry_override(struct health_report *report, const char *na
 static void check_config_rollout(struct health_report *report,
                                  const struct world_registry *registry)
 {
-    const struct bundle_order_trial *rollout_check = &registry->bundle.trial;
-    const bool is_rolled_back = rollout_check->state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
-                                rollout_check->state == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
+    const struct bundle_consensus_trial *rollout_check = &registry->bundle.trial;
+    const bool is_rolled_back = rollout_check->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
+                                rollout_check->state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
 
     if (is_rolled_back && registry->bundle.differs_from_local_files)
@@ -280,7 +281,7 @@ static void check_config_rollout(struct health_report *report,
             "has the former one back: %s",
             name, (unsigned long long)rollout_check->other_version.generation,
             rollout_check->reason);
-    if (rollout_check->state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
+    if (rollout_check->state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl bundle history",
             "registry %s serves neither with generation %llu of its configuration nor "

@@ -219,25 +219,25 @@ static void check_discarded_adverts(struct health_report *report, const struct w
 
 /* Hints for the operator, indexed by the reason why this node may not become Active. */
 static const char *const ineligibility_hints[ROLE_CAUSE_COUNT] = {
-    [ROLE_HEALTHY] = "reghactl show history",
-    [ROLE_WITNESS] = "witness in regha.conf(5)",
-    [ROLE_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
-    [ROLE_STARTING] = "reghactl show probes",
-    [ROLE_REQUIREMENT_DOWN] = "reghactl show probes",
-    [ROLE_STORAGE_DOWN] = "reghactl show probes",
-    [ROLE_STORAGE_LOST] = "reghactl show probes",
-    [ROLE_REGISTRY_FAILED] = "reghactl show registries",
-    [ROLE_FAILED_EVERYWHERE] = "reghactl show registries on every node",
-    [ROLE_REGISTRY_UNKNOWN] = "journalctl -u regha-launcher",
-    [ROLE_REGISTRY_UNREADABLE] = "journalctl -u regha-launcher",
-    [ROLE_REGISTRY_STOPPED] = "reghactl show registries",
-    [ROLE_ISOLATED] = "reghactl show nodes; the network",
-    [ROLE_WRONG_NETWORK] = "ip address; interface in regha.conf(5)",
-    [ROLE_DRAINED] = "reghactl ready",
-    [ROLE_MAINTENANCE] = "reghactl ready",
-    [ROLE_HANDING_OVER] = "reghactl show history",
-    [ROLE_STEPPING_ASIDE] = "reghactl show history",
-    [ROLE_READS_FAIL] = "reghactl show probes",
+    [ROLE_CAUSE_HEALTHY] = "reghactl show history",
+    [ROLE_CAUSE_WITNESS] = "witness in regha.conf(5)",
+    [ROLE_CAUSE_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
+    [ROLE_CAUSE_STARTING] = "reghactl show probes",
+    [ROLE_CAUSE_REQUIRED_PROBE_DOWN] = "reghactl show probes",
+    [ROLE_CAUSE_LOCAL_STORAGE_DOWN] = "reghactl show probes",
+    [ROLE_CAUSE_STORAGE_UNREACHABLE] = "reghactl show probes",
+    [ROLE_CAUSE_REGISTRY_FAILED] = "reghactl show registries",
+    [ROLE_CAUSE_FAILED_ON_ALL_NODES] = "reghactl show registries on every node",
+    [ROLE_CAUSE_LAUNCHER_UNAVAILABLE] = "journalctl -u regha-launcher",
+    [ROLE_CAUSE_CONFIG_UNREADABLE] = "journalctl -u regha-launcher",
+    [ROLE_CAUSE_REGISTRY_STOPPED] = "reghactl show registries",
+    [ROLE_CAUSE_ISOLATED] = "reghactl show nodes; the network",
+    [ROLE_CAUSE_WRONG_NETWORK] = "ip address; interface in regha.conf(5)",
+    [ROLE_CAUSE_DRAINED] = "reghactl ready",
+    [ROLE_CAUSE_MAINTENANCE] = "reghactl ready",
+    [ROLE_CAUSE_HANDING_OVER] = "reghactl show history",
+    [ROLE_CAUSE_OTHER_NODES_HANDOVER] = "reghactl show history",
+    [ROLE_CAUSE_DEPENDENCY_FAILED] = "reghactl show probes",
 };
 
 /*
@@ -292,7 +292,7 @@ void health_router_check(struct health_report *report, const struct world_router
                  HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
                           "virtual router %s is Backup here, and no Active is heard", name);
-    if (router->cause == ROLE_READS_FAIL && status->state == VRRP_ACTIVE)
+    if (router->cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
         health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->cause],
                           "virtual router %s stays here: %s", name, router->ineligible_reason);
     else if (!router->eligible)
@@ -340,14 +340,15 @@ static void check_lb_peer(const struct health_report *report, const struct world
     if (peer->is_local || peer->settings.witness || !peer->reachable ||
         monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_GRACE_NS)
         return;
-    if (node->state == SHARE_PATH_DOWN)
+    if (node->state == LB_NODE_PATH_DOWN)
         health_report_add(report, HEALTH_DEGRADED,
                           "checks of source addresses in switches or the cloud; output rules of "
                           "both firewalls; SHARED PORTS in reghad(8)",
                           "%s gets no connections of %s: packets with a client's source address do "
                           "not get there and back",
                           peer->settings.name, port);
-    if (node->state == SHARE_ABSENT && monotime_since(node->since, report->now) >= LB_PEER_GRACE_NS)
+    if (node->state == LB_NODE_NOT_PARTICIPATING &&
+        monotime_since(node->since, report->now) >= LB_PEER_GRACE_NS)
         health_report_add(report, HEALTH_NOTICE, "its version, configuration and health",
                           "%s gets no connections of %s: it does not share that port",
                           peer->settings.name, port);
@@ -372,7 +373,7 @@ void health_router_check_lb_port(struct health_report *report, const struct worl
                           "%s is not shared out here, so this node serves it only while it is "
                           "Active, and alone: %s",
                           port, failure_reason);
-    if (!monotime_reached(lb_port->syn_backoff.until, report->now))
+    if (!monotime_reached(lb_port->syn_backoff.ends_at, report->now))
         health_report_add(report, HEALTH_NOTICE,
                           "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
                           "this node takes no connections of %s for a while: the last %llu that it "

@@ -82,7 +82,8 @@ static void log_why_breaker_stays_closed(struct world *world, const struct break
 {
     static const char *const messages[BREAKER_REASON_COUNT] = {
         [BREAKER_REASON_NO_PEER_ANSWERS] = "silent, as all are: nothing is cut off",
-        [BREAKER_REASON_LIMIT] = "silent, and not cut off: the store may not spare one more",
+        [BREAKER_REASON_TOO_MANY_UNAVAILABLE] =
+            "silent, and not cut off: the store may not spare one more",
         [BREAKER_REASON_BACKOFF] = "silent again, and not cut off yet",
         [BREAKER_REASON_DISABLED] = "silent, and nothing may be cut off",
     };
@@ -142,11 +143,11 @@ static void log_breaker_change(struct world *world, const struct breaker_inputs 
 
 struct monitored_storage_peer {
     struct breaker_probe probe;
-    enum breaker_host host_reachability;
+    enum breaker_host_reachability host_reachability;
     struct monotime heartbeat_missed_at;
     /* Time of the last reply whose response time was recorded. */
     struct monotime last_recorded_reply_at;
-    struct breaker_timeout response_times;
+    struct breaker_latency_history response_times;
     /*
      * When the peer became suspected of having failed, or last changed state since then; 0 if it is
      * not suspected.
@@ -170,7 +171,7 @@ struct breakers {
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS &&
                    (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
                "all peers of the settings are watched and can be cut off");
-_Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
+_Static_assert(BREAKER_KERNEL_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
 static void schedule_evaluation(struct breakers *breakers, struct monotime now)
@@ -213,7 +214,7 @@ static void record_response_time(struct monitored_storage_peer *peer,
                                peer_state->state != BREAKER_OPEN;
 
     peer->last_recorded_reply_at = results->answered_at;
-    breaker_timeout_record(&peer->response_times, should_record ? results->response_time_ns : 0,
+    breaker_record_latency(&peer->response_times, should_record ? results->response_time_ns : 0,
                            now);
 }
 
@@ -233,7 +234,7 @@ static struct breaker_peer collect_peer_inputs(const struct monitored_storage_pe
         .answered_at = results->answered_at,
         .refused_probe_start = results->refused_attempt_started_at,
         .refused_at = results->refused_at,
-        .slowest_response_ns = breaker_timeout_slowest_ns(&peer->response_times),
+        .slowest_response_ns = breaker_max_recent_latency_ns(&peer->response_times),
     };
 }
 
@@ -244,12 +245,12 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
 
     memset(inputs, 0, sizeof(*inputs));
     inputs->params = (struct breaker_params){
-        .interval_ns = NORMAL_PROBE_INTERVAL_NS,
-        .suspect_interval_ns = SUSPECT_PROBE_INTERVAL_NS,
+        .probe_interval_ns = NORMAL_PROBE_INTERVAL_NS,
+        .suspect_probe_interval_ns = SUSPECT_PROBE_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
         .answer_timeout_ns = settings->answer_timeout_ns,
-        .silence_ns = settings->silence_ns,
-        .max_open = (unsigned)settings->max_open,
+        .host_silence_timeout_ns = settings->silence_ns,
+        .max_open_breakers = (unsigned)settings->max_open,
         .drives_per_node = (unsigned)settings->drives_per_node,
         .drives_per_set = (unsigned)settings->drives_per_set,
         .read_quorum = update_read_quorum(breakers),
@@ -279,7 +280,7 @@ static int64_t choose_probe_interval_ns(const struct monitored_storage_peer *pee
         return SLOW_PROBE_INTERVAL_NS;
     if (peer_verdict->is_suspect)
         return results->attempt_count == 1 ? SECOND_ATTEMPT_DELAY_NS : SUSPECT_PROBE_INTERVAL_NS;
-    return verdict->is_urgent ? SUSPECT_PROBE_INTERVAL_NS : NORMAL_PROBE_INTERVAL_NS;
+    return verdict->may_open_soon ? SUSPECT_PROBE_INTERVAL_NS : NORMAL_PROBE_INTERVAL_NS;
 }
 
 static bool is_probe_due(const struct monitored_storage_peer *peer,
@@ -287,7 +288,7 @@ static bool is_probe_due(const struct monitored_storage_peer *peer,
 {
     const struct monotime last_attempt = peer->probe.last_attempt_at;
 
-    return last_attempt.ns == 0 || verdict->peers[i].probe_now || verdict->has_stalled ||
+    return last_attempt.ns == 0 || verdict->peers[i].probe_now || verdict->has_reghad_stalled ||
            (peer->heartbeat_missed_at.ns != 0 && last_attempt.ns < peer->heartbeat_missed_at.ns) ||
            monotime_reached(
                monotime_add(last_attempt, choose_probe_interval_ns(peer, verdict, i, now)), now);
@@ -341,7 +342,7 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     display_status->state_entered_at = peer_state->state_entered_at;
     display_status->unanswered_since = peer->probe.results.unanswered_since;
     display_status->answered_at = peer->probe.results.answered_at;
-    memcpy(display_status->open_counts, peer_state->open_counts,
+    memcpy(display_status->open_counts, peer_state->open_counts_by_reason,
            sizeof(display_status->open_counts));
     if (!display_status->verdict.is_suspect)
         peer->suspect_since.ns = 0;
@@ -365,7 +366,7 @@ static void update_displayed_status(struct breakers *breakers, const struct brea
     struct breaker_view *display_status = &breakers->core->world.breakers;
     bool has_changed = false;
 
-    display_status->unavailable_limit = verdict->unavailable_limit;
+    display_status->unavailable_limit = verdict->max_unavailable_peers;
     display_status->open_count = verdict->open_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         const enum breaker_state previous_state = display_status->peers[i].verdict.state;
@@ -438,7 +439,7 @@ static void evaluate_breakers(struct breakers *breakers, struct monotime now)
     send_breaker_goal(breakers, verdict.open_count, now);
     update_displayed_status(breakers, &inputs, &verdict, now);
     probe_peers(breakers, &verdict, now);
-    (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_check);
+    (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_evaluation_at);
 }
 
 static void handle_evaluation_timer(struct loop_timer *timer, struct monotime now)
@@ -506,7 +507,7 @@ static void rebuild_peers(struct breakers *breakers, struct monitored_storage_pe
         old_peer_indexes[breakers->peer_count] = old_position;
         breakers->peers[breakers->peer_count++] = peer;
     }
-    breaker_remap(&breakers->policy_state, old_peer_indexes, breakers->peer_count);
+    breaker_remap_peers(&breakers->policy_state, old_peer_indexes, breakers->peer_count);
 }
 
 static void set_node_name(const struct settings *settings, struct breaker_view_peer *display_status)
@@ -580,7 +581,7 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
         struct monitored_storage_peer *peer = breakers->peers[i];
         const struct breaker_view_peer *display_status = &core->world.breakers.peers[i];
         const struct monotime previous_missed_at = peer->heartbeat_missed_at;
-        const enum breaker_host previous_reachability = peer->host_reachability;
+        const enum breaker_host_reachability previous_reachability = peer->host_reachability;
 
         if (strcmp(display_status->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
             continue;

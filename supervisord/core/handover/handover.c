@@ -79,13 +79,14 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
     const struct world *world = &core->world;
     struct handover_inputs inputs = {
         .is_active = router->status.state == VRRP_ACTIVE,
-        .is_other_active = router->status.state == VRRP_BACKUP && router->status.active.family != 0,
-        .is_drained = are_local_registries_stopped(world, router),
-        .is_ready_here = are_local_registries_ready(world, router),
+        .is_other_node_active =
+            router->status.state == VRRP_BACKUP && router->status.active.family != 0,
+        .are_registries_stopped = are_local_registries_stopped(world, router),
+        .are_local_registries_ready = are_local_registries_ready(world, router),
         .syn_hold = syn_hold_get_state(core, router),
     };
 
-    inputs.test_read = vip_probe_get_result(router, &inputs.test_read_text);
+    inputs.vip_probe_result = vip_probe_get_result(router, &inputs.vip_probe_text);
     for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
         if (!world->nodes[i]->is_local && !world->nodes[i]->settings.witness)
             inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
@@ -164,7 +165,7 @@ static void log_phase_change(struct core *core, struct world_router *router,
         WORLD_EVENT_DECISION, has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, handover_phase_name(previous_phase),
         handover_phase_name(handover->phase)};
-    const int node = handover_destination(handover);
+    const int node = handover_destination_node(handover);
     const char *destination_name = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
     char duration[DISPLAY_DURATION_TEXT_BYTES], retry_delay[DISPLAY_DURATION_TEXT_BYTES] = "";
     const char *reason = handover->failure_reason;
@@ -172,7 +173,7 @@ static void log_phase_change(struct core *core, struct world_router *router,
     if (previous_phase == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
         reason = handover->is_verified ? "it answers a read through the address"
                                        : "not verified by a read through the address";
-    if (previous_phase == HANDOVER_QUIESCING && handover->was_interrupted)
+    if (previous_phase == HANDOVER_QUIESCING && handover->interrupted_requests)
         reason = "what is under way did not end in time and is cut";
     if (has_failed && router->drain_handover_started)
         (void)display_format_duration(monotime_since(now, handover_retry_time(handover)),
@@ -195,7 +196,7 @@ static void log_new_successor(struct core *core, struct world_router *router,
                                         router->settings.params.name, "", ""};
 
     journal_add(&core->world, now, &entry, "hand-over to %s, for %s did not get ready",
-                world->nodes[router->handover.successor]->settings.name,
+                world->nodes[router->handover.successor_node]->settings.name,
                 world->nodes[previous_successor]->settings.name);
 }
 
@@ -233,13 +234,13 @@ static void advance_handover(struct core *core, struct world_router *router, str
         update_vip_probes(core, router);
         (void)loop_timer_set(core->loop, &core->evaluation_timer,
                              now); /* The next step may already be due. */
-    } else if (previous_handover.successor >= 0 &&
-               handover->successor != previous_handover.successor) {
-        log_new_successor(core, router, previous_handover.successor, now);
+    } else if (previous_handover.successor_node >= 0 &&
+               handover->successor_node != previous_handover.successor_node) {
+        log_new_successor(core, router, previous_handover.successor_node, now);
     }
     (void)loop_timer_set(
         core->loop, &core->evaluation_timer,
-        monotime_min(core->evaluation_timer.deadline, handover_next_check(handover, now)));
+        monotime_min(core->evaluation_timer.deadline, handover_next_check_time(handover, now)));
 }
 
 /*
@@ -251,7 +252,7 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
 {
     struct handover *handover = &router->handover;
     const bool is_out_of_service =
-        core->world.operator.mode != OPERATOR_READY && !core->world.operator_forced;
+        core->world.operator.mode != OPERATOR_MODE_READY && !core->world.operator_forced;
     const bool may_retry =
         handover->phase != HANDOVER_FAILED || monotime_reached(handover_retry_time(handover), now);
 
@@ -267,9 +268,10 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
 }
 
 /* Returns this node's part in a handover that another node has announced in its status. */
-static enum role_handover find_role_in_remote_handover(const struct world *world,
-                                                       const struct world_router *router,
-                                                       struct monotime now, bool *ret_is_forced)
+static enum role_handover_part find_role_in_remote_handover(const struct world *world,
+                                                            const struct world_router *router,
+                                                            struct monotime now,
+                                                            bool *ret_is_forced)
 {
     const int self_index = world->settings->self;
 
@@ -293,7 +295,7 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
                        peer_router->handover_target_hash ==
                            peer_status_hash_name(world->settings->nodes[self_index].name)
                    ? ROLE_HANDOVER_INCOMING
-                   : ROLE_HANDOVER_ELSEWHERE;
+                   : ROLE_HANDOVER_BETWEEN_OTHER_NODES;
     }
     return ROLE_HANDOVER_NONE;
 }
@@ -312,8 +314,8 @@ static void update_forced_handover_pin(struct core *core, struct world_router *r
         group_leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
     else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
         group_leader->pinned_until = (struct monotime){0};
-    gathered_inputs->inputs.is_pinned = !monotime_reached(group_leader->pinned_until, now);
-    if (gathered_inputs->inputs.is_pinned)
+    gathered_inputs->inputs.is_forced_active = !monotime_reached(group_leader->pinned_until, now);
+    if (gathered_inputs->inputs.is_forced_active)
         (void)loop_timer_set(
             core->loop, &core->evaluation_timer,
             monotime_min(core->evaluation_timer.deadline, group_leader->pinned_until));

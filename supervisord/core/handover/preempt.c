@@ -67,7 +67,7 @@ static bool may_start_preemption_handover(const struct core *core,
 
     return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
            world->operator.mode ==
-           OPERATOR_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
+           OPERATOR_MODE_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
            monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED ||
             handover->phase_started_at.ns < router->status.since_ns ||

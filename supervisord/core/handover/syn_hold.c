@@ -34,7 +34,7 @@ static bool registry_tracks_router(const struct world_registry *registry,
 static uint16_t find_syn_hold_port(const struct world *world, const struct world_registry *registry,
                                    const struct world_router *router)
 {
-    return lb_ports_survive_address_move(world, registry, router->leader->handover.successor)
+    return lb_ports_survive_address_move(world, registry, router->leader->handover.successor_node)
                ? 0
                : parse_listen_port(&registry->settings);
 }
@@ -205,9 +205,9 @@ struct handover_syn_hold syn_hold_get_state(const struct core *core,
         syn_hold->confirmed_goal_sent_at.ns != 0 && syn_hold->status.is_installed;
 
     return (struct handover_syn_hold){
-        .is_held = is_syn_hold_confirmed && is_syn_hold_desired(router),
+        .is_dropping_syns = is_syn_hold_confirmed && is_syn_hold_desired(router),
         .has_unsent_data = syn_hold->status.unacked_connections > 0,
         .queried_at = syn_hold->confirmed_goal_sent_at,
-        .stops_gracefully = do_all_registries_stop_gracefully(core, router),
+        .registry_stops_gracefully = do_all_registries_stop_gracefully(core, router),
     };
 }

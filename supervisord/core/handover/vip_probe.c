@@ -94,21 +94,21 @@ void vip_probe_stop(struct world_router *router)
     router->test_reads = NULL;
 }
 
-enum handover_read_result vip_probe_get_result(const struct world_router *router,
-                                               const char **ret_text)
+enum handover_vip_probe_result vip_probe_get_result(const struct world_router *router,
+                                                    const char **ret_text)
 {
     bool is_pending = false;
 
     *ret_text = "";
     if (!router->test_reads)
-        return HANDOVER_READ_NONE;
+        return HANDOVER_VIP_PROBE_NONE;
     for (size_t i = 0; i < probe_set_count(router->test_reads); i++) {
         const struct probe_state *state = probe_set_get_state(router->test_reads, i);
 
         *ret_text = state->text;
         is_pending |= state->attempts == 0;
         if (state->attempts > 0 && state->outcome != PROBE_OUTCOME_SUCCESS)
-            return HANDOVER_READ_FAILED;
+            return HANDOVER_VIP_PROBE_FAILED;
     }
-    return is_pending ? HANDOVER_READ_PENDING : HANDOVER_READ_SUCCEEDED;
+    return is_pending ? HANDOVER_VIP_PROBE_PENDING : HANDOVER_VIP_PROBE_SUCCEEDED;
 }

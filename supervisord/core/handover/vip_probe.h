@@ -25,7 +25,7 @@ void vip_probe_stop(struct world_router *router);
  * Returns the combined result of the probes so far. `ret_text` describes the last reply and is
  * valid until vip_probe_stop().
  */
-enum handover_read_result vip_probe_get_result(const struct world_router *router,
-                                               const char **ret_text);
+enum handover_vip_probe_result vip_probe_get_result(const struct world_router *router,
+                                                    const char **ret_text);
 
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "supervisord/console/format/display.h"
-#include "supervisord/policy/role_store.h"
+#include "supervisord/policy/role_storage.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/leader.h"
 #include "supervisord/world/ready.h"
@@ -23,17 +23,18 @@
 #define GATEWAY_PROBE_NAME "gateway"
 
 _Static_assert(ROLE_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
-_Static_assert(ROLE_REQUIREMENTS_MAX >= SETTINGS_GROUP_REQUIRES_MAX, "of a group all are judged");
+_Static_assert(ROLE_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRES_MAX,
+               "of a group all are judged");
 _Static_assert(ROLE_PEERS_MAX >= SETTINGS_NODES_MAX, "all may be peers");
-_Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
-                   (int)ROLE_MODE_MAINTENANCE == OPERATOR_MAINTENANCE,
+_Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_MODE_DRAINED &&
+                   (int)ROLE_MODE_MAINTENANCE == OPERATOR_MODE_MAINTENANCE,
                "what people say means the same in both");
 
 /*
  * Checks whether `probe` succeeds on other nodes. Records the earliest time since which a success
  * on another node has contradicted the local failure.
  */
-static void add_peer_probe_results(struct role_shared_probe *shared_probe,
+static void add_peer_probe_results(struct role_cluster_probe_state *shared_probe,
                                    const struct world *world, const char *probe,
                                    struct monotime now)
 {
@@ -50,30 +51,30 @@ static void add_peer_probe_results(struct role_shared_probe *shared_probe,
         const struct monotime peer_success_since =
             node->peer_success_since[peer_probe - node->status.probes];
 
-        shared_probe->is_up_elsewhere = true;
+        shared_probe->is_up_on_other_node = true;
         if (peer_success_since.ns != 0 &&
-            role_store_is_success_newer(peer_success_started, shared_probe->failure_started) &&
-            (shared_probe->contradicted_since.ns == 0 ||
-             peer_success_since.ns < shared_probe->contradicted_since.ns))
-            shared_probe->contradicted_since = peer_success_since;
+            role_storage_is_peer_success_newer(peer_success_started, shared_probe->failing_since) &&
+            (shared_probe->peer_succeeded_since.ns == 0 ||
+             peer_success_since.ns < shared_probe->peer_succeeded_since.ns))
+            shared_probe->peer_succeeded_since = peer_success_since;
     }
 }
 
-static struct role_shared_probe collect_shared_probe_inputs(const struct core *core,
-                                                            const struct probe_state *state,
-                                                            struct monotime now)
+static struct role_cluster_probe_state collect_shared_probe_inputs(const struct core *core,
+                                                                   const struct probe_state *state,
+                                                                   struct monotime now)
 {
-    struct role_shared_probe shared_probe = {
+    struct role_cluster_probe_state shared_probe = {
         .health = state->health,
         .changed_at = state->health_changed_at,
-        .failure_started = state->failure_started_at,
+        .failing_since = state->failure_started_at,
         .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started_at.ns
                                                                          : 0},
         .interval_ns = state->params.interval_ns,
         .timeout_ns = state->params.timeout_ns,
-        .is_refused =
+        .was_connection_refused =
             state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_REFUSED,
-        .is_hanging =
+        .has_timed_out =
             state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_TIMEOUT,
     };
 
@@ -106,8 +107,8 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
 static int64_t effective_start_timeout_ns(const struct world_registry *registry)
 {
     const uint8_t config_test_state = registry->bundle.trial.state;
-    const bool is_testing_new_config = config_test_state == BUNDLE_ORDER_TRIAL_NEW ||
-                                       config_test_state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    const bool is_testing_new_config = config_test_state == BUNDLE_CONSENSUS_TRIAL_NEW ||
+                                       config_test_state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
 
     return registry->settings.start_timeout_ns +
            (is_testing_new_config ? CONFIG_ROLLBACK_DELAY_NS : 0);
@@ -127,9 +128,9 @@ static void gather_registries(const struct core *core, const struct world_router
         gathered_inputs->registries[inputs->registry_count] = registry;
         inputs->registries[inputs->registry_count++] = (struct role_registry){
             .recovery = &registry->recovery,
-            .is_known =
+            .is_state_known =
                 registry->is_reported && core->world.processes[WORLD_PROCESS_LAUNCHER].connected,
-            .is_lost = world_ready_is_lost(&core->world, registry, now),
+            .is_down_without_launcher = world_ready_is_lost(&core->world, registry, now),
             .is_config_unreadable =
                 registry->bundle.generation == 0 && world_has_bad_config(registry),
             .state = registry->status.state,
@@ -138,7 +139,7 @@ static void gather_registries(const struct core *core, const struct world_router
             .is_stopped_by_operator = operator_has_stopped_registry(&core->world.operator,
                                                                     registry->settings.params.name),
             .is_healthy = is_registry_healthy(&core->world, registry, now),
-            .is_cache = registry->settings.is_pull_through_cache,
+            .is_pull_through_cache = registry->settings.is_pull_through_cache,
         };
     }
 }
@@ -159,13 +160,13 @@ static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs,
  */
 static void infer_storage_health_from_peers(const struct core *core,
                                             const struct probe_state *state, struct monotime now,
-                                            struct role_store_backend *storage)
+                                            struct role_storage_read_state *storage)
 {
-    struct role_shared_probe shared_probe = {.failure_started = state->failure_started_at};
+    struct role_cluster_probe_state shared_probe = {.failing_since = state->failure_started_at};
 
     add_peer_probe_results(&shared_probe, &core->world, state->params.storage_probe_name, now);
-    storage->health = shared_probe.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
-    storage->changed_at = storage->success_started = shared_probe.contradicted_since;
+    storage->health = shared_probe.peer_succeeded_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
+    storage->changed_at = storage->success_started_at = shared_probe.peer_succeeded_since;
 }
 
 /* Whether a probe's failure may be caused by the storage that the probed service depends on. */
@@ -180,20 +181,21 @@ static bool may_storage_have_caused_failure(const struct core *core,
 
     if (!storage_probe)
         return false;
-    struct role_store_backend storage = {storage_probe->health, storage_probe->health_changed_at,
-                                         storage_probe->success_started_at,
-                                         core->storage_probe_failed_at};
+    struct role_storage_read_state storage = {
+        storage_probe->health, storage_probe->health_changed_at, storage_probe->success_started_at,
+        core->storage_probe_failed_at};
     if (storage_probe->health == PROBE_NOT_APPLICABLE)
         infer_storage_health_from_peers(core, state, now, &storage);
     const int64_t recovery_time_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_store_may_be_cause(&storage, state->failure_started_at, recovery_time_ns, now);
+    return role_storage_may_explain_failure(&storage, state->failure_started_at, recovery_time_ns,
+                                            now);
 }
 
 static bool is_required_probe_listed(const struct gathered_inputs *gathered_inputs,
                                      const char *name)
 {
-    for (size_t i = 0; i < gathered_inputs->inputs.requirement_count; i++)
+    for (size_t i = 0; i < gathered_inputs->inputs.required_probe_count; i++)
         if (strcmp(gathered_inputs->required_probe_names[i], name) == 0)
             return true;
     return false;
@@ -208,18 +210,18 @@ static void gather_required_probes(const struct core *core, const struct world_r
         const char *name = router->settings.requires[i];
         const struct probe_state *state = probe_set_find(core->world.probes, name);
 
-        if (!state || inputs->requirement_count == ROLE_REQUIREMENTS_MAX ||
+        if (!state || inputs->required_probe_count == ROLE_REQUIRED_PROBES_MAX ||
             is_required_probe_listed(gathered_inputs, name))
             continue;
-        gathered_inputs->required_probe_names[inputs->requirement_count] = name;
-        inputs->requirements[inputs->requirement_count++] = (struct role_requirement){
+        gathered_inputs->required_probe_names[inputs->required_probe_count] = name;
+        inputs->required_probes[inputs->required_probe_count++] = (struct role_required_probe){
             .health = state->health,
             .scope = state->params.scope,
-            .is_storage = probe_params_is_storage_probe(&state->params),
+            .is_storage_probe = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.storage_probe_name[0] != '\0',
             .is_storage_suspected = may_storage_have_caused_failure(core, state, now),
             .registry_index = find_registry_by_probe(gathered_inputs, name),
-            .shared_probe = collect_shared_probe_inputs(core, state, now),
+            .cluster_state = collect_shared_probe_inputs(core, state, now),
             .fault = state->failure_origin,
         };
     }
@@ -228,19 +230,21 @@ static void gather_required_probes(const struct core *core, const struct world_r
 static unsigned get_tested_storage_operations(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_FILE)
-        return ROLE_STORE_READ | ROLE_STORE_WRITE;
+        return ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE;
     if (params->type == PROBE_TYPE_S3)
-        return params->bucket.write_key[0] ? ROLE_STORE_READ | ROLE_STORE_WRITE : ROLE_STORE_READ;
+        return params->bucket.write_key[0]
+                   ? ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE
+                   : ROLE_STORAGE_OPERATION_READ;
     if (params->type != PROBE_TYPE_MINIO)
         return 0;
     if (params->minio_check == PROBE_MINIO_CHECK_CLUSTER)
-        return ROLE_STORE_WRITE;
-    return params->minio_check == PROBE_MINIO_CHECK_CLUSTER_READ ? ROLE_STORE_READ : 0;
+        return ROLE_STORAGE_OPERATION_WRITE;
+    return params->minio_check == PROBE_MINIO_CHECK_CLUSTER_READ ? ROLE_STORAGE_OPERATION_READ : 0;
 }
 
 static void add_storage_probe(struct gathered_inputs *gathered_inputs, const char *name,
                               unsigned tested_operations,
-                              const struct role_shared_probe *shared_probe)
+                              const struct role_cluster_probe_state *shared_probe)
 {
     struct role_inputs *inputs = &gathered_inputs->inputs;
 
@@ -248,7 +252,7 @@ static void add_storage_probe(struct gathered_inputs *gathered_inputs, const cha
         return;
     gathered_inputs->storage_probe_names[inputs->storage_probe_count] = name;
     inputs->storage_probes[inputs->storage_probe_count++] =
-        (struct role_store){tested_operations, *shared_probe};
+        (struct role_storage_probe){tested_operations, *shared_probe};
 }
 
 /*
@@ -262,22 +266,23 @@ static void gather_storage_probe(const struct core *core, struct gathered_inputs
                                  const struct probe_state *state, struct monotime now)
 {
     const unsigned tested_operations = get_tested_storage_operations(&state->params);
-    struct role_shared_probe shared_probe = collect_shared_probe_inputs(core, state, now);
+    struct role_cluster_probe_state shared_probe = collect_shared_probe_inputs(core, state, now);
 
-    if (tested_operations != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
-        state->readable == PROBE_ACCESS_UNKNOWN) {
+    if (tested_operations != (ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE) ||
+        state->health != PROBE_DOWN || state->readable == PROBE_ACCESS_UNKNOWN) {
         add_storage_probe(gathered_inputs, state->params.name, tested_operations, &shared_probe);
         return;
     }
     add_storage_probe(gathered_inputs, state->params.name,
-                      state->is_storage_full ? 0 : ROLE_STORE_WRITE, &shared_probe);
+                      state->is_storage_full ? 0 : ROLE_STORAGE_OPERATION_WRITE, &shared_probe);
     shared_probe.health = PROBE_DOWN;
-    shared_probe.changed_at = shared_probe.failure_started = state->readable_changed_at;
+    shared_probe.changed_at = shared_probe.failing_since = state->readable_changed_at;
     if (state->readable == PROBE_ACCESS_WORKS) {
         shared_probe.health = PROBE_UP;
-        shared_probe.failure_started = (struct monotime){0};
+        shared_probe.failing_since = (struct monotime){0};
     }
-    add_storage_probe(gathered_inputs, state->params.name, ROLE_STORE_READ, &shared_probe);
+    add_storage_probe(gathered_inputs, state->params.name, ROLE_STORAGE_OPERATION_READ,
+                      &shared_probe);
 }
 
 static void gather_storage_probes(const struct core *core, struct gathered_inputs *gathered_inputs,
@@ -313,11 +318,11 @@ static void gather_peer_status(const struct core *core,
         if (peer_registry && peer_registry->last_failure_age_ns >= 0 &&
             peer_registry->last_failure_age_ns + status_age_ns <
                 core->world.settings->policy.forget_ns)
-            peer->failed_mask |= UINT32_C(1) << i;
+            peer->failed_registry_mask |= UINT32_C(1) << i;
         if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_STOPPED)
-            peer->stopped_mask |= UINT32_C(1) << i;
+            peer->stopped_registry_mask |= UINT32_C(1) << i;
         if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_READY)
-            peer->ready_mask |= UINT32_C(1) << i;
+            peer->ready_registry_mask |= UINT32_C(1) << i;
     }
 }
 
@@ -356,7 +361,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
     struct role_inputs *inputs = &gathered_inputs->inputs;
     size_t unresponsive_count = 0;
 
-    inputs->is_storage_unsettled = world->breakers.is_storage_unsettled;
+    inputs->is_storage_unstable = world->breakers.is_storage_unsettled;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
@@ -374,12 +379,13 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         *peer = (struct role_peer){
             .is_reachable = world_node_is_fresh(node, now),
             .is_active = is_active,
-            .is_out_of_service = node->status.mode != OPERATOR_READY && !is_active,
+            .is_out_of_service = node->status.mode != OPERATOR_MODE_READY && !is_active,
         };
         gather_peer_status(core, gathered_inputs, node, now, peer);
     }
-    inputs->is_storage_unsettled |= is_any_storage_node_unresponsive(world, now);
-    inputs->is_alone = unresponsive_count > 0 && gathered_inputs->reachable_node_count == 0;
+    inputs->is_storage_unstable |= is_any_storage_node_unresponsive(world, now);
+    inputs->are_all_peers_lost =
+        unresponsive_count > 0 && gathered_inputs->reachable_node_count == 0;
 }
 
 /* Counts the non-witness nodes with a higher priority than this one. */
@@ -394,16 +400,16 @@ static size_t count_higher_priority_nodes(const struct settings *settings,
     return count;
 }
 
-static struct role_policy convert_policy_settings(const struct settings_policy *policy)
+static struct role_failover_policy convert_policy_settings(const struct settings_policy *policy)
 {
-    return (struct role_policy){
-        .startup_hold_ns = policy->startup_hold_ns,
+    return (struct role_failover_policy){
+        .startup_wait_ns = policy->startup_hold_ns,
         .failure_lifetime_ns = policy->forget_ns,
-        .readonly_hold_ns = policy->readonly_hold_ns,
-        .on_store_readonly = policy->on_store_readonly,
-        .on_store_down = policy->on_store_down == SETTINGS_ON_DOWN_STOP
-                             ? ROLE_ON_STORAGE_FAILURE_STOP
-                             : ROLE_ON_STORAGE_FAILURE_KEEP,
+        .readonly_delay_ns = policy->readonly_hold_ns,
+        .on_storage_readonly = policy->on_store_readonly,
+        .on_storage_down = policy->on_store_down == SETTINGS_ON_DOWN_STOP
+                               ? ROLE_ON_STORAGE_FAILURE_STOP
+                               : ROLE_ON_STORAGE_FAILURE_KEEP,
         .on_isolated = policy->on_isolated,
     };
 }
@@ -430,7 +436,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                           struct monotime now, struct gathered_inputs *ret_gathered)
 {
     const struct settings *settings = core->world.settings;
-    const struct operator_state *overrides = &core->world.operator;
+    const struct operator_overrides *overrides = &core->world.operator;
     const struct probe_state *gateway_probe =
         probe_set_find(core->world.probes, GATEWAY_PROBE_NAME);
 
@@ -439,15 +445,15 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
             {
                 .state = router->status.state,
                 .priority = router->settings.params.priority,
-                .higher_priority_nodes = count_higher_priority_nodes(settings, &router->settings),
+                .higher_priority_count = count_higher_priority_nodes(settings, &router->settings),
                 .is_witness =
                     settings->self != SETTINGS_NO_NODE && settings->nodes[settings->self].witness,
-                .interface_guessed = router->settings.interface_guessed,
+                .is_interface_guessed = router->settings.interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active.family != 0,
                 .gateway_health = gateway_probe ? gateway_probe->health : PROBE_UNKNOWN,
-                .mode = (enum role_mode)overrides->mode,
-                .is_forced = core->world.operator_forced,
+                .mode = (enum role_operator_mode)overrides->mode,
+                .is_mode_forced = core->world.operator_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
                 .probing_since = core->probes_started_at,
                 .policy = convert_policy_settings(&settings->policy),
@@ -458,7 +464,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
     gather_storage_probes(core, ret_gathered, now);
     gather_peers(core, router, now, ret_gathered);
     /* This node is not isolated if it receives adverts from another Active node. */
-    ret_gathered->inputs.is_alone &=
+    ret_gathered->inputs.are_all_peers_lost &=
         router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
 }
 
@@ -470,11 +476,12 @@ const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_
 
     if (verdict->cause_index < 0)
         return "";
-    if (verdict->cause == ROLE_STORAGE_LOST)
+    if (verdict->cause == ROLE_CAUSE_STORAGE_UNREACHABLE)
         return cause_index < storage_probe_count
                    ? gathered_inputs->storage_probe_names[cause_index]
                    : gathered_inputs->required_probe_names[cause_index - storage_probe_count];
-    if (verdict->cause == ROLE_REQUIREMENT_DOWN || verdict->cause == ROLE_STORAGE_DOWN)
+    if (verdict->cause == ROLE_CAUSE_REQUIRED_PROBE_DOWN ||
+        verdict->cause == ROLE_CAUSE_LOCAL_STORAGE_DOWN)
         return gathered_inputs->required_probe_names[cause_index];
     return gathered_inputs->registries[cause_index]->settings.params.name;
 }
@@ -500,9 +507,9 @@ __attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer
 }
 
 static void append_probe_health(struct text_buffer *buffer, const char *name,
-                                const struct role_shared_probe *probe, struct monotime now)
+                                const struct role_cluster_probe_state *probe, struct monotime now)
 {
-    const struct monotime since = role_store_state_since(probe);
+    const struct monotime since = role_storage_probe_state_since(probe);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE)
@@ -510,7 +517,7 @@ static void append_probe_health(struct text_buffer *buffer, const char *name,
     append_text(buffer, " %s=%s", name, probe_health_name(probe->health));
     if (since.ns != 0)
         append_text(buffer, "(%s)", display_format_duration(monotime_since(since, now), duration));
-    if (probe->is_up_elsewhere && probe->health == PROBE_DOWN)
+    if (probe->is_up_on_other_node && probe->health == PROBE_DOWN)
         append_text(buffer, "(elsewhere up)");
 }
 
@@ -521,7 +528,8 @@ static void append_registry_states(struct text_buffer *buffer,
         const struct role_registry *registry = &gathered_inputs->inputs.registries[i];
 
         append_text(buffer, " %s=%s", gathered_inputs->registries[i]->settings.params.name,
-                    registry->is_known ? registry_message_state_name(registry->state) : "unknown");
+                    registry->is_state_known ? registry_message_state_name(registry->state)
+                                             : "unknown");
     }
 }
 
@@ -533,18 +541,18 @@ void policy_inputs_describe(const struct gathered_inputs *gathered_inputs, struc
 
     text[0] = '\0';
     append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
-    for (size_t i = 0; i < inputs->requirement_count; i++)
+    for (size_t i = 0; i < inputs->required_probe_count; i++)
         append_probe_health(&buffer, gathered_inputs->required_probe_names[i],
-                            &inputs->requirements[i].shared_probe, now);
+                            &inputs->required_probes[i].cluster_state, now);
     for (size_t i = 0; i < inputs->storage_probe_count; i++)
         append_probe_health(&buffer, gathered_inputs->storage_probe_names[i],
-                            &inputs->storage_probes[i].shared_probe, now);
+                            &inputs->storage_probes[i].cluster_state, now);
     append_registry_states(&buffer, gathered_inputs);
     append_text(&buffer, " nodes=%zu/%zu", gathered_inputs->reachable_node_count,
                 gathered_inputs->other_node_count);
-    if (inputs->is_storage_unsettled)
+    if (inputs->is_storage_unstable)
         append_text(&buffer, " store=unsettled");
-    if (inputs->is_alone)
+    if (inputs->are_all_peers_lost)
         append_text(&buffer, " gateway=%s", probe_health_name(inputs->gateway_health));
     if (inputs->mode != ROLE_MODE_READY)
         append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)inputs->mode));

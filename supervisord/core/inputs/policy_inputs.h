@@ -17,7 +17,7 @@
 struct gathered_inputs {
     struct role_inputs inputs;
     struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Same order as inputs.registries. */
-    const char *required_probe_names[ROLE_REQUIREMENTS_MAX];
+    const char *required_probe_names[ROLE_REQUIRED_PROBES_MAX];
     const char *storage_probe_names[ROLE_STORAGE_PROBES_MAX];
     /* Number of other nodes, and how many of them are reachable. */
     size_t other_node_count, reachable_node_count;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/inputs/storage_watch.h"
 
-#include "supervisord/policy/role_store.h"
+#include "supervisord/policy/role_storage.h"
 #include "supervisord/world/ready.h"
 
 #define FAILED_BUCKET_PROBE_INTERVAL_NS (2 * NS_PER_S)
@@ -110,8 +110,8 @@ bool storage_watch_peer_needs_fresh_result(const struct world *world,
 
         if (!peer_probe || peer_probe->failure_age_ns < 0)
             continue;
-        const struct monotime success_needed_after =
-            monotime_add(node->status_at, ROLE_STATUS_DELAY_NS - peer_probe->failure_age_ns);
+        const struct monotime success_needed_after = monotime_add(
+            node->status_at, ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_age_ns);
         should_run_probe |= monotime_since(success_needed_after, now) > 0 &&
                             state->success_started_at.ns <= success_needed_after.ns;
     }

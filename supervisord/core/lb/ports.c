@@ -83,10 +83,11 @@ static bool should_be_fallback_only(const struct world_share *lb_port, struct mo
 {
     const struct world_registry *registry = lb_port->registry;
 
-    return registry && ((lb_port->router->verdict.is_candidate && !lb_port->router->eligible) ||
-                        !has_same_readonly_mode_as_active(lb_port, now) ||
-                        (registry->bundle.digest[0] != '\0' &&
-                         strcmp(registry->bundle.digest, registry->status.digest) != 0));
+    return registry &&
+           ((lb_port->router->verdict.may_become_active && !lb_port->router->eligible) ||
+            !has_same_readonly_mode_as_active(lb_port, now) ||
+            (registry->bundle.digest[0] != '\0' &&
+             strcmp(registry->bundle.digest, registry->status.digest) != 0));
 }
 
 static uint32_t hash_virtual_addresses(const struct vrrp_params *params)
@@ -111,8 +112,8 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
             lb_port->status.state == KERNEL_SHARE_INSTALLED && lb_port->router->link.up &&
             (net_process->connected ||
              monotime_since(net_process->changed_at, now) < NET_PROCESS_RESTART_MAX_NS) &&
-            world->operator.mode == OPERATOR_READY && can_accept_connections(world, lb_port) &&
-            monotime_reached(lb_port->syn_backoff.until, now),
+            world->operator.mode == OPERATOR_MODE_READY && can_accept_connections(world, lb_port) &&
+            monotime_reached(lb_port->syn_backoff.ends_at, now),
         .address = lb_port->status.state <= KERNEL_SHARE_INSTALLED ? lb_port->status.address
                                                                    : (struct address){0},
         .is_fallback_only = should_be_fallback_only(lb_port, now),
@@ -176,35 +177,38 @@ static bool has_reghad_been_down_long(const struct world *world, const struct wo
 static bool has_regular_serving_node(const struct world_share *lb_port)
 {
     for (size_t i = 0; i < lb_port->node_count; i++)
-        if (lb_port->nodes[i].state == SHARE_SERVING && !lb_port->nodes[i].report.is_fallback_only)
+        if (lb_port->nodes[i].state == LB_NODE_TAKING_CONNECTIONS &&
+            !lb_port->nodes[i].report.is_fallback_only)
             return true;
     return false;
 }
 
-static enum share_state evaluate_node_lb_state(const struct world *world,
-                                               const struct world_share *lb_port,
-                                               const struct world_share_node *node,
-                                               struct monotime now)
+static enum lb_node_state evaluate_node_lb_state(const struct world *world,
+                                                 const struct world_share *lb_port,
+                                                 const struct world_share_node *node,
+                                                 struct monotime now)
 {
     const bool is_self = node->node->is_local;
-    const struct share_inputs inputs = {
-        .has_address = node->report.address.family != 0,
-        .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
-        .is_skipped =
+    const struct lb_node_inputs inputs = {
+        .has_forwarding_address = node->report.address.family != 0,
+        .reports_ready = node->report.is_serving && node->node->settings.weight > 0,
+        .is_excluded =
             (node->report.is_fallback_only && has_regular_serving_node(lb_port)) ||
             node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
-        .has_returned = !is_self && node->lost_at.ns != 0 &&
-                        (!share_is_in_ring(node->state) ||
-                         monotime_since(node->rejoined_at, now) < REJOIN_PATH_TEST_DURATION_NS),
+        .has_just_reconnected =
+            !is_self && node->lost_at.ns != 0 &&
+            (!lb_is_forwarding_target(node->state) ||
+             monotime_since(node->rejoined_at, now) < REJOIN_PATH_TEST_DURATION_NS),
         .is_reachable = node->node->reachable,
-        .is_late = !is_self && (node->node->is_overdue || !world_node_is_fresh(node->node, now)),
-        .is_unmanaged = has_reghad_been_down_long(world, node->node, now),
-        .is_starting_up = lb_port->started_at.ns == 0 ||
-                          monotime_since(lb_port->started_at, now) < PEER_REPORT_WAIT_NS,
-        .ring_path = is_self ? VRRP_RING_REACHABLE : node->ring_path,
+        .is_heartbeat_late =
+            !is_self && (node->node->is_overdue || !world_node_is_fresh(node->node, now)),
+        .is_supervisor_down = has_reghad_been_down_long(world, node->node, now),
+        .is_local_daemon_starting = lb_port->started_at.ns == 0 ||
+                                    monotime_since(lb_port->started_at, now) < PEER_REPORT_WAIT_NS,
+        .forwarding_path_state = is_self ? VRRP_RING_REACHABLE : node->ring_path,
     };
 
-    return share_evaluate(&inputs);
+    return lb_evaluate_node(&inputs);
 }
 
 /*
@@ -212,15 +216,15 @@ static enum share_state evaluate_node_lb_state(const struct world *world,
  * because other changes occur with every late heartbeat.
  */
 static void set_node_lb_state(struct world *world, const struct world_share *lb_port,
-                              struct world_share_node *node, enum share_state state,
+                              struct world_share_node *node, enum lb_node_state state,
                               struct monotime now)
 {
-    const bool is_participating = share_is_in_ring(state),
-               was_participating = share_is_in_ring(node->state);
+    const bool is_participating = lb_is_forwarding_target(state),
+               was_participating = lb_is_forwarding_target(node->state);
     const struct journal_entry entry = {
         WORLD_EVENT_SHARE,
         is_participating || node->node->is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
-        node->node->settings.name, share_state_name(node->state), share_state_name(state)};
+        node->node->settings.name, lb_node_state_name(node->state), lb_node_state_name(state)};
 
     if (state == node->state)
         return;
@@ -369,8 +373,7 @@ static void build_lb_port(struct core *core, const struct settings_share *settin
     lb_port->id = router ? compute_lb_port_id(router, settings) : 0;
     lb_port->settings = *settings;
     lb_port->router = router;
-    lb_port->syn_backoff =
-        (struct share_syn_backoff){.counted_syns = lb_port->status.unanswered_syns};
+    lb_port->syn_backoff = (struct lb_syn_backoff){.counted_syns = lb_port->status.unanswered_syns};
     lb_port->registry = world_find_registry(world, settings->registry);
     lb_port->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -420,12 +423,12 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
-            SHARE_BUSY_BYTES_PER_S)
+            LB_BUSY_BYTES_PER_S)
         lb_port->leave.last_busy_at = now;
     core->is_dirty |= status->state != lb_port->status.state ||
                       !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
-    if (!share_syn_backoff_update(&lb_port->syn_backoff, status->unanswered_syns, now))
+    if (!lb_syn_backoff_update(&lb_port->syn_backoff, status->unanswered_syns, now))
         return;
     core->is_dirty = true;
     log_warning("connections to a shared port are not answered, a firewall may drop them",
@@ -469,18 +472,18 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
     for (size_t i = 0; i < world->share_count; i++) {
         struct world_share *lb_port = &world->shares[i];
 
-        if (world->operator.mode == OPERATOR_READY) {
-            lb_port->leave.since = (struct monotime){0};
-        } else if (lb_port->leave.since.ns == 0) {
-            lb_port->leave.since = now;
+        if (world->operator.mode == OPERATOR_MODE_READY) {
+            lb_port->leave.started_at = (struct monotime){0};
+        } else if (lb_port->leave.started_at.ns == 0) {
+            lb_port->leave.started_at = now;
             lb_port->is_finishing = true;
         }
         lb_port->leave.timeout_ns = world->settings->policy.share_drain_ns;
         lb_port->is_finishing &= lb_port->status.state <= KERNEL_SHARE_INSTALLED &&
                                  !world->operator_forced &&
-                                 !monotime_reached(share_leave_deadline(&lb_port->leave), now);
+                                 !monotime_reached(lb_drain_deadline(&lb_port->leave), now);
         if (lb_port->is_finishing)
-            schedule_recheck(core, share_leave_deadline(&lb_port->leave));
+            schedule_recheck(core, lb_drain_deadline(&lb_port->leave));
     }
 }
 
@@ -511,8 +514,8 @@ static void build_lb_port_goal(const struct world_share *lb_port, struct kernel_
             goal->nodes[i].address = node->report.address;
         goal->nodes[i].id = node->id;
         goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
-        goal->nodes[i].in_ring = share_is_in_ring(node->state);
-        goal->nodes[i].is_serving = node->state == SHARE_SERVING;
+        goal->nodes[i].in_ring = lb_is_forwarding_target(node->state);
+        goal->nodes[i].is_serving = node->state == LB_NODE_TAKING_CONNECTIONS;
     }
 }
 
@@ -590,7 +593,7 @@ bool lb_ports_have_recent_traffic(const struct world *world, const struct world_
 {
     for (size_t i = 0; i < world->share_count; i++)
         if (world->shares[i].registry == registry &&
-            monotime_since(world->shares[i].leave.last_busy_at, now) < SHARE_DRAIN_IDLE_NS)
+            monotime_since(world->shares[i].leave.last_busy_at, now) < LB_DRAIN_IDLE_NS)
             return true;
     return false;
 }
@@ -606,7 +609,7 @@ bool lb_ports_survive_address_move(const struct world *world, const struct world
         if (lb_port->registry != registry)
             continue;
         if (lb_port->status.state != KERNEL_SHARE_INSTALLED ||
-            !share_is_in_ring(lb_port->nodes[node].state))
+            !lb_is_forwarding_target(lb_port->nodes[node].state))
             return false;
         has_lb_port = true;
     }

@@ -61,7 +61,7 @@ static bool parse_uid(const char *token, uid_t *ret_uid)
 }
 
 /* Parses the line "mode NAME TIMESTAMP UID [once]". */
-static bool parse_mode_line(const struct line *line, struct operator_state *state)
+static bool parse_mode_line(const struct line *line, struct operator_overrides *state)
 {
     if (line->token_count < 4 || line->token_count > 5)
         return false;
@@ -70,53 +70,54 @@ static bool parse_mode_line(const struct line *line, struct operator_state *stat
             state->mode = (enum operator_mode)mode;
             state->mode_is_transient =
                 line->token_count == 5 && strcmp(line->tokens[4], "once") == 0;
-            return parse_number(line->tokens[2], INT64_MAX, &state->mode_wall_ns) &&
-                   parse_uid(line->tokens[3], &state->mode_uid);
+            return parse_number(line->tokens[2], INT64_MAX, &state->mode_set_at_wall_ns) &&
+                   parse_uid(line->tokens[3], &state->mode_set_by_uid);
         }
     return false;
 }
 
 /* Parses the line "paused UNTIL TIMESTAMP UID". */
-static bool parse_paused_line(const struct line *line, struct operator_state *state)
+static bool parse_paused_line(const struct line *line, struct operator_overrides *state)
 {
     return line->token_count == 4 &&
            parse_number(line->tokens[1], INT64_MAX, &state->paused_until_wall_ns) &&
-           parse_number(line->tokens[2], INT64_MAX, &state->paused_wall_ns) &&
-           parse_uid(line->tokens[3], &state->paused_uid);
+           parse_number(line->tokens[2], INT64_MAX, &state->paused_at_wall_ns) &&
+           parse_uid(line->tokens[3], &state->paused_by_uid);
 }
 
 /* Parses the line "registry NAME RUN_OVERRIDE WRITE_OVERRIDE TIMESTAMP UID". */
-static bool parse_registry_line(const struct line *line, struct operator_state *state)
+static bool parse_registry_line(const struct line *line, struct operator_overrides *state)
 {
     int64_t run_override, write_override;
 
     if (line->token_count != 6 ||
-        !parse_number(line->tokens[2], OPERATOR_RUN_STOP, &run_override) ||
-        !parse_number(line->tokens[3], OPERATOR_WRITE_READWRITE, &write_override))
+        !parse_number(line->tokens[2], OPERATOR_RUN_OVERRIDE_STOP, &run_override) ||
+        !parse_number(line->tokens[3], OPERATOR_WRITE_OVERRIDE_READWRITE, &write_override))
         return false;
-    struct operator_registry *registry = operator_add_registry(state, line->tokens[1]);
+    struct operator_registry_override *registry =
+        operator_add_registry_override(state, line->tokens[1]);
     if (!registry)
         return false;
-    registry->run_override = (enum operator_run)run_override;
-    registry->write_override = (enum operator_write)write_override;
-    return parse_number(line->tokens[4], INT64_MAX, &registry->wall_ns) &&
+    registry->run_override = (enum operator_run_override)run_override;
+    registry->write_override = (enum operator_write_override)write_override;
+    return parse_number(line->tokens[4], INT64_MAX, &registry->set_at_wall_ns) &&
            parse_uid(line->tokens[5], &registry->uid);
 }
 
 /* Parses the line "probe NAME TIMESTAMP UID", which records a disabled probe. */
-static bool parse_disabled_probe_line(const struct line *line, struct operator_state *state)
+static bool parse_disabled_probe_line(const struct line *line, struct operator_overrides *state)
 {
-    struct operator_probe probe = {.name = ""};
+    struct operator_probe_override probe = {.name = ""};
 
     if (line->token_count != 4 || strlen(line->tokens[1]) >= sizeof(probe.name) ||
-        !parse_number(line->tokens[2], INT64_MAX, &probe.wall_ns) ||
+        !parse_number(line->tokens[2], INT64_MAX, &probe.disabled_at_wall_ns) ||
         !parse_uid(line->tokens[3], &probe.uid))
         return false;
     memcpy(probe.name, line->tokens[1], strlen(line->tokens[1]));
     return operator_disable_probe(state, &probe);
 }
 
-static bool parse_line(char *text, struct operator_state *state)
+static bool parse_line(char *text, struct operator_overrides *state)
 {
     const struct line line = split_line(text);
 
@@ -133,9 +134,9 @@ static bool parse_line(char *text, struct operator_state *state)
     return true; /* Ignore unknown keywords, which a newer regha version may have written. */
 }
 
-static bool parse_file(char *text, struct operator_state *ret_state)
+static bool parse_file(char *text, struct operator_overrides *ret_state)
 {
-    struct operator_state state = {0};
+    struct operator_overrides state = {0};
     char *rest = text, *line = strsep(&rest, "\n");
 
     if (!line || strcmp(line, FILE_HEADER) != 0)
@@ -149,12 +150,12 @@ static bool parse_file(char *text, struct operator_state *ret_state)
     return true;
 }
 
-int override_file_read(const char *path, struct operator_state *ret_state, struct err *err)
+int override_file_read(const char *path, struct operator_overrides *ret_state, struct err *err)
 {
     struct file file;
     struct err read_error;
 
-    *ret_state = (struct operator_state){0};
+    *ret_state = (struct operator_overrides){0};
     const int r = file_read(path, FILE_BYTES_MAX, &file, &read_error);
     if (r == -ENOENT)
         return 0;
@@ -170,32 +171,33 @@ int override_file_read(const char *path, struct operator_state *ret_state, struc
 
 /* Formats the operator overrides as the file's text. Returns its length. */
 
-static size_t format_overrides(const struct operator_state *state, char *text, size_t size_bytes)
+static size_t format_overrides(const struct operator_overrides *state, char *text,
+                               size_t size_bytes)
 {
     size_t used_bytes = (size_t)snprintf(
         text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
-        operator_mode_name(state->mode), (long long)state->mode_wall_ns,
-        (unsigned long)state->mode_uid, state->mode_is_transient ? " once" : "",
-        (long long)state->paused_until_wall_ns, (long long)state->paused_wall_ns,
-        (unsigned long)state->paused_uid);
+        operator_mode_name(state->mode), (long long)state->mode_set_at_wall_ns,
+        (unsigned long)state->mode_set_by_uid, state->mode_is_transient ? " once" : "",
+        (long long)state->paused_until_wall_ns, (long long)state->paused_at_wall_ns,
+        (unsigned long)state->paused_by_uid);
 
     for (size_t i = 0; i < state->registry_count; i++) {
-        const struct operator_registry *registry = &state->registries[i];
-        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes,
-                                       "registry %s %d %d %lld %lu\n", registry->name,
-                                       (int)registry->run_override, (int)registry->write_override,
-                                       (long long)registry->wall_ns, (unsigned long)registry->uid);
+        const struct operator_registry_override *registry = &state->registries[i];
+        used_bytes += (size_t)snprintf(
+            text + used_bytes, size_bytes - used_bytes, "registry %s %d %d %lld %lu\n",
+            registry->name, (int)registry->run_override, (int)registry->write_override,
+            (long long)registry->set_at_wall_ns, (unsigned long)registry->uid);
     }
-    for (size_t i = 0; i < state->probe_count; i++)
-        used_bytes +=
-            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "probe %s %lld %lu\n",
-                             state->probes[i].name, (long long)state->probes[i].wall_ns,
-                             (unsigned long)state->probes[i].uid);
+    for (size_t i = 0; i < state->disabled_probe_count; i++)
+        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes,
+                                       "probe %s %lld %lu\n", state->disabled_probes[i].name,
+                                       (long long)state->disabled_probes[i].disabled_at_wall_ns,
+                                       (unsigned long)state->disabled_probes[i].uid);
     return used_bytes +
            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, FILE_TRAILER "\n");
 }
 
-int override_file_write(const char *path, const struct operator_state *state, struct err *err)
+int override_file_write(const char *path, const struct operator_overrides *state, struct err *err)
 {
     const struct file_replace_params target = {
         .path = path, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
@@ -275,8 +277,8 @@ void override_file_fini(struct override_file *writer)
     child_job_fini(&writer->child_process);
 }
 
-void override_file_schedule_write(struct override_file *writer, const struct operator_state *state,
-                                  struct monotime now)
+void override_file_schedule_write(struct override_file *writer,
+                                  const struct operator_overrides *state, struct monotime now)
 {
     int r = 0;
 

@@ -21,7 +21,7 @@ struct override_file {
     bool is_dirty;   /* `state` has changed since the writing child process started. */
     bool has_failed; /* The last write failed, and on_done() has been called with the error. */
     struct loop_timer retry_timer;
-    struct operator_state state;
+    struct operator_overrides state;
     /*
      * Called with 0 when the latest state is on disk. If writing fails, it is called once with a
      * negative errno, and retries continue.
@@ -34,10 +34,10 @@ struct override_file {
  * Reads the operator overrides from `path`. A missing file yields no overrides, so the node is in
  * ready mode. An invalid file has the same result but is also reported in `err`.
  */
-int override_file_read(const char *path, struct operator_state *ret_state, struct err *err);
+int override_file_read(const char *path, struct operator_overrides *ret_state, struct err *err);
 
 /* Replaces the file atomically and syncs it, so that the overrides survive a power failure. */
-int override_file_write(const char *path, const struct operator_state *state, struct err *err);
+int override_file_write(const char *path, const struct operator_overrides *state, struct err *err);
 
 void override_file_init(struct override_file *writer, struct loop *loop, const char *path);
 void override_file_fini(struct override_file *writer); /* Waits for a running write to finish. */
@@ -46,7 +46,7 @@ void override_file_fini(struct override_file *writer); /* Waits for a running wr
  * Schedules a write of `state`. on_done() is called later, and one call covers all states submitted
  * until then.
  */
-void override_file_schedule_write(struct override_file *writer, const struct operator_state *state,
-                                  struct monotime now);
+void override_file_schedule_write(struct override_file *writer,
+                                  const struct operator_overrides *state, struct monotime now);
 
 #endif

@@ -26,15 +26,15 @@ static struct bundle_message_state make_state(size_t count)
     memcpy(state.node_list_digest, digest, sizeof(digest));
     for (size_t i = 0; i < count; i++) {
         struct bundle_message_registry *registry = &state.registries[i];
-        struct bundle_order_report *report = &registry->report;
+        struct bundle_consensus_report *report = &registry->report;
 
         memset(registry->name, 'r', sizeof(registry->name) - 1);
-        report->store_id = registry->requester_vote_record_id = UINT64_MAX;
-        report->acknowledged.generation = report->current.generation = 7;
+        report->vote_record_id = registry->requester_vote_record_id = UINT64_MAX;
+        report->last_vote.generation = report->current.generation = 7;
         report->trial.generation = 7;
-        report->trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
+        report->trial.state = BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
         report->trial.other_version.generation = 6;
-        memcpy(report->acknowledged.digest, digest, sizeof(digest));
+        memcpy(report->last_vote.digest, digest, sizeof(digest));
         memcpy(report->current.digest, digest, sizeof(digest));
         memcpy(report->trial.other_version.digest, digest, sizeof(digest));
         memset(report->trial.reason, 'w', sizeof(report->trial.reason) - 1);
@@ -70,7 +70,7 @@ static void test_state_and_trials_round_trip(void **test_state)
         assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), 0);
         assert_memory_equal(&got, &state, sizeof(got));
         assert_int_equal(bundle_message_decode_state(bytes, state_length, &got), 0);
-        assert_int_equal(got.registries[0].report.trial.state, BUNDLE_ORDER_TRIAL_NONE);
+        assert_int_equal(got.registries[0].report.trial.state, BUNDLE_CONSENSUS_TRIAL_NONE);
         for (size_t cut = state_length + 1; cut < total_length; cut++)
             assert_int_equal(bundle_message_decode_state(bytes, cut, &got), -EPROTO);
     }

@@ -68,8 +68,8 @@ static void set_bucket_probe(enum bucket bucket)
     probe->outcome = PROBE_OUTCOME_FAILURE;
     probe->reason = bucket == BUCKET_TIMEOUT ? PROBE_REASON_TIMEOUT : PROBE_REASON_DENIED;
     probe->failure_started_at = probe->started_at;
-    fixture.world.operator.probes[0] =(struct operator_probe){"bucket", 1, 1000};
-    fixture.world.operator.probe_count = bucket == BUCKET_PROBE_DISABLED;
+    fixture.world.operator.disabled_probes[0] =(struct operator_probe_override){"bucket", 1, 1000};
+    fixture.world.operator.disabled_probe_count = bucket == BUCKET_PROBE_DISABLED;
 }
 
 static void test_bucket_probe_is_trial_inputs(void **state)
@@ -88,10 +88,11 @@ static void test_bucket_probe_is_trial_inputs(void **state)
         set_bucket_probe(row->bucket);
         const struct bundle_trial_inputs got =
             bundle_rollback_gather_inputs(&agreement, fixture.now);
-        if (got.is_serving != row->serves || got.has_errors != row->has_errors ||
-            got.is_unproven != row->is_unproven || got.is_down != row->is_down)
-            fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule, got.is_serving,
-                     got.has_errors, got.is_unproven, got.is_down);
+        if (got.has_become_ready != row->serves || got.has_probe_error != row->has_errors ||
+            got.is_probe_inconclusive != row->is_unproven || got.is_probe_down != row->is_down)
+            fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule,
+                     got.has_become_ready, got.has_probe_error, got.is_probe_inconclusive,
+                     got.is_probe_down);
     }
 }
 

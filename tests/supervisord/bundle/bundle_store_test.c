@@ -40,12 +40,12 @@ static void write_generation(struct fixture *fixture, uint64_t generation)
     fixture->blob = blob_new(fixture->text, strlen(fixture->text));
     assert_non_null(fixture->blob);
     fixture->job.bundles[0] = fixture->job.bundles[1] = fixture->blob;
-    state->own_report.store_id = 7;
-    state->own_report.vote_floor = 3;
-    state->own_report.acknowledged.generation = generation;
-    memcpy(state->own_report.acknowledged.digest, fixture->blob->digest,
+    state->own_report.vote_record_id = 7;
+    state->own_report.vote_generation_floor = 3;
+    state->own_report.last_vote.generation = generation;
+    memcpy(state->own_report.last_vote.digest, fixture->blob->digest,
            sizeof(fixture->blob->digest));
-    state->own_report.current = state->own_report.acknowledged;
+    state->own_report.current = state->own_report.last_vote;
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
     state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
     memcpy(state->history[0].digest, fixture->blob->digest, sizeof(fixture->blob->digest));
@@ -121,12 +121,12 @@ static void test_reads_state_of_older_version(void **test_state)
         WIRE_END,
     };
     static const struct wire_field fields[] = {
-        WIRE_INT(bundle_store_state, own_report.acknowledged.generation),
-        WIRE_TEXT(bundle_store_state, own_report.acknowledged.digest),
+        WIRE_INT(bundle_store_state, own_report.last_vote.generation),
+        WIRE_TEXT(bundle_store_state, own_report.last_vote.digest),
         WIRE_INT(bundle_store_state, own_report.current.generation),
         WIRE_TEXT(bundle_store_state, own_report.current.digest),
         WIRE_ARRAY(bundle_store_state, history, history_count, entry_fields),
-        WIRE_INT(bundle_store_state, own_report.store_id),
+        WIRE_INT(bundle_store_state, own_report.vote_record_id),
         WIRE_END,
     };
     static const struct wire_layout layout = {49, 2, sizeof(struct bundle_store_state), fields, ""};
@@ -146,8 +146,8 @@ static void test_reads_state_of_older_version(void **test_state)
     fwrite(bytes, (size_t)length + DIGEST_TEXT_BYTES, 1, file);
     assert_int_equal(fclose(file), 0);
     assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
-    assert_true(state.own_report.store_id != 0 && !state.own_report.lacks_vote_record &&
-                state.own_report.vote_floor == 0);
+    assert_true(state.own_report.vote_record_id != 0 && !state.own_report.lacks_vote_record &&
+                state.own_report.vote_generation_floor == 0);
     assert_int_equal(state.own_report.current.generation, 1);
 }
 

@@ -285,10 +285,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static const struct bundle_order_report *stored_report(const struct fixture *fixture,
-                                                       int node_index)
+static const struct bundle_consensus_report *stored_report(const struct fixture *fixture,
+                                                           int node_index)
 {
-    const struct bundle_order *order = &agreement_of(fixture, node_index)->state.order;
+    const struct bundle_consensus *order = &agreement_of(fixture, node_index)->state.consensus;
 
     return &order->reports[order->self_index];
 }
@@ -337,7 +337,7 @@ static void identical_files_are_published_automatically(void **state)
     await_generation(fixture, 2);
     assert_string_equal(bundle_status(fixture, 2)->digest, bundle_status(fixture, 2)->files_digest);
     assert_int_equal(bundle_status(fixture, 1)->history_count, 2);
-    assert_int_equal(bundle_status(fixture, 1)->offer_counts[BUNDLE_ORDER_VOTE_YES], 2);
+    assert_int_equal(bundle_status(fixture, 1)->offer_counts[BUNDLE_CONSENSUS_VOTE_YES], 2);
 }
 
 static bool one_second_elapsed(struct fixture *fixture)
@@ -380,7 +380,7 @@ static bool all_reached_trial_state(struct fixture *fixture)
     return true;
 }
 
-static void await_trial(struct fixture *fixture, enum bundle_order_trial_state state)
+static void await_trial(struct fixture *fixture, enum bundle_consensus_trial_state state)
 {
     fixture->result = (int)state;
     await(fixture, "all nodes to know how the trial goes", all_reached_trial_state);
@@ -478,7 +478,7 @@ static void active_active_registries_restart_one_by_one(void **state)
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    await_trial(fixture, BUNDLE_ORDER_TRIAL_NEW);
+    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_NEW);
     assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
     assert_non_null(strstr(bundle_status(fixture, 1)->issue, "this node's turn"));
@@ -492,7 +492,7 @@ static void active_active_registries_restart_one_by_one(void **state)
 /* Pauses or resumes n1, the node responsible for automatic publishing. */
 static void set_first_node_paused(struct fixture *fixture, bool is_paused)
 {
-    fixture->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_FOREVER : 0;
+    fixture->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_PAUSE_FOREVER : 0;
 }
 
 static void pause_blocks_automatic_publish_and_restart(void **state)
@@ -537,14 +537,14 @@ static void failing_bundle_is_rolled_back(void **state)
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    await_trial(fixture, BUNDLE_ORDER_TRIAL_NEW);
+    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_NEW);
     stop_node(fixture, 0);
     start_node(fixture, 0);
     capture(fixture, 0, "version: 0.2");
     memcpy(fixture->broken_digests[0], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
     fixture->has_launcher = true;
     await_generation(fixture, 3);
-    await_trial(fixture, BUNDLE_ORDER_TRIAL_ROLLED_BACK);
+    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK);
     for (int i = 0; i < NODES; i++) {
         assert_int_equal(bundle_status(fixture, i)->trial.other_version.generation, 2);
         assert_string_equal(bundle_status(fixture, i)->trial.reason,
@@ -559,7 +559,7 @@ static void failing_bundle_is_rolled_back(void **state)
     /* An operator can still publish them manually. */
     assert_int_equal(publish(fixture, 2, 0, &err), 0);
     await_generation(fixture, 4);
-    await_trial(fixture, BUNDLE_ORDER_TRIAL_ACCEPTED);
+    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ACCEPTED);
 }
 
 /* If neither bundle works, the new one stays current and no further rollback happens. */
@@ -575,10 +575,10 @@ static void new_bundle_stays_if_previous_also_fails(void **state)
     memcpy(fixture->broken_digests[1], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
     fixture->has_launcher = true;
     await_generation(fixture, 4);
-    await_trial(fixture, BUNDLE_ORDER_TRIAL_BOTH_FAILED);
+    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED);
     assert_string_equal(bundle_status(fixture, 1)->digest, bundle_status(fixture, 1)->files_digest);
     memset(fixture->broken_digests, 0, sizeof(fixture->broken_digests));
-    await_trial(fixture, BUNDLE_ORDER_TRIAL_ACCEPTED);
+    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ACCEPTED);
 }
 
 static void handle_answer(void *owner, const struct request_reply *reply, struct monotime now)
@@ -606,7 +606,7 @@ static void send_bundle_request(struct fixture *fixture, enum request_type type,
     memcpy(message.name, NAME, sizeof(NAME));
     memcpy(message.version.digest, blob->digest, sizeof(blob->digest));
     memcpy(message.node_list_digest, node_list_digest, sizeof(message.node_list_digest));
-    message.vote_record_id = stored_report(fixture, 0)->store_id;
+    message.vote_record_id = stored_report(fixture, 0)->vote_record_id;
     const int head_bytes = bundle_message_encode_version(&message, body);
     assert_true(head_bytes > 0);
     memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
@@ -638,7 +638,7 @@ static void corrupt_offer_is_rejected(void **state)
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
     assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_OFFERED], 2);
     await_generation(fixture, 1);
-    assert_int_equal(agreement_of(fixture, 1)->state.own_report.acknowledged.generation, 1);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.last_vote.generation, 1);
 }
 
 /*
@@ -651,7 +651,8 @@ static void commit_with_other_node_list_is_rejected(void **state)
 
     publish_first_generation(fixture);
     digest_compute("others", 6, other);
-    send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
+    send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0, other,
+                        BUNDLE_CONSENSUS_VOTE_NODES_DIFFER);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 1);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0,
                         fixture->nodes[0].bundles->node_list_digest, 0);

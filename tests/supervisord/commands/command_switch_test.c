@@ -87,11 +87,11 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "its last news are too old");
     n1->status_at = fixture->now;
-    n1->status.mode = OPERATOR_MAINTENANCE;
+    n1->status.mode = OPERATOR_MODE_MAINTENANCE;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is in maintenance");
     expect("failover registry to n1 --force x", WORLD_RESULT_PRECONDITION_UNMET,
            "it is in maintenance");
-    n1->status.mode = OPERATOR_READY;
+    n1->status.mode = OPERATOR_MODE_READY;
     n1->status.routers[vrid].flags = 0;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "it does not say that it is eligible");
@@ -117,7 +117,7 @@ static void rejects_ineligible_successor(void **unused)
     fixture->routers[0].settings.params.priority = 200;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "preempt is set");
     fixture->routers[0].settings.params.preempt = false;
-    world->operator.paused_until_wall_ns = OPERATOR_FOREVER;
+    world->operator.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "paused");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
@@ -140,7 +140,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     reset_fixture();
     expect("switchover registry to n4", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
-    assert_int_equal(fixture->routers[0].handover.successor, 3);
+    assert_int_equal(fixture->routers[0].handover.successor_node, 3);
     assert_false(fixture->routers[0].handover.is_forced);
     expect(NULL, COMMAND_PENDING, "");
     handover->phase = HANDOVER_DONE;
@@ -184,7 +184,7 @@ static void forced_failover_skips_eligibility_check(void **unused)
     reset_fixture();
     fixture->peers[0].status.routers[0].flags = 0;
     expect("failover registry --force a fan is loud", COMMAND_PENDING, "");
-    assert_int_equal(fixture->routers[0].handover.successor, 0);
+    assert_int_equal(fixture->routers[0].handover.successor_node, 0);
     assert_true(fixture->routers[0].handover.is_forced);
 }
 

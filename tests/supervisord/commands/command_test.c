@@ -329,7 +329,7 @@ static void test_clears_counters_and_failures(void **state)
     expect_event("", "failures cleared");
     expect("clear failures registri", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\", the nearest name is registry\n");
-    world->operator.paused_until_wall_ns = OPERATOR_FOREVER;
+    world->operator.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     expect("clear failures registry", WORLD_RESULT_DONE,
            "what failed here is forgotten; this node is judged anew after the pause\n");
     expect_event("registry", "failures cleared");
@@ -447,10 +447,10 @@ static void test_drain_waits_for_handover_and_exit(void **state)
            "\"--hard\" is no option; usage: drain [NODE] [--force] [--once]\n");
     expect("drain", WORLD_RESULT_PRECONDITION_UNMET,
            "no other node could take virtual router registry over; see show nodes, or --force\n");
-    assert_int_equal(world->operator.mode, OPERATOR_READY);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARING;
     expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(call.pending.description, "registry prepares");
@@ -477,19 +477,19 @@ static void test_failed_drain_restores_previous_mode(void **state)
                                                      .failure_reason = "it went away"};
     /* The node was force-drained before, so it returns to that mode. */
     expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: drained\n");
-    assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
-    world->operator.mode = OPERATOR_READY;
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_DRAINED);
+    world->operator.mode = OPERATOR_MODE_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
     expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: ready\n");
-    assert_int_equal(world->operator.mode, OPERATOR_READY);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
     /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
-    world->operator.mode = OPERATOR_MAINTENANCE;
+    world->operator.mode = OPERATOR_MODE_MAINTENANCE;
     /* Its handover is still in progress. */
     fixture->routers[0].handover.phase = HANDOVER_QUIESCING;
     expect("drain --once", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     expect_output_contains(NULL, "maintenance after 0 s");
@@ -504,7 +504,7 @@ static void test_maint_checks_minio_quorum_first(void **state)
     (void)state;
     expect("maint", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_READY);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
     *minio_reply = (struct maint_result){MAINT_RESULT_QUORUM_NEEDED, "m: 412"};
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
@@ -516,11 +516,11 @@ static void test_maint_checks_minio_quorum_first(void **state)
     call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
-    assert_int_equal(world->operator.mode, OPERATOR_READY);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
     expect("maint", COMMAND_PENDING, "");
     *minio_reply = (struct maint_result){MAINT_RESULT_ALLOWED, "m: 200"};
     expect(NULL, COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
     *minio_reply = (struct maint_result){MAINT_RESULT_NONE, ""};
@@ -546,7 +546,7 @@ static void test_maint_proceeds_without_minio(void **state)
         expect("maint", COMMAND_PENDING, "");
         world->maint_result = rows[i].answer;
         expect(NULL, COMMAND_PENDING, "");
-        assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
+        assert_int_equal(world->operator.mode, OPERATOR_MODE_MAINTENANCE);
         simulate_drained();
         expect_output_contains(NULL, rows[i].expected_output);
     }
@@ -555,19 +555,19 @@ static void test_maint_proceeds_without_minio(void **state)
 static void test_ready_pause_and_resume_set_overrides(void **state)
 {
     (void)state;
-    world->operator.mode = OPERATOR_DRAINED;
+    world->operator.mode = OPERATOR_MODE_DRAINED;
     expect("ready", COMMAND_PENDING, "");
     world->operator_unsaved = true;
     expect(NULL, COMMAND_PENDING, ""); /* Not saved to disk yet. */
     world->operator_unsaved = false;
     expect(NULL, WORLD_RESULT_DONE, "this node takes part again\n");
-    assert_int_equal(world->operator.mode, OPERATOR_READY);
+    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
     expect("pause soon", WORLD_RESULT_USAGE_ERROR,
            "\"soon\" is neither a node nor a span; write a span as in 30m\n");
     expect("pause 30m", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
     expect("pause", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
+    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
     world->operator_unsaved = true;
     call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_FAILED,
@@ -575,7 +575,7 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
     expect("pause 30m", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
+    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
     expect("resume", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, 0);
 }
@@ -593,8 +593,8 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     registry->status.pid = 0;
     expect(NULL, WORLD_RESULT_DONE, "registry registry is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_PENDING, "");
-    assert_int_equal(operator_registry(&world->operator, "registry")->write_override,
-                     OPERATOR_WRITE_READONLY);
+    assert_int_equal(operator_registry_override(&world->operator, "registry")->write_override,
+                     OPERATOR_WRITE_OVERRIDE_READONLY);
     registry->should_run = registry->readonly = true;
     registry->status.state = REGISTRY_RUNNING;
     expect(NULL, COMMAND_PENDING, ""); /* Running, but not read-only yet. */
@@ -679,7 +679,7 @@ static void test_wait_rejects_invalid_arguments(void **state)
 /* If its readiness probe is disabled, a running registry counts as ready. */
 static void test_registry_is_ready_if_probe_disabled(void **state)
 {
-    const struct operator_probe override = {.name = "registry-read"};
+    const struct operator_probe_override override = {.name = "registry-read"};
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;

@@ -174,18 +174,18 @@ static void test_reports_failed_bundle_trial(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    bundle->trial = (struct bundle_order_trial){
-        9, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
+    bundle->trial = (struct bundle_consensus_trial){
+        9, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_issue(0, NULL);
     bundle->differs_from_local_files = true;
     expect_issue(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
-    bundle->trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
+    bundle->trial.state = BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
     expect_issue(1,
                  "registry registry serves neither with generation 9 of its configuration nor with "
                  "the former one: /etc/config.yml: 503 in 2 ms");
-    bundle->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
+    bundle->trial.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
     expect_issue(0, NULL);
 }
 
@@ -262,7 +262,7 @@ static void test_reports_ineligible_router(void **state)
                  role_cause_text(router->cause));
         expect_issue(1, "virtual router storage may not become Active here");
     }
-    router->cause = ROLE_REGISTRY_FAILED;
+    router->cause = ROLE_CAUSE_REGISTRY_FAILED;
     expect_issue(1, "look at: reghactl show registries\n");
 }
 

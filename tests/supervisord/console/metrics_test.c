@@ -96,8 +96,8 @@ static void test_promtool_accepts_output(void **state)
         change;                                                                                    \
     }
 
-DEFINE_CHANGE(mode, fixture.world.operator.mode = OPERATOR_DRAINED)
-DEFINE_CHANGE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_FOREVER)
+DEFINE_CHANGE(mode, fixture.world.operator.mode = OPERATOR_MODE_DRAINED)
+DEFINE_CHANGE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER)
 DEFINE_CHANGE(state, ROUTER.status.state = VRRP_BACKUP)
 DEFINE_CHANGE(priority, ROUTER.status.priority = 5)
 DEFINE_CHANGE(left_active, ROUTER.left_active_at.ns = fixture.now.ns - 5 * NS_PER_S)
@@ -135,7 +135,7 @@ DEFINE_CHANGE(conflict, ROUTER.conflicts[0].host = ((struct vrrp_address_conflic
                             .address = ROUTER.kernel_status.addresses[0], .count = 3}))
 DEFINE_CHANGE(unguarded, ROUTER.kernel_status.guarded = false)
 DEFINE_CHANGE(guard_rebuilt, ROUTER.kernel_status.guard_rebuild_count++)
-DEFINE_CHANGE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_STANDBY)
+DEFINE_CHANGE(share_state, fixture.world.shares[0].nodes[0].state = LB_NODE_STANDBY)
 DEFINE_CHANGE(share_connections, fixture.world.shares[0].nodes[1].report.connections++)
 DEFINE_CHANGE(share_sent, fixture.world.shares[0].nodes[1].report.sent_bytes++)
 DEFINE_CHANGE(share_received, fixture.world.shares[0].nodes[1].report.received_bytes++)
@@ -162,7 +162,7 @@ DEFINE_CHANGE(binary,
               (REGISTRY.bundle.binary_digest[0] = 'e', REGISTRY.bundle.binary_digest[1] = 0))
 DEFINE_CHANGE(binary_differs, REGISTRY.bundle.other_binary_count++)
 DEFINE_CHANGE(returned, REGISTRY.bundle.differs_from_local_files = true;
-              REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK)
+              REGISTRY.bundle.trial.state = BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK)
 DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                               .stored.bytes = 900,
                                                               .garbage.bytes = 300,
@@ -174,7 +174,7 @@ DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_
 DEFINE_CHANGE(closed,
               (fixture.world.gc_pause = (struct world_gc_pause){"registry", WORLD_GC_STOPPED, {0}}))
 DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.mismatched_nodes++)
-DEFINE_CHANGE(offers, REGISTRY.bundle.offer_counts[BUNDLE_ORDER_VOTE_CONFLICT]++)
+DEFINE_CHANGE(offers, REGISTRY.bundle.offer_counts[BUNDLE_CONSENSUS_VOTE_CONFLICT]++)
 DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged_counts[WORLD_BUNDLE_FETCHED]++)
 DEFINE_CHANGE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
 DEFINE_CHANGE(drift, REGISTRY.has_config_drift = true)
@@ -220,7 +220,7 @@ DEFINE_CHANGE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing = tr
 
 static void change_disabled(void)
 {
-    const struct operator_probe override = {.name = "minio-read"};
+    const struct operator_probe_override override = {.name = "minio-read"};
 
     assert_true(operator_disable_probe(&fixture.world.operator, & override));
 }

@@ -96,12 +96,12 @@ static void registry_state_follows_name_across_reload(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         apply_settings(fixture, 0, rows[i].before);
-        struct role_recovery *past = &world->registries[rows[i].old_index]->recovery;
-        world->routers[0]->role_memory = (struct role_memory){
+        struct role_recovery_attempts *past = &world->registries[rows[i].old_index]->recovery;
+        world->routers[0]->role_memory = (struct role_history){
             .is_startup_wait_over = true, .failed_until = {9}, .failed_registry = past};
-        *past = (struct role_recovery){.retried_at = {8}, .restarted_at = {7}};
+        *past = (struct role_recovery_attempts){.retried_at = {8}, .restarted_at = {7}};
         apply_settings(fixture, 1, rows[i].after);
-        const struct role_memory *memory = &world->routers[0]->role_memory;
+        const struct role_history *memory = &world->routers[0]->role_memory;
         assert_true(memory->is_startup_wait_over);
         for (int registry_index = 0; registry_index < (int)world->registry_count;
              registry_index++) {

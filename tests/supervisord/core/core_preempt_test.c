@@ -50,7 +50,7 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)err;
     assert_false(order->is_forced);
     router->handover = (struct handover){
-        .phase = HANDOVER_PREPARING, .target = order->target_node, .phase_started_at = now};
+        .phase = HANDOVER_PREPARING, .target_node = order->target_node, .phase_started_at = now};
     return 0;
 }
 
@@ -90,7 +90,7 @@ static bool hands_over_at(struct context *context, int64_t after_ns)
     const struct handover *handover = &context->fixture.routers[0].handover;
 
     core_preempt_evaluate(&context->core, &context->fixture.routers[0], now);
-    return handover_is_in_progress(handover) && handover->target == 0;
+    return handover_is_in_progress(handover) && handover->target_node == 0;
 }
 
 static void hands_over_after_preempt_delay(void **state)
@@ -158,9 +158,9 @@ static void no_preemption_unless_all_conditions_hold(void **state)
     assert_false(hands_over_at(context, 1));
     context->fixture.routers[0].pinned_until = (struct monotime){0};
     /* Maintenance mode starts its own handover. */
-    context->core.world.operator.mode = OPERATOR_MAINTENANCE;
+    context->core.world.operator.mode = OPERATOR_MODE_MAINTENANCE;
     assert_false(hands_over_at(context, 1));
-    context->core.world.operator.mode = OPERATOR_READY;
+    context->core.world.operator.mode = OPERATOR_MODE_READY;
     context->core.heartbeat_key_count = 0; /* Without a key the VRRP election decides. */
     assert_false(hands_over_at(context, 1));
     context->core.heartbeat_key_count = 1;

@@ -82,7 +82,7 @@ static void test_pause_survives_wall_clock_jumps(void **unused)
 {
     const int64_t hour_ns = 3600 * NS_PER_S, wall_ns = INT64_C(1795360800) * NS_PER_S;
     struct core core = {.world = {.wall_ns = wall_ns}};
-    struct operator_state *state = &core.world.operator;
+    struct operator_overrides *state = &core.world.operator;
 
     (void)unused;
     state->paused_until_wall_ns = wall_ns + hour_ns;
@@ -92,9 +92,9 @@ static void test_pause_survives_wall_clock_jumps(void **unused)
     core_operator_tick(&core, wall_ns - 23 * hour_ns, (struct monotime){3 * NS_PER_S});
     assert_true(operator_is_paused(state, wall_ns - 23 * hour_ns + hour_ns - 5 * NS_PER_S));
     assert_false(operator_is_paused(state, wall_ns - 23 * hour_ns + hour_ns));
-    state->paused_until_wall_ns = OPERATOR_FOREVER;
+    state->paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     core_operator_tick(&core, wall_ns, (struct monotime){4 * NS_PER_S});
-    assert_int_equal(state->paused_until_wall_ns, OPERATOR_FOREVER);
+    assert_int_equal(state->paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
 }
 
 static void test_rejected_config_is_never_applied(void **unused)

@@ -14,7 +14,7 @@
 #include "supervisord/core/inputs/policy_inputs.h"
 #include "tests/supervisord/world_fixture.h"
 
-#define READ_AND_WRITE (ROLE_STORE_READ | ROLE_STORE_WRITE)
+#define READ_AND_WRITE (ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE)
 
 static const struct row {
     const char *rule;
@@ -33,13 +33,13 @@ static const struct row {
      PROBE_DOWN,
      PROBE_ACCESS_WORKS,
      2,
-     {{ROLE_STORE_WRITE, PROBE_DOWN}, {ROLE_STORE_READ, PROBE_UP}}},
+     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_DOWN}, {ROLE_STORAGE_OPERATION_READ, PROBE_UP}}},
     {"nothing works",
      true,
      PROBE_DOWN,
      PROBE_ACCESS_FAILS,
      2,
-     {{ROLE_STORE_WRITE, PROBE_DOWN}, {ROLE_STORE_READ, PROBE_DOWN}}},
+     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_DOWN}, {ROLE_STORAGE_OPERATION_READ, PROBE_DOWN}}},
     {"of reads nothing is known",
      true,
      PROBE_DOWN,
@@ -57,7 +57,7 @@ static const struct row {
      PROBE_DOWN,
      PROBE_ACCESS_FAILS,
      1,
-     {{ROLE_STORE_READ, PROBE_DOWN}}},
+     {{ROLE_STORAGE_OPERATION_READ, PROBE_DOWN}}},
 };
 
 /*
@@ -90,12 +90,12 @@ static void test_read_state_has_own_change_time(void **unused)
     bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
     bucket->readable_changed_at.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[2].shared_probe.changed_at.ns,
+    assert_int_equal(got.inputs.storage_probes[2].cluster_state.changed_at.ns,
                      bucket->health_changed_at.ns);
-    assert_int_equal(got.inputs.storage_probes[3].shared_probe.changed_at.ns,
+    assert_int_equal(got.inputs.storage_probes[3].cluster_state.changed_at.ns,
                      bucket->readable_changed_at.ns);
     gather(&rows[2], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[3].shared_probe.failure_started.ns,
+    assert_int_equal(got.inputs.storage_probes[3].cluster_state.failing_since.ns,
                      bucket->readable_changed_at.ns);
 }
 
@@ -108,8 +108,8 @@ static void test_full_storage_is_not_write_inputs(void **unused)
     world_fixture_init(&fixture);
     fixture.probes.states[fixture.probes.count - 1].is_storage_full = true;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[2].use_mask, 0);
-    assert_int_equal(got.inputs.storage_probes[3].use_mask, ROLE_STORE_READ);
+    assert_int_equal(got.inputs.storage_probes[2].operation_mask, 0);
+    assert_int_equal(got.inputs.storage_probes[3].operation_mask, ROLE_STORAGE_OPERATION_READ);
 }
 
 /* A registry counts as recovered once it has served for some time without a failure. */
@@ -149,7 +149,7 @@ static void test_bundle_trial_extends_start_timeout(void **unused)
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.registries[0].start_timeout_ns, usual_ns);
-    fixture.registries[0].bundle.trial.state = BUNDLE_ORDER_TRIAL_NEW;
+    fixture.registries[0].bundle.trial.state = BUNDLE_CONSENSUS_TRIAL_NEW;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }
@@ -166,15 +166,15 @@ static void test_bucket_probe_yields_read_and_write_inputs(void **unused)
         /* Two of the MinIO probes are shared: the write quorum and the read quorum. */
         if (got.inputs.storage_probe_count != 2 + rows[i].count)
             fail_msg("%s: %zu stores", rows[i].rule, got.inputs.storage_probe_count);
-        assert_int_equal(got.inputs.storage_probes[0].use_mask, ROLE_STORE_WRITE);
-        assert_int_equal(got.inputs.storage_probes[1].use_mask, ROLE_STORE_READ);
+        assert_int_equal(got.inputs.storage_probes[0].operation_mask, ROLE_STORAGE_OPERATION_WRITE);
+        assert_int_equal(got.inputs.storage_probes[1].operation_mask, ROLE_STORAGE_OPERATION_READ);
         for (size_t store_index = 0; store_index < rows[i].count; store_index++) {
-            const struct role_store *store = &got.inputs.storage_probes[2 + store_index];
+            const struct role_storage_probe *store = &got.inputs.storage_probes[2 + store_index];
 
-            if (store->use_mask != rows[i].wanted[store_index].uses ||
-                store->shared_probe.health != rows[i].wanted[store_index].health)
+            if (store->operation_mask != rows[i].wanted[store_index].uses ||
+                store->cluster_state.health != rows[i].wanted[store_index].health)
                 fail_msg("%s: store %zu: uses %u, health %d", rows[i].rule, store_index,
-                         store->use_mask, (int)store->shared_probe.health);
+                         store->operation_mask, (int)store->cluster_state.health);
         }
     }
 }
@@ -201,11 +201,11 @@ static void test_group_merges_inputs_of_members(void **unused)
              other->params.name);
     fixture.registries[0].tracked_router = &fixture.routers[1];
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.inputs.requirement_count, 1);
+    assert_int_equal(got.inputs.required_probe_count, 1);
     assert_int_equal(got.inputs.registry_count, 0);
     fixture.routers[1].leader = &fixture.routers[0];
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.inputs.requirement_count, 2);
+    assert_int_equal(got.inputs.required_probe_count, 2);
     assert_string_equal(got.required_probe_names[1], other->requires[1]);
     assert_int_equal(got.inputs.registry_count, 1);
     assert_ptr_equal(got.registries[0], &fixture.registries[0]);
@@ -220,13 +220,13 @@ static void test_stop_override_is_inputs(void **unused)
     (void)unused;
     world_fixture_init(&fixture);
     struct core core = {.world = fixture.world};
-    struct operator_registry *override =
-        operator_add_registry(&core.world.operator, fixture.registries[0].settings.params.name);
+    struct operator_registry_override *override = operator_add_registry_override(
+        &core.world.operator, fixture.registries[0].settings.params.name);
 
-    override->write_override = OPERATOR_WRITE_READONLY;
+    override->write_override = OPERATOR_WRITE_OVERRIDE_READONLY;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_stopped_by_operator);
-    override->run_override = OPERATOR_RUN_STOP;
+    override->run_override = OPERATOR_RUN_OVERRIDE_STOP;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
@@ -236,10 +236,10 @@ static void test_stop_override_is_inputs(void **unused)
         (struct peer_status_registry){.name_hash = peer_status_hash_name(override->name),
                                       .last_failure_age_ns = PEER_STATUS_AGE_NEVER};
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.inputs.peers[0].stopped_mask, 0);
+    assert_int_equal(got.inputs.peers[0].stopped_registry_mask, 0);
     fixture.peers[0].status.registries[0].flags = PEER_STATUS_REGISTRY_STOPPED;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.inputs.peers[0].stopped_mask, 1);
+    assert_int_equal(got.inputs.peers[0].stopped_registry_mask, 1);
 }
 
 /* If a peer sends no heartbeats, its adverts still show that it is Active. */
@@ -255,7 +255,7 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     struct world_node *other = &fixture.peers[0];
 
     other->reachable = false;
-    other->status.mode = OPERATOR_MAINTENANCE;
+    other->status.mode = OPERATOR_MODE_MAINTENANCE;
     status->state = VRRP_BACKUP;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.peers[0].is_active);
@@ -290,10 +290,10 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_UNKNOWN;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.inputs.requirements[0].is_storage_suspected);
+    assert_true(got.inputs.required_probes[0].is_storage_suspected);
     storage_probe->health = PROBE_NOT_APPLICABLE;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.inputs.requirements[0].is_storage_suspected); /* No node has a result. */
+    assert_true(got.inputs.required_probes[0].is_storage_suspected); /* No node has a result. */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
@@ -301,10 +301,10 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     other->peer_success_since[0] = fixture.now;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
-    assert_true(got.inputs.requirements[0].is_storage_suspected);
+    assert_true(got.inputs.required_probes[0].is_storage_suspected);
     other->peer_success_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.inputs.requirements[0].is_storage_suspected);
+    assert_false(got.inputs.required_probes[0].is_storage_suspected);
 }
 
 int main(void)

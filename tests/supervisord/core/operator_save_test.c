@@ -46,29 +46,31 @@ static int teardown(void **test_state)
     return 0;
 }
 
-static struct operator_state make_full_state(void)
+static struct operator_overrides make_full_state(void)
 {
-    struct operator_state state = {
-        .mode = OPERATOR_MAINTENANCE,
-        .mode_wall_ns = 1732280000000000000,
-        .mode_uid = 4294967294,
-        .paused_until_wall_ns = OPERATOR_FOREVER,
-        .paused_wall_ns = 1732280000000000001,
-        .paused_uid = 7,
+    struct operator_overrides state = {
+        .mode = OPERATOR_MODE_MAINTENANCE,
+        .mode_set_at_wall_ns = 1732280000000000000,
+        .mode_set_by_uid = 4294967294,
+        .paused_until_wall_ns = OPERATOR_PAUSE_FOREVER,
+        .paused_at_wall_ns = 1732280000000000001,
+        .paused_by_uid = 7,
     };
 
-    for (int i = 0; i < OPERATOR_REGISTRIES_MAX; i++) {
+    for (int i = 0; i < OPERATOR_REGISTRY_OVERRIDES_MAX; i++) {
         char name[OPERATOR_NAME_BYTES];
         snprintf(name, sizeof(name), "registry-of-a-rather-long-name%c", 'a' + i);
-        struct operator_registry *registry = operator_add_registry(&state, name);
+        struct operator_registry_override *registry = operator_add_registry_override(&state, name);
         assert_non_null(registry);
-        registry->run_override = OPERATOR_RUN_STOP;
-        registry->write_override = i % 2 ? OPERATOR_WRITE_READONLY : OPERATOR_WRITE_READWRITE;
-        registry->wall_ns = INT64_MAX;
+        registry->run_override = OPERATOR_RUN_OVERRIDE_STOP;
+        registry->write_override =
+            i % 2 ? OPERATOR_WRITE_OVERRIDE_READONLY : OPERATOR_WRITE_OVERRIDE_READWRITE;
+        registry->set_at_wall_ns = INT64_MAX;
         registry->uid = UINT32_MAX;
     }
-    for (int i = 0; i < OPERATOR_PROBES_MAX; i++) {
-        struct operator_probe probe = {.wall_ns = INT64_MAX, .uid = UINT32_MAX};
+    for (int i = 0; i < OPERATOR_DISABLED_PROBES_MAX; i++) {
+        struct operator_probe_override probe = {.disabled_at_wall_ns = INT64_MAX,
+                                                .uid = UINT32_MAX};
         snprintf(probe.name, sizeof(probe.name), "probe-with-a-rather-long-name-%c", 'a' + i);
         assert_true(operator_disable_probe(&state, &probe));
     }
@@ -78,8 +80,8 @@ static struct operator_state make_full_state(void)
 static void all_overrides_round_trip(void **test_state)
 {
     const struct paths *paths = *test_state;
-    const struct operator_state state = make_full_state();
-    struct operator_state loaded;
+    const struct operator_overrides state = make_full_state();
+    struct operator_overrides loaded;
     struct stat status;
     struct err err;
 
@@ -94,11 +96,11 @@ static void all_overrides_round_trip(void **test_state)
 static void missing_file_means_ready(void **test_state)
 {
     const struct paths *paths = *test_state;
-    struct operator_state loaded = make_full_state();
+    struct operator_overrides loaded = make_full_state();
     struct err err;
 
     assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
-    assert_int_equal(loaded.mode, OPERATOR_READY);
+    assert_int_equal(loaded.mode, OPERATOR_MODE_READY);
     assert_false(operator_is_paused(&loaded, 0));
 }
 
@@ -124,7 +126,7 @@ static void invalid_file_is_reported_and_means_ready(void **test_state)
         HEADER_LINE "probe a-name-that-is-longer-than-any-is 5 0\nend\n",
     };
     const struct paths *paths = *test_state;
-    struct operator_state loaded;
+    struct operator_overrides loaded;
     struct err err;
 
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -133,7 +135,7 @@ static void invalid_file_is_reported_and_means_ready(void **test_state)
         fputs(texts[i], file);
         fclose(file);
         if (override_file_read(paths->path, &loaded, &err) != -EINVAL ||
-            loaded.mode != OPERATOR_READY)
+            loaded.mode != OPERATOR_MODE_READY)
             fail_msg("accepted: %s", texts[i]);
         assert_non_null(strstr(err.text, paths->path));
     }
@@ -143,7 +145,7 @@ static void invalid_file_is_reported_and_means_ready(void **test_state)
 static void rejects_binary_file_or_directory(void **test_state)
 {
     const struct paths *paths = *test_state;
-    struct operator_state loaded;
+    struct operator_overrides loaded;
     struct err err;
     FILE *file = fopen(paths->path, "w");
 
@@ -161,7 +163,7 @@ static void rejects_binary_file_or_directory(void **test_state)
 static void ignores_unknown_lines_of_newer_version(void **test_state)
 {
     const struct paths *paths = *test_state;
-    struct operator_state loaded;
+    struct operator_overrides loaded;
     struct err err;
     FILE *file = fopen(paths->path, "w");
 
@@ -169,49 +171,49 @@ static void ignores_unknown_lines_of_newer_version(void **test_state)
     fputs(HEADER_LINE MODE_LINE PAUSED_LINE "weight n2 7\nend\n", file);
     fclose(file);
     assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
-    assert_int_equal(loaded.mode, OPERATOR_DRAINED);
+    assert_int_equal(loaded.mode, OPERATOR_MODE_DRAINED);
 }
 
 static void failed_write_keeps_previous_file(void **test_state)
 {
     const struct paths *paths = *test_state;
-    struct operator_state state = make_full_state(), loaded;
+    struct operator_overrides state = make_full_state(), loaded;
     struct err err;
 
     assert_int_equal(override_file_write(paths->path, &state, &err), 0);
     assert_int_equal(mkdir(paths->temp_path, 0700), 0); /* Makes the write fail, even for root. */
-    state.mode = OPERATOR_READY;
+    state.mode = OPERATOR_MODE_READY;
     assert_true(override_file_write(paths->path, &state, &err) < 0);
     assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
-    assert_int_equal(loaded.mode, OPERATOR_MAINTENANCE);
+    assert_int_equal(loaded.mode, OPERATOR_MODE_MAINTENANCE);
     rmdir(paths->temp_path);
 }
 
 static void pause_expires_at_deadline(void **unused)
 {
-    struct operator_state state = {.paused_until_wall_ns = 100};
+    struct operator_overrides state = {.paused_until_wall_ns = 100};
 
     (void)unused;
     assert_true(operator_is_paused(&state, 99));
     assert_false(operator_is_paused(&state, 100));
-    state.paused_until_wall_ns = OPERATOR_FOREVER;
+    state.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     assert_true(operator_is_paused(&state, INT64_MAX - 1));
 }
 
 static void tidy_frees_entries_without_override(void **unused)
 {
-    struct operator_state state = make_full_state();
+    struct operator_overrides state = make_full_state();
 
     (void)unused;
-    assert_null(operator_add_registry(&state, "one-more"));
-    state.registries[3].run_override = OPERATOR_RUN_AUTO;
-    operator_prune(&state);
-    assert_non_null(operator_registry(&state, "registry-of-a-rather-long-named"));
-    state.registries[3].write_override = OPERATOR_WRITE_AUTO;
-    operator_prune(&state);
-    assert_null(operator_registry(&state, "registry-of-a-rather-long-named"));
-    assert_non_null(operator_registry(&state, "registry-of-a-rather-long-namee"));
-    assert_non_null(operator_add_registry(&state, "one-more"));
+    assert_null(operator_add_registry_override(&state, "one-more"));
+    state.registries[3].run_override = OPERATOR_RUN_OVERRIDE_AUTO;
+    operator_prune_overrides(&state);
+    assert_non_null(operator_registry_override(&state, "registry-of-a-rather-long-named"));
+    state.registries[3].write_override = OPERATOR_WRITE_OVERRIDE_AUTO;
+    operator_prune_overrides(&state);
+    assert_null(operator_registry_override(&state, "registry-of-a-rather-long-named"));
+    assert_non_null(operator_registry_override(&state, "registry-of-a-rather-long-namee"));
+    assert_non_null(operator_add_registry_override(&state, "one-more"));
 }
 
 /* State of a test of the asynchronous save, which runs in a child process. */
@@ -233,7 +235,7 @@ static void handle_done(void *owner, int result, struct monotime now)
     loop_stop(save_context->loop, 0);
 }
 
-static struct save_context save_twice(const char *path, struct operator_state *state)
+static struct save_context save_twice(const char *path, struct operator_overrides *state)
 {
     struct save_context save_context = {0};
     struct override_file save;
@@ -243,9 +245,9 @@ static struct save_context save_twice(const char *path, struct operator_state *s
     override_file_init(&save, save_context.loop, path);
     save.on_done = handle_done;
     save.owner = &save_context;
-    state->mode = OPERATOR_READY;
+    state->mode = OPERATOR_MODE_READY;
     override_file_schedule_write(&save, state, monotime_now());
-    state->mode = OPERATOR_DRAINED;
+    state->mode = OPERATOR_MODE_DRAINED;
     override_file_schedule_write(&save, state, monotime_now());
     assert_int_equal(loop_run(save_context.loop), 0);
     override_file_fini(&save);
@@ -256,19 +258,19 @@ static struct save_context save_twice(const char *path, struct operator_state *s
 static void saves_latest_state_and_calls_back_once(void **test_state)
 {
     const struct paths *paths = *test_state;
-    struct operator_state state = make_full_state(), loaded;
+    struct operator_overrides state = make_full_state(), loaded;
     struct err err;
     const struct save_context save_context = save_twice(paths->path, &state);
 
     assert_int_equal(save_context.calls, 1);
     assert_int_equal(save_context.result, 0);
     assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
-    assert_int_equal(loaded.mode, OPERATOR_DRAINED);
+    assert_int_equal(loaded.mode, OPERATOR_MODE_DRAINED);
 }
 
 static void reports_write_error(void **unused)
 {
-    struct operator_state state = make_full_state();
+    struct operator_overrides state = make_full_state();
 
     (void)unused;
     const struct save_context save_context =
@@ -293,7 +295,7 @@ static void handle_done_and_create_dir(void *owner, int result, struct monotime 
 static void retries_failed_save(void **test_state)
 {
     const struct paths *paths = *test_state;
-    struct operator_state state = make_full_state(), loaded;
+    struct operator_overrides state = make_full_state(), loaded;
     struct save_context save_context = {0};
     struct override_file save;
     char path[sizeof(save_context.dir) + 8];

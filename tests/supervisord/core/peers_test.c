@@ -244,7 +244,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     struct fixture *n1 = fixture_new(0, 'a'), *n2 = fixture_new(1, 'a');
 
     (void)unused;
-    n1->core.world.operator.mode = OPERATOR_DRAINED;
+    n1->core.world.operator.mode = OPERATOR_MODE_DRAINED;
     n1->router.eligible = true;
     n1->registry.failed_at.ns = now.ns - 7 * NS_PER_S;
     snprintf(n1->registry.settings.follows, SETTINGS_NAME_BYTES, "router");
@@ -253,12 +253,13 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     deliver_heartbeat(n1, n2, true);
     assert_false(
         world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
-    operator_add_registry(&n1->core.world.operator, "registry")->run_override = OPERATOR_RUN_STOP;
+    operator_add_registry_override(&n1->core.world.operator, "registry")->run_override =
+        OPERATOR_RUN_OVERRIDE_STOP;
     deliver_heartbeat(n1, n2, true);
     assert_true(
         world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
     const struct peer_status *status = &n2->nodes[0].status;
-    assert_int_equal(status->mode, OPERATOR_DRAINED);
+    assert_int_equal(status->mode, OPERATOR_MODE_DRAINED);
     assert_int_equal(status->routers[51].flags, 0); /* The router has no link yet. */
     n1->router.is_reported = n1->router.status.kernel_ready = true;
     n1->router.status.state = VRRP_BACKUP;
@@ -267,7 +268,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     assert_int_equal(peer_status_registry(status, "registry")->last_failure_age_ns, 7 * NS_PER_S);
     assert_int_equal(n2->nodes[0].status_at.ns, now.ns);
     /* The local node has a status in the same format. */
-    assert_int_equal(n2->nodes[1].status.mode, OPERATOR_READY);
+    assert_int_equal(n2->nodes[1].status.mode, OPERATOR_MODE_READY);
     free(n1);
     free(n2);
 }
@@ -336,7 +337,7 @@ static void status_covers_max_routers_and_registries(void **unused)
             PEER_STATUS_REGISTRY_READY);
     for (size_t i = 0; i < n1->core.world.router_count; i += 2)
         n1_config->routers[i].handover =
-            (struct handover){.phase = HANDOVER_RELEASING, .successor = 1};
+            (struct handover){.phase = HANDOVER_RELEASING, .successor_node = 1};
     deliver_heartbeat(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
         assert_int_equal(n2->nodes[0].status.routers[vrid].handover_target_hash,
@@ -459,7 +460,7 @@ static void age_only_updates_are_rate_limited(void **unused)
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     first = goal;
-    n1->core.world.operator.mode = OPERATOR_MAINTENANCE;
+    n1->core.world.operator.mode = OPERATOR_MODE_MAINTENANCE;
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     free(n1);

@@ -321,7 +321,7 @@ static void readonly_switch_restarts_registry_once(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.role_memory.readonly = true; /* The policy has found that writes fail. */
+    fixture->router.role_memory.is_readonly = true; /* The policy has found that writes fail. */
     set_registry_running(fixture, false);
     connect_launcher(fixture);
     assert_int_equal(fixture->goal_count, 1);
@@ -337,7 +337,7 @@ static void readonly_switch_restarts_registry_once(void **state)
     fixture->registry.status.pid = 8;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(fixture->registry.restart_serial, 1);
-    fixture->router.role_memory.readonly = false;
+    fixture->router.role_memory.is_readonly = false;
     reconcile_run(&fixture->core, monotime_now());
     /* Another restart makes it writable again. */
     assert_int_equal(fixture->registry.restart_serial, 2);
@@ -352,32 +352,32 @@ static void adopted_readonly_registry_stays_readonly(void **state)
     connect_launcher(fixture);
     assert_true(fixture->readonly[0]);
     assert_int_equal(fixture->serials[0], 0);
-    assert_true(fixture->router.role_memory.readonly);
+    assert_true(fixture->router.role_memory.is_readonly);
 }
 
 /* An operator override takes precedence over the policy, in both directions. */
 static void operator_override_beats_policy(void **state)
 {
     struct fixture *fixture = *state;
-    struct operator_registry *override =
-        operator_add_registry(&fixture->core.world.operator, "registry");
+    struct operator_registry_override *override =
+        operator_add_registry_override(&fixture->core.world.operator, "registry");
 
     set_registry_running(fixture, false);
-    override->write_override = OPERATOR_WRITE_READONLY;
+    override->write_override = OPERATOR_WRITE_OVERRIDE_READONLY;
     connect_launcher(fixture);
     assert_true(fixture->runs[0] && fixture->readonly[0]);
-    override->write_override = OPERATOR_WRITE_READWRITE;
-    fixture->router.role_memory.readonly = true;
+    override->write_override = OPERATOR_WRITE_OVERRIDE_READWRITE;
+    fixture->router.role_memory.is_readonly = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.readonly);
-    override->run_override = OPERATOR_RUN_STOP;
+    override->run_override = OPERATOR_RUN_OVERRIDE_STOP;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     /* The storage is healthy again, so the override is cleared. */
-    fixture->router.role_memory.readonly = false;
+    fixture->router.role_memory.is_readonly = false;
     reconcile_run(&fixture->core, monotime_now());
-    assert_int_equal(override->write_override, OPERATOR_WRITE_AUTO);
-    assert_int_equal(override->run_override, OPERATOR_RUN_STOP);
+    assert_int_equal(override->write_override, OPERATOR_WRITE_OVERRIDE_AUTO);
+    assert_int_equal(override->run_override, OPERATOR_RUN_OVERRIDE_STOP);
 }
 
 /* For example, an operator has freed the port that was in use. */
@@ -414,13 +414,15 @@ static void clearing_failures_restores_eligibility(void **state)
 static void override_affects_only_its_registry(void **state)
 {
     struct fixture *fixture = *state;
-    struct operator_state *overrides = &fixture->core.world.operator;
+    struct operator_overrides *overrides = &fixture->core.world.operator;
     struct world_registry registries[2] = {fixture->registry, fixture->registry};
     struct world_registry *pointers[2] = {&registries[0], &registries[1]};
 
     snprintf(registries[1].settings.params.name, REGISTRY_NAME_BYTES, "second");
-    operator_add_registry(overrides, "registry")->write_override = OPERATOR_WRITE_READWRITE;
-    operator_add_registry(overrides, "second")->write_override = OPERATOR_WRITE_READONLY;
+    operator_add_registry_override(overrides, "registry")->write_override =
+        OPERATOR_WRITE_OVERRIDE_READWRITE;
+    operator_add_registry_override(overrides, "second")->write_override =
+        OPERATOR_WRITE_OVERRIDE_READONLY;
     fixture->core.world.registries = pointers;
     fixture->core.world.registry_count = 2;
     reconcile_run(&fixture->core, monotime_now());
@@ -464,7 +466,7 @@ static void node_that_steps_aside_stays_eligible(void **state)
     fixture->registry.is_config_read = fixture->registry.is_reported = true;
     fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
     reconcile_run(&fixture->core, now);
-    assert_int_equal(fixture->router.verdict.cause, ROLE_STEPPING_ASIDE);
+    assert_int_equal(fixture->router.verdict.cause, ROLE_CAUSE_OTHER_NODES_HANDOVER);
     assert_true(fixture->router.eligible);
     fixture->core.world.node_count = 0;
 }

@@ -21,12 +21,12 @@
 #define NOW (1000 * NS_PER_S)
 
 static const struct breaker_params params = {
-    .interval_ns = 1000 * MS,
-    .suspect_interval_ns = 100 * MS,
+    .probe_interval_ns = 1000 * MS,
+    .suspect_probe_interval_ns = 100 * MS,
     .connect_timeout_ns = 150 * MS,
     .answer_timeout_ns = 1500 * MS,
-    .silence_ns = 500 * MS,
-    .max_open = 1,
+    .host_silence_timeout_ns = 500 * MS,
+    .max_open_breakers = 1,
 };
 
 /*
@@ -35,7 +35,7 @@ static const struct breaker_params params = {
  */
 struct row {
     const char *rule;
-    enum breaker_host host;
+    enum breaker_host_reachability host;
     int64_t missed_ago, first_probe_ago, second_probe_ago, last_probe_ago, connected_ago,
         answered_ago, refused_ago;
     int probe_count;
@@ -85,57 +85,59 @@ static const struct row rows[] = {
     {"fast: host silent and no SYN-ACK", SILENT_HOST, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"fast: the host is heard: wait for the slow path", SILENT_HOST, .host = BREAKER_HOST_REACHABLE,
-     .reason = BREAKER_REASON_TOO_EARLY},
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: nobody listens for the host: wait for the slow path", SILENT_HOST,
-     .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_TOO_EARLY},
+     .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: never without our own failing probe", SILENT_HOST, .first_probe_ago = 0,
      .probe_count = 0, .second_probe_ago = 0},
     {"fast: a connection has 150 ms", SILENT_HOST, .first_probe_ago = 149 * MS,
      .second_probe_ago = 75 * MS, .probe_count = 2},
     {"fast: one early repeat", SILENT_HOST, .probe_count = 1, .second_probe_ago = 0,
-     .reason = BREAKER_REASON_TOO_EARLY},
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: the repeat has its time, too", SILENT_HOST, .probe_count = 2,
-     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: a link that is away for half a second is no silence", SILENT_HOST,
-     .missed_ago = 490 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .missed_ago = 490 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: its regha was stopped long ago, so the probes tell how long", SILENT_HOST,
-     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: its regha was stopped long ago, and half a second without answer", SILENT_HOST,
      .missed_ago = 60000 * MS, .first_probe_ago = 515 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"fast: the last question decides", SILENT_HOST, .last_probe_ago = 40 * MS,
-     .reason = BREAKER_REASON_TOO_EARLY},
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: which is asked twice", SILENT_HOST, .last_probe_ago = 12 * MS,
-     .reason = BREAKER_REASON_TOO_EARLY},
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: and has its time", SILENT_HOST, .last_probe_ago = 4 * MS,
-     .reason = BREAKER_REASON_TOO_EARLY},
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: a silent host whose frames were never missed is not known to be silent", SILENT_HOST,
-     .missed_ago = 0, .reason = BREAKER_REASON_TOO_EARLY},
+     .missed_ago = 0, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: a probe answered within the last two intervals is a veto", SILENT_HOST,
-     .answered_ago = 190 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .answered_ago = 190 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: connected and not answered: frozen with all that is on it", FROZEN_HOST,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_FROZEN},
     {"fast: back this moment: it connects at once, and answers a little later", FROZEN_HOST,
-     .connected_ago = 5 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .connected_ago = 5 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: an answer has twice the time of a connection", FROZEN_HOST, .first_probe_ago = 290 * MS,
-     .second_probe_ago = 200 * MS, .connected_ago = 289 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .second_probe_ago = 200 * MS, .connected_ago = 289 * MS,
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"fast: a peer that has never answered", SILENT_HOST, .answered_ago = 0,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
 
     {"slow: connected, no answer", HUNG_SERVER, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: not before its time", HUNG_SERVER, .first_probe_ago = 1490 * MS,
-     .reason = BREAKER_REASON_TOO_EARLY},
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"slow: a probe answered within the last two intervals is a veto", HUNG_SERVER,
-     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"slow: of a host that nobody listens to", HUNG_SERVER, .host = BREAKER_HOST_UNKNOWN,
      .connected_ago = 0, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: others are busy, so it may be: eight times what they took", HUNG_SERVER,
-     .others_slow = 200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .others_slow = 200 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"slow: eight times that are over", HUNG_SERVER, .first_probe_ago = 1601 * MS,
      .others_slow = 200 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: it was busy itself before", HUNG_SERVER, .slow = 1000 * MS,
-     .first_probe_ago = 7900 * MS, .answered_ago = 8200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .first_probe_ago = 7900 * MS, .answered_ago = 8200 * MS,
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"slow: no longer than six times the answer_timeout", HUNG_SERVER, .slow = 60000 * MS,
      .first_probe_ago = 9000 * MS, .answered_ago = 9500 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
@@ -156,25 +158,26 @@ static const struct row rows[] = {
      .second_probe_ago = 600 * MS, .answered_ago = 900 * MS, .others_answered = 520 * MS,
      .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"while all were silent it may have been us: what counts begins after that", SILENT_HOST,
-     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
-    {"slow: the same", HUNG_SERVER, .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+    {"slow: the same", HUNG_SERVER, .all_silent_ago = 200 * MS,
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"all were silent a while ago", SILENT_HOST, .first_probe_ago = 700 * MS,
      .missed_ago = 800 * MS, .all_silent_ago = 550 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"slow: nor when their answers are older than two intervals", HUNG_SERVER,
      .first_probe_ago = 3000 * MS, .answered_ago = 4000 * MS, .others_answered = 2000 * MS,
      .reason = BREAKER_REASON_NO_PEER_ANSWERS},
-    {"this host never", SILENT_HOST, .is_excluded = true, .reason = BREAKER_REASON_EXCLUDED},
+    {"this host never", SILENT_HOST, .is_excluded = true, .reason = BREAKER_REASON_LOCAL_HOST},
     {"without a key never", SILENT_HOST, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"one more is refusing: the store may not spare two", SILENT_HOST, .third_refused = 100 * MS,
-     .reason = BREAKER_REASON_LIMIT},
+     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
     {"one more is silent: the store may not spare two", SILENT_HOST, .third_probed = 160 * MS,
-     .reason = BREAKER_REASON_LIMIT},
+     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
     {"one more is busy: it makes connections", SILENT_HOST, .third_probed = 160 * MS,
      .third_connected = 159 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"busy for too long is lost", SILENT_HOST, .third_probed = 1500 * MS,
-     .third_connected = 1499 * MS, .reason = BREAKER_REASON_LIMIT},
+     .third_connected = 1499 * MS, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
     {"nothing opens when all look silent, though one makes connections", SILENT_HOST,
      .others_answered = 2000 * MS, .third_probed = 160 * MS, .third_connected = 159 * MS,
      .reason = BREAKER_REASON_NO_PEER_ANSWERS},
@@ -182,17 +185,19 @@ static const struct row rows[] = {
      .max_open = 2, .drives_per_node = 1, .drives_per_set = 4, .quorum = 2,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"more than one only where drives are known", SILENT_HOST, .third_probed = 160 * MS,
-     .max_open = 2, .reason = BREAKER_REASON_LIMIT},
+     .max_open = 2, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
     {"4 nodes of 4, quorum 12: one", SILENT_HOST, .third_probed = 160 * MS, .max_open = 2,
-     .drives_per_node = 4, .drives_per_set = 16, .quorum = 12, .reason = BREAKER_REASON_LIMIT},
+     .drives_per_node = 4, .drives_per_set = 16, .quorum = 12,
+     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
     {"drives say that none may be missing", SILENT_HOST, .drives_per_node = 4, .drives_per_set = 16,
-     .quorum = 14, .reason = BREAKER_REASON_LIMIT},
-    {"max_open 0: never", SILENT_HOST, .max_open = 0, .reason = BREAKER_REASON_LIMIT},
+     .quorum = 14, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+    {"max_open 0: never", SILENT_HOST, .max_open = 0,
+     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
 
     {"we stood still: what was asked before does not open fast", SILENT_HOST, .late = 120 * MS,
-     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"slow: the time that we stood still does not count", HUNG_SERVER, .first_probe_ago = 1640 * MS,
-     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
     {"slow: the rest of it does", HUNG_SERVER, .first_probe_ago = 1650 * MS, .late = 120 * MS,
      .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"we stood still for all the time that it was asked", HUNG_SERVER, .first_probe_ago = 1510 * MS,
@@ -202,7 +207,8 @@ static const struct row rows[] = {
     {"we stood still for long: the kernel has closed it", OPEN_BREAKER, .late = 900 * MS,
      .evaluated_ago = 1001 * MS},
     {"we stood still for a moment: it stays open", OPEN_BREAKER, .late = 120 * MS,
-     .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_TOO_EARLY},
+     .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_TIMEOUT_PENDING},
 
     {"open: stays while nobody answers", OPEN_BREAKER, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
@@ -213,12 +219,12 @@ static const struct row rows[] = {
     {"open: a refusal is an answer: its host is back", OPEN_BREAKER, .first_probe_ago = 0,
      .refused_ago = 10 * MS, .expected_state = BREAKER_HALF_OPEN},
     {"open: another one is gone, and the store may not spare two", OPEN_BREAKER,
-     .third_refused = 50 * MS, .reason = BREAKER_REASON_LIMIT},
+     .third_refused = 50 * MS, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
     {"open: another one is slow to connect: stays", OPEN_BREAKER, .third_probed = 200 * MS,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"open: the key is gone", OPEN_BREAKER, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"open: it is this host's address now", OPEN_BREAKER, .is_excluded = true,
-     .reason = BREAKER_REASON_EXCLUDED},
+     .reason = BREAKER_REASON_LOCAL_HOST},
 
     {"half-open: trusted after an interval", HEALTHY_PEER, .state = BREAKER_HALF_OPEN,
      .since = 1001 * MS, .is_trusted = true},
@@ -253,12 +259,12 @@ static struct breaker_inputs make_inputs(const struct row *row)
                                     .peers[1] = other,
                                     .peers[2] = other};
 
-    inputs.params.max_open = row->max_open;
+    inputs.params.max_open_breakers = row->max_open;
     inputs.params.drives_per_node = row->drives_per_node;
     inputs.params.drives_per_set = row->drives_per_set;
     inputs.params.read_quorum = row->quorum;
     inputs.peers[0] = (struct breaker_peer){
-        .is_excluded = row->is_excluded,
+        .is_local_host = row->is_excluded,
         .host_reachability = row->host,
         .heartbeat_missed_at = ago(row->missed_ago),
         .unanswered_since = ago(row->first_probe_ago),
@@ -291,16 +297,17 @@ static void test_state_and_reason_for_each_rule(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
         const struct breaker_inputs inputs = make_inputs(row);
-        struct breaker breaker = {.peers[0] = {.state = row->state,
-                                               .state_entered_at = ago(row->since),
-                                               .open_streak = row->state != BREAKER_CLOSED,
-                                               .reset_at = ago(row->renewed)}};
+        struct breaker breaker = {
+            .peers[0] = {.state = row->state,
+                         .state_entered_at = ago(row->since),
+                         .consecutive_open_count = row->state != BREAKER_CLOSED,
+                         .ignore_failures_before = ago(row->renewed)}};
 
         if (row->barred_for)
             breaker.peers[0].backoff_until.ns = NOW + row->barred_for;
         breaker.evaluated_at = ago(row->evaluated_ago);
         breaker.last_isolated_at = ago(row->all_silent_ago);
-        breaker.next_check = ago(row->late);
+        breaker.next_evaluation_at = ago(row->late);
         const struct breaker_verdict verdict =
             breaker_evaluate(&breaker, &inputs, (struct monotime){NOW});
         const struct breaker_peer_verdict *peer = &verdict.peers[0];
@@ -351,38 +358,38 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
         assert_int_equal(monotime_since(now, open_again), MS + waits_s[i] * NS_PER_S);
         shift += MS + waits_s[i] * NS_PER_S;
     }
-    assert_int_equal(breaker.peers[0].open_counts[BREAKER_REASON_HOST_SILENT], 8);
+    assert_int_equal(breaker.peers[0].open_counts_by_reason[BREAKER_REASON_HOST_SILENT], 8);
 }
 
 static void test_state_follows_peer_when_list_changes(void **unused)
 {
-    struct breaker breaker = {.peers[2] = {.state = BREAKER_OPEN, .open_streak = 3},
-                              .peers[0] = {.open_streak = 9}};
+    struct breaker breaker = {.peers[2] = {.state = BREAKER_OPEN, .consecutive_open_count = 3},
+                              .peers[0] = {.consecutive_open_count = 9}};
     const size_t previous_index[] = {BREAKER_PEERS_MAX, 2};
 
     (void)unused;
-    breaker_remap(&breaker, previous_index, 2);
-    assert_int_equal(breaker.peers[0].open_streak, 0);
-    assert_int_equal(breaker.peers[1].open_streak, 3);
+    breaker_remap_peers(&breaker, previous_index, 2);
+    assert_int_equal(breaker.peers[0].consecutive_open_count, 0);
+    assert_int_equal(breaker.peers[1].consecutive_open_count, 3);
     assert_int_equal(breaker.peers[1].state, BREAKER_OPEN);
     assert_int_equal(breaker.peers[2].state, BREAKER_CLOSED);
 }
 
 static void test_slowest_response_time_expires(void **unused)
 {
-    struct breaker_timeout latency = {0};
+    struct breaker_latency_history latency = {0};
     struct monotime now = {NOW};
 
     (void)unused;
-    breaker_timeout_record(&latency, 700 * MS, now);
-    breaker_timeout_record(&latency, 3 * MS, now);
-    assert_int_equal(breaker_timeout_slowest_ns(&latency), 700 * MS);
-    breaker_timeout_record(&latency, 2 * MS, monotime_add(now, 10000 * MS));
-    assert_int_equal(breaker_timeout_slowest_ns(&latency), 700 * MS);
-    breaker_timeout_record(&latency, 4 * MS, monotime_add(now, 20000 * MS));
-    assert_int_equal(breaker_timeout_slowest_ns(&latency), 4 * MS);
-    breaker_timeout_record(&latency, 0, monotime_add(now, 60000 * MS));
-    assert_int_equal(breaker_timeout_slowest_ns(&latency), 0);
+    breaker_record_latency(&latency, 700 * MS, now);
+    breaker_record_latency(&latency, 3 * MS, now);
+    assert_int_equal(breaker_max_recent_latency_ns(&latency), 700 * MS);
+    breaker_record_latency(&latency, 2 * MS, monotime_add(now, 10000 * MS));
+    assert_int_equal(breaker_max_recent_latency_ns(&latency), 700 * MS);
+    breaker_record_latency(&latency, 4 * MS, monotime_add(now, 20000 * MS));
+    assert_int_equal(breaker_max_recent_latency_ns(&latency), 4 * MS);
+    breaker_record_latency(&latency, 0, monotime_add(now, 60000 * MS));
+    assert_int_equal(breaker_max_recent_latency_ns(&latency), 0);
 }
 
 /*
@@ -535,10 +542,10 @@ static void check_readable(const struct simulation *simulation,
         gone +=
             verdict->peers[i].state == BREAKER_OPEN ||
             simulation->inputs.peers[i].refused_at.ns > simulation->inputs.peers[i].answered_at.ns;
-    if (verdict->open_count > 0 && gone > verdict->unavailable_limit)
+    if (verdict->open_count > 0 && gone > verdict->max_unavailable_peers)
         fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", simulation->seed,
                  (long long)(simulation->now / MS), verdict->open_count, gone,
-                 verdict->unavailable_limit);
+                 verdict->max_unavailable_peers);
 }
 
 static void probe_all_now(struct simulation *simulation)
@@ -552,12 +559,12 @@ static void evaluate_breaker(struct simulation *simulation)
     const struct breaker_verdict verdict = breaker_evaluate(
         &simulation->breaker, &simulation->inputs, (struct monotime){simulation->now});
 
-    simulation->again = verdict.next_check;
+    simulation->again = verdict.next_evaluation_at;
     if (verdict.has_suspect_peer && !simulation->is_doubted)
         probe_all_now(simulation);
     simulation->is_doubted = verdict.has_suspect_peer;
     simulation->doubted += verdict.has_suspect_peer;
-    if (verdict.has_stalled)
+    if (verdict.has_reghad_stalled)
         probe_all_now(simulation);
     check_readable(simulation, &verdict);
     for (size_t i = 1; i < NODES; i++) {
@@ -590,11 +597,11 @@ static struct simulation simulation_new(unsigned seed)
 
     simulation.inputs.params = params;
     simulation.inputs.peer_count = NODES;
-    simulation.inputs.peers[0].is_excluded = true;
+    simulation.inputs.peers[0].is_local_host = true;
     for (size_t i = 0; i < NODES; i++)
         simulation.nodes[i].last_heartbeat = NOW;
     if (seed % 2) {
-        simulation.inputs.params.max_open = 2;
+        simulation.inputs.params.max_open_breakers = 2;
         simulation.inputs.params.drives_per_node = 1;
         simulation.inputs.params.drives_per_set = 4;
         simulation.inputs.params.read_quorum = 2;

@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/policy/bundle_order.h"
+#include "supervisord/policy/bundle_consensus.h"
 
 #define DIGEST_A "aa"
 #define DIGEST_B "bb"
@@ -43,27 +43,27 @@ struct node {
         .current = CURRENT, .current_digest = CURRENT_DIGEST, .files = FILES                       \
     }
 
-static void set_version(struct bundle_order_version *version, uint64_t generation,
+static void set_version(struct bundle_consensus_version *version, uint64_t generation,
                         const char *digest)
 {
     version->generation = generation;
     snprintf(version->digest, sizeof(version->digest), "%s", digest ? digest : "");
 }
 
-static struct bundle_order make_order(const struct node *nodes, size_t count)
+static struct bundle_consensus make_order(const struct node *nodes, size_t count)
 {
-    struct bundle_order order = {.node_count = count, .self_index = 0};
+    struct bundle_consensus order = {.node_count = count, .self_index = 0};
 
     for (size_t i = 0; i < count; i++) {
-        struct bundle_order_report *report = &order.reports[i];
+        struct bundle_consensus_report *report = &order.reports[i];
 
         report->is_reachable = nodes[i].status != '-';
         report->lacks_vote_record = nodes[i].status == 'b';
-        report->has_files = nodes[i].status != 'w';
-        report->knows_our_store_id = nodes[i].status == 'm';
+        report->has_config_files = nodes[i].status != 'w';
+        report->has_our_vote_record_id = nodes[i].status == 'm';
         report->highest_seen_generation = nodes[i].known;
-        report->vote_floor = nodes[i].floor;
-        set_version(&report->acknowledged, nodes[i].acknowledged, nodes[i].acknowledged_digest);
+        report->vote_generation_floor = nodes[i].floor;
+        set_version(&report->last_vote, nodes[i].acknowledged, nodes[i].acknowledged_digest);
         set_version(&report->current, nodes[i].current, nodes[i].current_digest);
         snprintf(report->files_digest, sizeof(report->files_digest), "%s",
                  nodes[i].files ? nodes[i].files : "");
@@ -79,33 +79,33 @@ static void test_vote_rules_for_offered_version(void **state)
         struct node nodes[4];
         uint64_t generation;
         const char *digest;
-        enum bundle_order_vote answer;
+        enum bundle_consensus_vote answer;
     } rows[] = {
-        {"the first one", 1, {{.status = 'h'}}, 1, DIGEST_A, BUNDLE_ORDER_VOTE_YES},
+        {"the first one", 1, {{.status = 'h'}}, 1, DIGEST_A, BUNDLE_CONSENSUS_VOTE_YES},
         {"a newer generation",
          1,
          {NODE('h', 4, DIGEST_A, 4, DIGEST_A, DIGEST_A)},
          5,
          DIGEST_B,
-         BUNDLE_ORDER_VOTE_YES},
+         BUNDLE_CONSENSUS_VOTE_YES},
         {"the same again",
          1,
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          4,
          DIGEST_A,
-         BUNDLE_ORDER_VOTE_DUPLICATE},
+         BUNDLE_CONSENSUS_VOTE_DUPLICATE},
         {"one digest per generation",
          1,
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          4,
          DIGEST_B,
-         BUNDLE_ORDER_VOTE_CONFLICT},
+         BUNDLE_CONSENSUS_VOTE_CONFLICT},
         {"never back",
          1,
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          3,
          DIGEST_A,
-         BUNDLE_ORDER_VOTE_TOO_OLD},
+         BUNDLE_CONSENSUS_VOTE_TOO_OLD},
         {"blank: nothing, whatever is heard",
          3,
          {{.status = 'b'},
@@ -113,25 +113,25 @@ static void test_vote_rules_for_offered_version(void **state)
           NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          5,
          DIGEST_B,
-         BUNDLE_ORDER_NO_VOTE_RECORD},
+         BUNDLE_CONSENSUS_VOTE_NO_RECORD},
         {"blank: what is newer than all that is heard",
          3,
          {{.status = 'b'}, NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A), {.status = '-'}},
          5,
          DIGEST_B,
-         BUNDLE_ORDER_NO_VOTE_RECORD},
+         BUNDLE_CONSENSUS_VOTE_NO_RECORD},
         {"learnt: not what others knew",
          1,
          {{.status = 'h', .floor = 5}},
          5,
          DIGEST_A,
-         BUNDLE_ORDER_VOTE_TOO_OLD},
+         BUNDLE_CONSENSUS_VOTE_TOO_OLD},
         {"learnt: what is newer",
          1,
          {{.status = 'h', .floor = 5}},
          6,
          DIGEST_A,
-         BUNDLE_ORDER_VOTE_YES},
+         BUNDLE_CONSENSUS_VOTE_YES},
         {"learnt: not between what it has and what it might have",
          1,
          {{.status = 'h',
@@ -143,18 +143,18 @@ static void test_vote_rules_for_offered_version(void **state)
            .floor = 5}},
          4,
          DIGEST_B,
-         BUNDLE_ORDER_VOTE_TOO_OLD},
+         BUNDLE_CONSENSUS_VOTE_TOO_OLD},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
-        struct bundle_order_version offered;
+        const struct bundle_consensus order = make_order(rows[i].nodes, rows[i].count);
+        struct bundle_consensus_version offered;
 
         set_version(&offered, rows[i].generation, rows[i].digest);
-        if (bundle_order_check_offer(&order, &offered) != rows[i].answer)
+        if (bundle_consensus_check_offer(&order, &offered) != rows[i].answer)
             fail_msg("%s: %s", rows[i].rule,
-                     bundle_order_vote_text(bundle_order_check_offer(&order, &offered)));
+                     bundle_consensus_vote_text(bundle_consensus_check_offer(&order, &offered)));
     }
 }
 
@@ -232,12 +232,13 @@ static void test_wiped_node_rejoins_once_all_noticed(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
+        const struct bundle_consensus order = make_order(rows[i].nodes, rows[i].count);
 
-        if (bundle_order_may_resume_voting(&order) != rows[i].may_rejoin ||
-            bundle_order_highest_seen(&order) != rows[i].known)
-            fail_msg("%s: %d, %llu is known", rows[i].rule, bundle_order_may_resume_voting(&order),
-                     (unsigned long long)bundle_order_highest_seen(&order));
+        if (bundle_consensus_may_resume_voting(&order) != rows[i].may_rejoin ||
+            bundle_consensus_highest_generation(&order) != rows[i].known)
+            fail_msg("%s: %d, %llu is known", rows[i].rule,
+                     bundle_consensus_may_resume_voting(&order),
+                     (unsigned long long)bundle_consensus_highest_generation(&order));
     }
 }
 
@@ -248,14 +249,14 @@ static void test_start_decision_follows_quorum(void **state)
         size_t count;
         struct node nodes[4];
         bool waited;
-        enum bundle_order_start start;
+        enum bundle_consensus_start_decision start;
         uint64_t current, undecided, next;
     } rows[] = {
         {"one node decides alone",
          1,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_CURRENT,
          1,
          0,
          2},
@@ -263,7 +264,7 @@ static void test_start_decision_follows_quorum(void **state)
          1,
          {NODE('h', 0, NULL, 0, NULL, DIGEST_A)},
          false,
-         BUNDLE_ORDER_START_WITH_LOCAL_FILES,
+         BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES,
          0,
          0,
          1},
@@ -271,7 +272,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          false,
-         BUNDLE_ORDER_START_WAIT,
+         BUNDLE_CONSENSUS_START_WAIT,
          1,
          0,
          2},
@@ -279,7 +280,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          true,
-         BUNDLE_ORDER_START_WITH_UNCONFIRMED,
+         BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED,
          1,
          0,
          2},
@@ -287,7 +288,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('b', 0, NULL, 0, NULL, DIGEST_A), {.status = '-'}},
          true,
-         BUNDLE_ORDER_START_WITH_LOCAL_FILES,
+         BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES,
          0,
          0,
          1},
@@ -297,7 +298,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_CURRENT,
          2,
          0,
          3},
@@ -307,7 +308,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           {.status = '-'}},
          false,
-         BUNDLE_ORDER_START_WAIT,
+         BUNDLE_CONSENSUS_START_WAIT,
          1,
          2,
          3},
@@ -317,7 +318,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_CURRENT,
          1,
          0,
          3},
@@ -328,7 +329,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_CURRENT,
          1,
          0,
          3},
@@ -338,7 +339,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           {.status = 'b'}},
          false,
-         BUNDLE_ORDER_START_WAIT,
+         BUNDLE_CONSENSUS_START_WAIT,
          1,
          2,
          3},
@@ -346,7 +347,7 @@ static void test_start_decision_follows_quorum(void **state)
          3,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = 'b'}, {.status = 'b'}},
          true,
-         BUNDLE_ORDER_START_WITH_UNCONFIRMED,
+         BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED,
          1,
          0,
          2},
@@ -362,7 +363,7 @@ static void test_start_decision_follows_quorum(void **state)
            .known = 6},
           {.status = '-'}},
          false,
-         BUNDLE_ORDER_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_CURRENT,
          1,
          0,
          7},
@@ -372,7 +373,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('-', 7, DIGEST_B, 7, DIGEST_B, DIGEST_B),
           NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_CURRENT,
          1,
          0,
          2},
@@ -380,17 +381,17 @@ static void test_start_decision_follows_quorum(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
+        const struct bundle_consensus order = make_order(rows[i].nodes, rows[i].count);
 
-        if (bundle_order_start(&order, rows[i].waited) != rows[i].start ||
-            bundle_order_current_version(&order).generation != rows[i].current ||
-            bundle_order_undecided_version(&order).generation != rows[i].undecided ||
-            bundle_order_next_generation(&order) != rows[i].next)
+        if (bundle_consensus_start_decision(&order, rows[i].waited) != rows[i].start ||
+            bundle_consensus_current_version(&order).generation != rows[i].current ||
+            bundle_consensus_undecided_version(&order).generation != rows[i].undecided ||
+            bundle_consensus_next_generation(&order) != rows[i].next)
             fail_msg("%s: start %d current %llu undecided %llu next %llu", rows[i].rule,
-                     (int)bundle_order_start(&order, rows[i].waited),
-                     (unsigned long long)bundle_order_current_version(&order).generation,
-                     (unsigned long long)bundle_order_undecided_version(&order).generation,
-                     (unsigned long long)bundle_order_next_generation(&order));
+                     (int)bundle_consensus_start_decision(&order, rows[i].waited),
+                     (unsigned long long)bundle_consensus_current_version(&order).generation,
+                     (unsigned long long)bundle_consensus_undecided_version(&order).generation,
+                     (unsigned long long)bundle_consensus_next_generation(&order));
     }
 }
 
@@ -427,8 +428,8 @@ static void test_generation_for_undecided_bundle(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order order = make_order(rows[i].nodes, 4);
-        const struct bundle_order_version version = bundle_order_version_to_settle(&order);
+        const struct bundle_consensus order = make_order(rows[i].nodes, 4);
+        const struct bundle_consensus_version version = bundle_consensus_version_to_reoffer(&order);
 
         if (version.generation != rows[i].generation || strcmp(version.digest, DIGEST_A) != 0)
             fail_msg("%s: %llu %s", rows[i].rule, (unsigned long long)version.generation,
@@ -484,8 +485,8 @@ static void test_detects_files_common_to_all_nodes(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order order = make_order(rows[i].nodes, 3);
-        const char *agreed = bundle_order_common_files_digest(&order);
+        const struct bundle_consensus order = make_order(rows[i].nodes, 3);
+        const char *agreed = bundle_consensus_common_files_digest(&order);
 
         if ((agreed == NULL) != (rows[i].agreed == NULL) ||
             (agreed != NULL && strcmp(agreed, rows[i].agreed) != 0))
@@ -548,35 +549,35 @@ static void test_detects_converged_cluster(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order order = make_order(rows[i].nodes, 3);
+        const struct bundle_consensus order = make_order(rows[i].nodes, 3);
 
-        if (bundle_order_is_idle(&order) != rows[i].is_calm)
+        if (bundle_consensus_is_idle(&order) != rows[i].is_calm)
             fail_msg("%s", rows[i].rule);
     }
 }
 
 static void test_ballot_needs_majority(void **state)
 {
-    const struct bundle_order_version version = {1, DIGEST_A};
-    struct bundle_order_ballot ballot;
+    const struct bundle_consensus_version version = {1, DIGEST_A};
+    struct bundle_consensus_ballot ballot;
 
     (void)state;
-    assert_int_equal(bundle_order_tolerated_failures(2), 0);
-    assert_int_equal(bundle_order_tolerated_failures(4), 1);
-    assert_int_equal(bundle_order_tolerated_failures(5), 2);
-    bundle_order_begin_ballot(&ballot, 4, &version);
-    bundle_order_record_vote(&ballot, 0, true);
-    bundle_order_record_vote(&ballot, 1, true);
+    assert_int_equal(bundle_consensus_tolerated_failures(2), 0);
+    assert_int_equal(bundle_consensus_tolerated_failures(4), 1);
+    assert_int_equal(bundle_consensus_tolerated_failures(5), 2);
+    bundle_consensus_begin_ballot(&ballot, 4, &version);
+    bundle_consensus_record_vote(&ballot, 0, true);
+    bundle_consensus_record_vote(&ballot, 1, true);
     /* The vote stays counted, because it is on that node's disk. */
-    bundle_order_record_vote(&ballot, 1, false);
-    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_BALLOT_PENDING);
-    bundle_order_record_vote(&ballot, 2, false);
-    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_BALLOT_PENDING);
-    struct bundle_order_ballot lost = ballot;
-    bundle_order_record_vote(&lost, 3, false);
-    assert_int_equal(bundle_order_outcome(&lost), BUNDLE_ORDER_BALLOT_LOST);
-    bundle_order_record_vote(&ballot, 3, true);
-    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_BALLOT_WON);
+    bundle_consensus_record_vote(&ballot, 1, false);
+    assert_int_equal(bundle_consensus_ballot_outcome(&ballot), BUNDLE_CONSENSUS_BALLOT_PENDING);
+    bundle_consensus_record_vote(&ballot, 2, false);
+    assert_int_equal(bundle_consensus_ballot_outcome(&ballot), BUNDLE_CONSENSUS_BALLOT_PENDING);
+    struct bundle_consensus_ballot lost = ballot;
+    bundle_consensus_record_vote(&lost, 3, false);
+    assert_int_equal(bundle_consensus_ballot_outcome(&lost), BUNDLE_CONSENSUS_BALLOT_LOST);
+    bundle_consensus_record_vote(&ballot, 3, true);
+    assert_int_equal(bundle_consensus_ballot_outcome(&ballot), BUNDLE_CONSENSUS_BALLOT_WON);
 }
 
 /* Randomized simulation. */
@@ -595,18 +596,18 @@ struct message {
     uint64_t number; /* Sequence number; a STATE older than the last one received is ignored. */
     unsigned disk_id, process_id; /* The sender's disk ID and the receiver's process ID. */
     unsigned seen_disk_id; /* In a STATE: the receiver's disk ID as last seen by the sender. */
-    struct bundle_order_version version;
-    struct bundle_order_report report;
+    struct bundle_consensus_version version;
+    struct bundle_consensus_report report;
 };
 
 struct machine {
-    struct bundle_order order;
+    struct bundle_consensus order;
     unsigned process_id;      /* Changes at each restart; replies to an earlier process are lost. */
     unsigned disk_id;         /* Changes each time the disk is lost. */
     unsigned disk_ids[NODES]; /* Last seen disk IDs of the other nodes; 0 means unknown. */
     uint64_t last_numbers[NODES];
     bool is_trying;
-    struct bundle_order_ballot ballot;
+    struct bundle_consensus_ballot ballot;
 };
 
 enum rule {
@@ -667,7 +668,7 @@ static void send_message(struct simulation *simulation, const struct message *me
  * generation.
  */
 static void record_vote(struct simulation *simulation, size_t node,
-                        const struct bundle_order_version *version)
+                        const struct bundle_consensus_version *version)
 {
     const size_t generation = version->generation % GENERATIONS;
     const size_t digest_index = (size_t)(version->digest[0] - 'a');
@@ -677,7 +678,7 @@ static void record_vote(struct simulation *simulation, size_t node,
     simulation->stored_votes[generation][digest_index] |= 1u << node;
     for (size_t i = 0; i < NODES * 2; i++) {
         winners += (size_t)__builtin_popcount(simulation->votes[generation][i]) >=
-                   bundle_order_majority_size(simulation->count);
+                   bundle_consensus_majority_size(simulation->count);
         if (i != digest_index && ((simulation->stored_votes[generation][i] >> node) & 1))
             simulation->violation = "a node acknowledged two digests in a generation";
     }
@@ -686,28 +687,29 @@ static void record_vote(struct simulation *simulation, size_t node,
 }
 
 /* Evaluates an offer, optionally with an unsafe rule, to show that the simulation detects it. */
-static enum bundle_order_vote evaluate_offer(const struct simulation *simulation, size_t node,
-                                             const struct bundle_order_version *version)
+static enum bundle_consensus_vote evaluate_offer(const struct simulation *simulation, size_t node,
+                                                 const struct bundle_consensus_version *version)
 {
-    struct bundle_order order = simulation->machines[node].order;
+    struct bundle_consensus order = simulation->machines[node].order;
 
     if (simulation->rule != RULE_MAJORITY || !order.reports[node].lacks_vote_record)
-        return bundle_order_check_offer(&order, version);
-    if (bundle_order_count_reachable(&order) < bundle_order_majority_size(order.node_count))
-        return BUNDLE_ORDER_NO_VOTE_RECORD;
-    return version->generation < bundle_order_next_generation(&order) ? BUNDLE_ORDER_VOTE_TOO_OLD
-                                                                      : BUNDLE_ORDER_VOTE_YES;
+        return bundle_consensus_check_offer(&order, version);
+    if (bundle_consensus_count_reachable(&order) < bundle_consensus_majority_size(order.node_count))
+        return BUNDLE_CONSENSUS_VOTE_NO_RECORD;
+    return version->generation < bundle_consensus_next_generation(&order)
+               ? BUNDLE_CONSENSUS_VOTE_TOO_OLD
+               : BUNDLE_CONSENSUS_VOTE_YES;
 }
 
 static bool acknowledge(struct simulation *simulation, size_t node,
-                        const struct bundle_order_version *version)
+                        const struct bundle_consensus_version *version)
 {
-    struct bundle_order_report *self = &simulation->machines[node].order.reports[node];
-    const enum bundle_order_vote answer = evaluate_offer(simulation, node, version);
+    struct bundle_consensus_report *self = &simulation->machines[node].order.reports[node];
+    const enum bundle_consensus_vote answer = evaluate_offer(simulation, node, version);
 
-    if (answer != BUNDLE_ORDER_VOTE_YES && answer != BUNDLE_ORDER_VOTE_DUPLICATE)
+    if (answer != BUNDLE_CONSENSUS_VOTE_YES && answer != BUNDLE_CONSENSUS_VOTE_DUPLICATE)
         return false;
-    self->acknowledged = *version;
+    self->last_vote = *version;
     self->lacks_vote_record = false;
     record_vote(simulation, node, version);
     return true;
@@ -715,31 +717,32 @@ static bool acknowledge(struct simulation *simulation, size_t node,
 
 static void try_rejoin(struct simulation *simulation, size_t node)
 {
-    struct bundle_order order = simulation->machines[node].order;
+    struct bundle_consensus order = simulation->machines[node].order;
 
     for (size_t i = 0; i < order.node_count; i++)
-        order.reports[i].knows_our_store_id |= simulation->rule == RULE_LOSS_UNNOTICED;
-    if (!bundle_order_may_resume_voting(&order))
+        order.reports[i].has_our_vote_record_id |= simulation->rule == RULE_LOSS_UNNOTICED;
+    if (!bundle_consensus_may_resume_voting(&order))
         return;
-    simulation->machines[node].order.reports[node].vote_floor = bundle_order_highest_seen(&order);
+    simulation->machines[node].order.reports[node].vote_generation_floor =
+        bundle_consensus_highest_generation(&order);
     simulation->machines[node].order.reports[node].lacks_vote_record = false;
     simulation->rejoined++;
 }
 
 /* Applies a commit, and checks that a majority acknowledged the version. */
 static void commit(struct simulation *simulation, size_t node,
-                   const struct bundle_order_version *version)
+                   const struct bundle_consensus_version *version)
 {
-    struct bundle_order_report *self = &simulation->machines[node].order.reports[node];
+    struct bundle_consensus_report *self = &simulation->machines[node].order.reports[node];
     const unsigned voters =
         simulation->votes[version->generation % GENERATIONS][version->digest[0] - 'a'];
 
-    if ((size_t)__builtin_popcount(voters) < bundle_order_majority_size(simulation->count))
+    if ((size_t)__builtin_popcount(voters) < bundle_consensus_majority_size(simulation->count))
         simulation->violation = "what no majority acknowledged is taken as current";
     if (version->generation > self->current.generation)
         self->current = *version;
-    if (version->generation > self->acknowledged.generation) {
-        self->acknowledged = *version;
+    if (version->generation > self->last_vote.generation) {
+        self->last_vote = *version;
         record_vote(simulation, node, version);
     }
     if (simulation->rule == RULE_COMMIT || simulation->rule == RULE_MAJORITY)
@@ -749,20 +752,20 @@ static void commit(struct simulation *simulation, size_t node,
 static void propose(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
-    struct bundle_order_version version = bundle_order_version_to_settle(&machine->order);
+    struct bundle_consensus_version version = bundle_consensus_version_to_reoffer(&machine->order);
 
-    if (!bundle_order_has_majority(&machine->order) || machine->is_trying)
+    if (!bundle_consensus_has_majority(&machine->order) || machine->is_trying)
         return;
     simulation->undecided += version.generation > 0;
     if (version.generation == 0) {
-        version.generation = bundle_order_next_generation(&machine->order);
+        version.generation = bundle_consensus_next_generation(&machine->order);
         version.digest[0] = (char)('a' + random_below(simulation, NODES * 2));
     }
-    bundle_order_begin_ballot(&machine->ballot, simulation->count, &version);
+    bundle_consensus_begin_ballot(&machine->ballot, simulation->count, &version);
     if (!acknowledge(simulation, node, &version))
         return;
     machine->is_trying = true;
-    bundle_order_record_vote(&machine->ballot, node, true);
+    bundle_consensus_record_vote(&machine->ballot, node, true);
     for (size_t to = 0; to < simulation->count; to++) {
         const struct message offer = {.kind = OFFER, .from = node, .to = to, .version = version};
         if (to != node)
@@ -775,13 +778,13 @@ static void handle_vote(struct simulation *simulation, const struct message *mes
     struct machine *machine = &simulation->machines[message->to];
 
     if (!machine->is_trying ||
-        !bundle_order_is_same_version(&machine->ballot.version, &message->version))
+        !bundle_consensus_is_same_version(&machine->ballot.version, &message->version))
         return;
-    bundle_order_record_vote(&machine->ballot, message->from, message->kind == ACKNOWLEDGEMENT);
-    if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_BALLOT_PENDING)
+    bundle_consensus_record_vote(&machine->ballot, message->from, message->kind == ACKNOWLEDGEMENT);
+    if (bundle_consensus_ballot_outcome(&machine->ballot) == BUNDLE_CONSENSUS_BALLOT_PENDING)
         return;
     machine->is_trying = false;
-    if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_BALLOT_LOST) {
+    if (bundle_consensus_ballot_outcome(&machine->ballot) == BUNDLE_CONSENSUS_BALLOT_LOST) {
         simulation->split++;
         return;
     }
@@ -804,7 +807,7 @@ static void handle_state(struct simulation *simulation, const struct message *me
     machine->last_numbers[message->from] = message->number;
     machine->disk_ids[message->from] = message->disk_id;
     machine->order.reports[message->from] = message->report;
-    machine->order.reports[message->from].knows_our_store_id =
+    machine->order.reports[message->from].has_our_vote_record_id =
         message->seen_disk_id == machine->disk_id;
     try_rejoin(simulation, message->to);
 }
@@ -859,7 +862,7 @@ static void broadcast_state(struct simulation *simulation, size_t node)
     const struct machine *machine = &simulation->machines[node];
     struct message state = {.kind = STATE, .from = node, .report = machine->order.reports[node]};
 
-    state.report.highest_seen_generation = bundle_order_highest_seen(&machine->order);
+    state.report.highest_seen_generation = bundle_consensus_highest_generation(&machine->order);
     for (state.to = 0; state.to < simulation->count; state.to++) {
         state.seen_disk_id = machine->disk_ids[state.to];
         if (state.to != node)
@@ -889,14 +892,14 @@ static bool may_wipe(const struct simulation *simulation, size_t node)
 
     for (size_t i = 0; i < simulation->count; i++)
         wiped_count += i != node && simulation->machines[i].order.reports[i].lacks_vote_record;
-    return wiped_count <= bundle_order_tolerated_failures(simulation->count);
+    return wiped_count <= bundle_consensus_tolerated_failures(simulation->count);
 }
 
 static void wipe(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
 
-    machine->order.reports[node] = (struct bundle_order_report){.lacks_vote_record = true};
+    machine->order.reports[node] = (struct bundle_consensus_report){.lacks_vote_record = true};
     machine->disk_id++;
     for (size_t generation = 0; generation < GENERATIONS; generation++)
         for (size_t i = 0; i < NODES * 2; i++)
@@ -936,7 +939,8 @@ static void simulate_step(struct simulation *simulation)
         deliver(simulation);
         break;
     }
-    const struct bundle_order_version current = bundle_order_current_version(&machine->order);
+    const struct bundle_consensus_version current =
+        bundle_consensus_current_version(&machine->order);
     if (current.generation > 0)
         commit(simulation, node, &current);
 }

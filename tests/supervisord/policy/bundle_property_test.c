@@ -26,7 +26,7 @@
  * Ticks with a stable majority within which a registry must run the current bundle; includes one
  * retry delay.
  */
-#define FOLLOW_TICKS (4 + BUNDLE_STEP_RETRY_NS / NS_PER_S)
+#define FOLLOW_TICKS (4 + BUNDLE_STEP_RETRY_DELAY_NS / NS_PER_S)
 #define TRIAL_TICKS  6 /* Ticks (of one second) until a failing bundle is detected. */
 #define VERSIONS     256
 #ifdef __SANITIZE_ADDRESS__
@@ -95,9 +95,9 @@ struct model {
     /* Network partition, one bit per node: only nodes on the same side can communicate. */
     unsigned partition;
     bool is_lossy;
-    struct bundle_order_version committed,
+    struct bundle_consensus_version committed,
         committed_two_ticks_ago; /* The committed version, now and two ticks ago. */
-    struct bundle_order_version committed_last_tick;
+    struct bundle_consensus_version committed_last_tick;
     unsigned committed_age;  /* Ticks since the committed version changed. */
     unsigned broken_bundles; /* Bitmask of the bundles with which a registry fails. */
     /* Ticks since the last step other than PASS, and rollbacks in that time. */
@@ -143,9 +143,9 @@ static void check_property(struct model *model, bool holds, const char *text)
         model->violation = text;
 }
 
-static struct bundle_order_report *disk(struct model *model, size_t node)
+static struct bundle_consensus_report *disk(struct model *model, size_t node)
 {
-    return &model->nodes[node].state.order.reports[node];
+    return &model->nodes[node].state.consensus.reports[node];
 }
 
 static struct monotime now_of(const struct model *model)
@@ -153,15 +153,15 @@ static struct monotime now_of(const struct model *model)
     return (struct monotime){(1000 + model->ticks) * NS_PER_S};
 }
 
-static void record_committed(struct model *model, const struct bundle_order_version *version)
+static void record_committed(struct model *model, const struct bundle_consensus_version *version)
 {
     if (version->generation == 0 || version->generation < model->committed.generation)
         return;
     check_property(model,
                    version->generation > model->committed.generation ||
-                       bundle_order_is_same_version(version, &model->committed),
+                       bundle_consensus_is_same_version(version, &model->committed),
                    "a generation has one bundle");
-    if (!bundle_order_is_same_version(version, &model->committed))
+    if (!bundle_consensus_is_same_version(version, &model->committed))
         model->committed_age = 0;
     model->committed = *version;
 }
@@ -174,11 +174,11 @@ static void record_committed(struct model *model, const struct bundle_order_vers
 static void update_committed(struct model *model)
 {
     for (size_t i = 0; i < NODES; i++) {
-        const struct bundle_order_version *version = &disk(model, i)->acknowledged;
+        const struct bundle_consensus_version *version = &disk(model, i)->last_vote;
         size_t votes = 0;
 
         for (size_t other = 0; other < NODES; other++)
-            votes += bundle_order_is_same_version(version, &disk(model, other)->acknowledged);
+            votes += bundle_consensus_is_same_version(version, &disk(model, other)->last_vote);
         if (votes > NODES / 2)
             record_committed(model, version);
         record_committed(model, &disk(model, i)->current);
@@ -195,7 +195,7 @@ static bool can_deliver(struct model *model, size_t from, size_t to)
 /* Each node's report reaches the others one tick later. */
 static void exchange_reports(struct model *model)
 {
-    struct bundle_order_report reports[NODES];
+    struct bundle_consensus_report reports[NODES];
 
     for (size_t i = 0; i < NODES; i++)
         reports[i] = *disk(model, i);
@@ -206,11 +206,11 @@ static void exchange_reports(struct model *model)
         for (size_t other = 0; other < NODES; other++) {
             if (other == i)
                 continue;
-            node->state.order.reports[other].is_reachable = can_deliver(model, other, i);
-            if (!node->state.order.reports[other].is_reachable)
+            node->state.consensus.reports[other].is_reachable = can_deliver(model, other, i);
+            if (!node->state.consensus.reports[other].is_reachable)
                 continue;
-            node->state.order.reports[other] = reports[other];
-            node->state.order.reports[other].is_reachable = true;
+            node->state.consensus.reports[other] = reports[other];
+            node->state.consensus.reports[other].is_reachable = true;
             reachable |= 1u << other;
         }
         node->stable_ticks = reachable == node->reachable ? node->stable_ticks + 1 : 0;
@@ -225,29 +225,30 @@ static void save_state(struct model *model, size_t node_index)
 }
 
 static void commit(struct model *model, size_t node_index,
-                   const struct bundle_order_version *version)
+                   const struct bundle_consensus_version *version)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
 
     if (version->generation <= state->own_report.current.generation)
         return;
     state->own_report.current = *version;
-    state->own_report.trial = bundle_order_is_same_version(&state->ballot.version, version)
+    state->own_report.trial = bundle_consensus_is_same_version(&state->ballot.version, version)
                                   ? state->proposed_trial
-                                  : bundle_trial_guess(&state->own_report, version);
-    if (version->generation > state->own_report.acknowledged.generation)
-        state->own_report.acknowledged = *version;
+                                  : bundle_trial_guess_state(&state->own_report, version);
+    if (version->generation > state->own_report.last_vote.generation)
+        state->own_report.last_vote = *version;
 }
 
-static bool vote(struct model *model, size_t node_index, const struct bundle_order_version *version)
+static bool vote(struct model *model, size_t node_index,
+                 const struct bundle_consensus_version *version)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
-    const enum bundle_order_vote answer = bundle_step_check_offer(state, version);
+    const enum bundle_consensus_vote answer = bundle_step_check_offer(state, version);
 
-    if (answer == BUNDLE_ORDER_VOTE_YES)
-        state->own_report.acknowledged = *version;
+    if (answer == BUNDLE_CONSENSUS_VOTE_YES)
+        state->own_report.last_vote = *version;
     save_state(model, node_index);
-    return answer == BUNDLE_ORDER_VOTE_YES || answer == BUNDLE_ORDER_VOTE_DUPLICATE;
+    return answer == BUNDLE_CONSENSUS_VOTE_YES || answer == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 }
 
 /* An offer or its reply may be lost; a vote already on disk stays there. */
@@ -255,52 +256,57 @@ static void send_offers(struct model *model, size_t node_index)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
 
-    state->is_offered = true;
-    bundle_order_record_vote(&state->ballot, node_index, true);
+    state->is_offer_sent = true;
+    bundle_consensus_record_vote(&state->ballot, node_index, true);
     for (size_t to = 0; to < NODES; to++) {
         if (to == node_index || !can_deliver(model, node_index, to))
             continue;
         const bool acknowledged = vote(model, to, &state->ballot.version);
         if (can_deliver(model, to, node_index))
-            bundle_order_record_vote(&state->ballot, to, acknowledged);
+            bundle_consensus_record_vote(&state->ballot, to, acknowledged);
     }
     /* Immediately, because the next offer may come within the same tick. */
-    if (bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_BALLOT_WON)
+    if (bundle_consensus_ballot_outcome(&state->ballot) == BUNDLE_CONSENSUS_BALLOT_WON)
         update_committed(model);
 }
 
 static void begin_attempt(struct model *model, size_t node_index,
-                          const struct bundle_order_version *version, enum bundle_trial_cause by)
+                          const struct bundle_consensus_version *version,
+                          enum bundle_trial_cause by)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
 
     if (version->generation >= VERSIONS)
         return;
     state->proposed_trial = bundle_trial_begin(&state->own_report, version, by);
-    model->coverage[CASE_BACK] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK;
-    model->coverage[CASE_NEITHER] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_BOTH_FAILED;
-    model->coverage[CASE_UNDECIDED] += bundle_order_undecided_version(&state->order).generation > 0;
-    bundle_order_begin_ballot(&state->ballot, NODES, version);
+    model->coverage[CASE_BACK] +=
+        state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+    model->coverage[CASE_NEITHER] +=
+        state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
+    model->coverage[CASE_UNDECIDED] +=
+        bundle_consensus_undecided_version(&state->consensus).generation > 0;
+    bundle_consensus_begin_ballot(&state->ballot, NODES, version);
     state->is_proposing = true;
-    state->is_offered = false;
-    state->deadline = monotime_add(now_of(model), NS_PER_S);
-    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_VOTE_YES)
-        state->own_report.acknowledged = *version;
+    state->is_offer_sent = false;
+    state->proposal_deadline = monotime_add(now_of(model), NS_PER_S);
+    if (bundle_step_check_offer(state, version) == BUNDLE_CONSENSUS_VOTE_YES)
+        state->own_report.last_vote = *version;
 }
 
 /* Simulates an operator's publish command, with the preconditions of bundle/publish. */
 static void publish(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
-    const struct bundle_order *order = &node->state.order;
-    struct bundle_order_version version = {bundle_order_next_generation(order), ""};
+    const struct bundle_consensus *order = &node->state.consensus;
+    struct bundle_consensus_version version = {bundle_consensus_next_generation(order), ""};
 
-    if (!node->publish_requested || node->state.is_proposing || !bundle_order_has_majority(order) ||
-        bundle_order_undecided_version(order).generation > 0)
+    if (!node->publish_requested || node->state.is_proposing ||
+        !bundle_consensus_has_majority(order) ||
+        bundle_consensus_undecided_version(order).generation > 0)
         return;
     node->publish_requested = false;
     memcpy(version.digest, node->files, sizeof(node->files));
-    begin_attempt(model, node_index, &version, BUNDLE_TRIAL_BY_PUBLISH);
+    begin_attempt(model, node_index, &version, BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH);
 }
 
 static bool is_broken(const struct model *model, const char *digest)
@@ -324,15 +330,15 @@ static struct bundle_step_inputs gather_inputs(const struct model *model, size_t
     const bool fails = is_broken(model, node->running);
 
     return (struct bundle_step_inputs){
-        .wait_expired = node->uptime_ticks >= WAIT_TICKS,
-        .has_voted_bundle = true,
+        .majority_wait_expired = node->uptime_ticks >= WAIT_TICKS,
+        .is_voted_bundle_stored = true,
         .auto_publish = true,
-        .should_run = is_active(model, node_index),
-        .running_digest = node->running,
-        .trial = {.is_known = true,
-                  .is_serving = node->running[0] != '\0' && !fails,
-                  .has_errors = fails,
-                  .is_down = fails,
+        .should_run_registry = is_active(model, node_index),
+        .running_bundle_digest = node->running,
+        .trial = {.is_registry_state_known = true,
+                  .has_become_ready = node->running[0] != '\0' && !fails,
+                  .has_probe_error = fails,
+                  .is_probe_down = fails,
                   .start_timeout_ns = 10 * NS_PER_S},
     };
 }
@@ -344,8 +350,8 @@ static void run_registry(struct model *model, size_t node_index)
 
     if (!is_active(model, node_index))
         memset(node->running, 0, sizeof(node->running));
-    else if (node->running[0] == '\0' && node->state.is_ready)
-        memcpy(node->running, node->state.active.digest, sizeof(node->running));
+    else if (node->running[0] == '\0' && node->state.is_active_version_known)
+        memcpy(node->running, node->state.active_version.digest, sizeof(node->running));
 }
 
 static void end_attempt(struct model *model, size_t node_index, bool has_won)
@@ -356,24 +362,25 @@ static void end_attempt(struct model *model, size_t node_index, bool has_won)
     if (has_won)
         commit(model, node_index, &state->ballot.version);
     state->is_proposing = false;
-    state->retry_at = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_NS);
+    state->retry_at = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
 }
 
 static void execute_step(struct model *model, size_t node_index, enum bundle_step step)
 {
     struct node *node = &model->nodes[node_index];
-    const struct bundle_order_version current = bundle_order_current_version(&node->state.order);
-    const struct bundle_order_version version = bundle_step_version_to_propose(&node->state);
+    const struct bundle_consensus_version current =
+        bundle_consensus_current_version(&node->state.consensus);
+    const struct bundle_consensus_version version = bundle_step_version_to_propose(&node->state);
 
     switch (step) {
-    case BUNDLE_STEP_SAVE:
+    case BUNDLE_STEP_SAVE_STATE:
         save_state(model, node_index);
         break;
-    case BUNDLE_STEP_OFFER:
+    case BUNDLE_STEP_SEND_OFFER:
         send_offers(model, node_index);
         break;
     case BUNDLE_STEP_COMMIT:
-    case BUNDLE_STEP_ABORT:
+    case BUNDLE_STEP_ABORT_PROPOSAL:
         end_attempt(model, node_index, step == BUNDLE_STEP_COMMIT);
         break;
     case BUNDLE_STEP_ADOPT_CURRENT:
@@ -382,15 +389,15 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
         break;
     case BUNDLE_STEP_PROPOSE:
         model->rollbacks += bundle_step_needs_rollback(&node->state);
-        begin_attempt(model, node_index, &version, BUNDLE_TRIAL_AUTOMATIC);
+        begin_attempt(model, node_index, &version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
         break;
-    case BUNDLE_STEP_RESTART:
+    case BUNDLE_STEP_RESTART_REGISTRY:
         model->coverage[CASE_RESTARTED]++;
-        node->state.restarted_version = node->state.active;
-        memcpy(node->running, node->state.active.digest, sizeof(node->running));
+        node->state.last_restart_version = node->state.active_version;
+        memcpy(node->running, node->state.active_version.digest, sizeof(node->running));
         break;
-    case BUNDLE_STEP_REPLY:         /* Votes are cast and saved synchronously in this model. */
-    case BUNDLE_STEP_RESUME_VOTING: /* This model loses no disks; see bundle_order_test. */
+    case BUNDLE_STEP_REPLY_TO_OFFER: /* Votes are cast and saved synchronously in this model. */
+    case BUNDLE_STEP_RESUME_VOTING:  /* This model loses no disks; see bundle_order_test. */
     case BUNDLE_STEP_NONE:
         break;
     }
@@ -399,46 +406,49 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
 static void evaluate_node(struct model *model, size_t node_index)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
-    enum bundle_step step = BUNDLE_STEP_SAVE;
+    enum bundle_step step = BUNDLE_STEP_SAVE_STATE;
     unsigned done = 0;
 
     publish(model, node_index);
     while (step != BUNDLE_STEP_NONE) {
         const struct bundle_step_inputs inputs = gather_inputs(model, node_index);
-        const bool was_ready = state->is_ready;
+        const bool was_ready = state->is_active_version_known;
 
         step = bundle_step_next(state, &inputs, done, now_of(model));
         check_property(model,
-                       was_ready || !state->is_confirmed ||
-                           bundle_order_undecided_version(&state->order).generation == 0,
+                       was_ready || !state->is_confirmed_by_majority ||
+                           bundle_consensus_undecided_version(&state->consensus).generation == 0,
                        "P5: a start is not confirmed while another bundle may be current");
         execute_step(model, node_index, step);
         /* Saving may be repeated; the other steps run once. */
-        done |= step == BUNDLE_STEP_SAVE ? 0 : 1u << step;
+        done |= step == BUNDLE_STEP_SAVE_STATE ? 0 : 1u << step;
     }
     run_registry(model, node_index);
-    model->coverage[!state->is_ready                ? CASE_WAITS
-                    : state->active.generation == 0 ? CASE_OWN_FILES
-                    : state->is_confirmed           ? CASE_CONFIRMED
-                                                    : CASE_UNCONFIRMED]++;
+    model->coverage[!state->is_active_version_known         ? CASE_WAITS
+                    : state->active_version.generation == 0 ? CASE_OWN_FILES
+                    : state->is_confirmed_by_majority       ? CASE_CONFIRMED
+                                                            : CASE_UNCONFIRMED]++;
     model->coverage[CASE_RETURNED] +=
-        bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
+        bundle_trial_state(&state->own_report) == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
 }
 
 static void check_node(struct model *model, size_t node_index)
 {
     const struct node *node = &model->nodes[node_index];
     const struct bundle_step_state *state = &node->state;
-    const bool has_majority = bundle_order_has_majority(&state->order);
+    const bool has_majority = bundle_consensus_has_majority(&state->consensus);
 
-    if (!node->is_up || !state->is_ready)
+    if (!node->is_up || !state->is_active_version_known)
         return;
-    if (state->is_confirmed && has_majority && node->stable_ticks > 1 && !model->is_lossy)
-        check_property(model, state->active.generation >= model->committed_two_ticks_ago.generation,
-                       "P5: what a majority confirms is what is current");
+    if (state->is_confirmed_by_majority && has_majority && node->stable_ticks > 1 &&
+        !model->is_lossy)
+        check_property(
+            model, state->active_version.generation >= model->committed_two_ticks_ago.generation,
+            "P5: what a majority confirms is what is current");
     if (has_majority && node->stable_ticks >= FOLLOW_TICKS &&
         model->committed_age >= FOLLOW_TICKS && !model->is_lossy)
-        check_property(model, bundle_order_is_same_version(&state->active, &model->committed),
+        check_property(model,
+                       bundle_consensus_is_same_version(&state->active_version, &model->committed),
                        "P5: with a majority a registry runs with the current bundle");
     if (has_majority && node->stable_ticks >= FOLLOW_TICKS &&
         model->committed_age >= FOLLOW_TICKS + TRIAL_TICKS &&
@@ -474,17 +484,17 @@ static void tick(struct model *model)
 static void start_node(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
-    struct bundle_order_report own = *disk(model, node_index);
+    struct bundle_consensus_report own = *disk(model, node_index);
 
     if (node->is_up)
         return;
-    own.is_reachable = own.has_files = true;
+    own.is_reachable = own.has_config_files = true;
     memset(&node->state, 0, sizeof(node->state));
-    node->state.order.node_count = NODES;
-    node->state.order.self_index = node_index;
+    node->state.consensus.node_count = NODES;
+    node->state.consensus.self_index = node_index;
     for (size_t other = 0; other < NODES; other++)
-        node->state.order.reports[other].has_files = true;
-    node->state.order.reports[node_index] = node->state.own_report = own;
+        node->state.consensus.reports[other].has_config_files = true;
+    node->state.consensus.reports[node_index] = node->state.own_report = own;
     memset(node->running, 0, sizeof(node->running));
     node->is_up = true;
     node->publish_requested = false;

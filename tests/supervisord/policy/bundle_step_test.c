@@ -20,25 +20,26 @@ static const struct monotime now = {100 * NS_PER_S};
 struct fixture {
     struct bundle_step_state state;
     struct bundle_step_inputs inputs;
-    struct bundle_order_report *own, *second, *third;
+    struct bundle_consensus_report *own, *second, *third;
     unsigned done;
 };
 
 static struct fixture make_fixture(void)
 {
-    struct fixture fixture = {
-        .inputs = {.has_voted_bundle = true, .auto_publish = true, .should_run = true}};
-    struct bundle_order *order = &fixture.state.order;
+    struct fixture fixture = {.inputs = {.is_voted_bundle_stored = true,
+                                         .auto_publish = true,
+                                         .should_run_registry = true}};
+    struct bundle_consensus *order = &fixture.state.consensus;
 
     order->node_count = 3;
     for (size_t i = 0; i < 3; i++)
-        order->reports[i] = (struct bundle_order_report){.is_reachable = true,
-                                                         .has_files = true,
-                                                         .acknowledged = {1, "a"},
-                                                         .current = {1, "a"},
-                                                         .files_digest = "a"};
+        order->reports[i] = (struct bundle_consensus_report){.is_reachable = true,
+                                                             .has_config_files = true,
+                                                             .last_vote = {1, "a"},
+                                                             .current = {1, "a"},
+                                                             .files_digest = "a"};
     fixture.state.own_report = order->reports[0];
-    fixture.inputs.running_digest = "a";
+    fixture.inputs.running_bundle_digest = "a";
     return fixture;
 }
 
@@ -49,7 +50,7 @@ static void change_nothing(struct fixture *fixture)
 
 static void cast_vote(struct fixture *fixture)
 {
-    fixture->state.own_report.acknowledged = (struct bundle_order_version){2, "b"};
+    fixture->state.own_report.last_vote = (struct bundle_consensus_version){2, "b"};
 }
 
 static void vote_while_saving(struct fixture *fixture)
@@ -60,79 +61,79 @@ static void vote_while_saving(struct fixture *fixture)
 
 static void disk_error_before_retry(struct fixture *fixture)
 {
-    fixture->state.is_disk_broken = true;
+    fixture->state.has_save_failed = true;
     fixture->state.retry_at = monotime_add(now, 1);
 }
 
 static void disk_error_retry_due(struct fixture *fixture)
 {
-    fixture->state.is_disk_broken = true;
+    fixture->state.has_save_failed = true;
     fixture->state.retry_at = now;
 }
 
 static void have_offer(struct fixture *fixture)
 {
-    fixture->state.offer = (struct bundle_order_version){1, "a"};
+    fixture->state.pending_offer = (struct bundle_consensus_version){1, "a"};
 }
 
 static void have_offer_while_saving(struct fixture *fixture)
 {
     vote_while_saving(fixture);
-    fixture->state.offer = fixture->state.own_report.acknowledged;
+    fixture->state.pending_offer = fixture->state.own_report.last_vote;
 }
 
 static void have_unacknowledged_offer(struct fixture *fixture)
 {
-    fixture->state.offer = (struct bundle_order_version){2, "b"};
+    fixture->state.pending_offer = (struct bundle_consensus_version){2, "b"};
 }
 
 static void begin_ballot(struct fixture *fixture)
 {
     struct bundle_step_state *state = &fixture->state;
-    const struct bundle_order_version version = {2, "b"};
+    const struct bundle_consensus_version version = {2, "b"};
 
-    state->own_report.acknowledged = fixture->own->acknowledged = version;
+    state->own_report.last_vote = fixture->own->last_vote = version;
     state->is_proposing = true;
-    state->deadline = monotime_add(now, 1);
-    bundle_order_begin_ballot(&state->ballot, 3, &version);
+    state->proposal_deadline = monotime_add(now, 1);
+    bundle_consensus_begin_ballot(&state->ballot, 3, &version);
 }
 
 static void ballot_offered(struct fixture *fixture)
 {
     begin_ballot(fixture);
-    fixture->state.is_offered = true;
-    bundle_order_record_vote(&fixture->state.ballot, 0, true);
+    fixture->state.is_offer_sent = true;
+    bundle_consensus_record_vote(&fixture->state.ballot, 0, true);
 }
 
 static void ballot_won(struct fixture *fixture)
 {
     ballot_offered(fixture);
-    bundle_order_record_vote(&fixture->state.ballot, 2, true);
+    bundle_consensus_record_vote(&fixture->state.ballot, 2, true);
 }
 
 static void ballot_lost(struct fixture *fixture)
 {
     ballot_offered(fixture);
-    bundle_order_record_vote(&fixture->state.ballot, 1, false);
-    bundle_order_record_vote(&fixture->state.ballot, 2, false);
+    bundle_consensus_record_vote(&fixture->state.ballot, 1, false);
+    bundle_consensus_record_vote(&fixture->state.ballot, 2, false);
 }
 
 static void ballot_timed_out(struct fixture *fixture)
 {
     ballot_offered(fixture);
-    fixture->state.deadline = now;
+    fixture->state.proposal_deadline = now;
 }
 
 static void own_vote_lost(struct fixture *fixture)
 {
     begin_ballot(fixture);
-    fixture->state.own_report.acknowledged = fixture->own->acknowledged =
-        (struct bundle_order_version){1, "a"};
+    fixture->state.own_report.last_vote = fixture->own->last_vote =
+        (struct bundle_consensus_version){1, "a"};
 }
 
 static void peer_has_newer_version(struct fixture *fixture)
 {
-    fixture->third->current = (struct bundle_order_version){2, "b"};
+    fixture->third->current = (struct bundle_consensus_version){2, "b"};
 }
 
 static void newer_version_already_followed(struct fixture *fixture)
@@ -144,32 +145,32 @@ static void newer_version_already_followed(struct fixture *fixture)
 static void vote_record_lost(struct fixture *fixture)
 {
     fixture->own->lacks_vote_record = fixture->state.own_report.lacks_vote_record = true;
-    fixture->second->knows_our_store_id = fixture->third->knows_our_store_id = true;
+    fixture->second->has_our_vote_record_id = fixture->third->has_our_vote_record_id = true;
 }
 
 static void vote_record_lost_unnoticed(struct fixture *fixture)
 {
     vote_record_lost(fixture);
-    fixture->third->knows_our_store_id = false;
+    fixture->third->has_our_vote_record_id = false;
 }
 
 static void undecided_with_peer_down(struct fixture *fixture)
 {
-    fixture->own->acknowledged = fixture->state.own_report.acknowledged =
-        (struct bundle_order_version){2, "b"};
+    fixture->own->last_vote = fixture->state.own_report.last_vote =
+        (struct bundle_consensus_version){2, "b"};
     fixture->third->is_reachable = false;
 }
 
 static void undecided_without_bundle_data(struct fixture *fixture)
 {
     undecided_with_peer_down(fixture);
-    fixture->inputs.has_voted_bundle = false;
+    fixture->inputs.is_voted_bundle_stored = false;
 }
 
 static void new_files_everywhere(struct fixture *fixture)
 {
     for (size_t i = 0; i < 3; i++)
-        memcpy(fixture->state.order.reports[i].files_digest, "b", 2);
+        memcpy(fixture->state.consensus.reports[i].files_digest, "b", 2);
 }
 
 static void new_files_not_settled(struct fixture *fixture)
@@ -181,7 +182,7 @@ static void new_files_not_settled(struct fixture *fixture)
 static void new_files_other_publisher(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->state.order.self_index = 1;
+    fixture->state.consensus.self_index = 1;
 }
 
 static void new_files_auto_publish_off(struct fixture *fixture)
@@ -193,8 +194,8 @@ static void new_files_auto_publish_off(struct fixture *fixture)
 static void new_files_already_replaced(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    memcpy(fixture->state.own_report.replaced_files_digest, "b", 2);
-    memcpy(fixture->own->replaced_files_digest, "b", 2);
+    memcpy(fixture->state.own_report.superseded_files_digest, "b", 2);
+    memcpy(fixture->own->superseded_files_digest, "b", 2);
 }
 
 static void new_files_invalid(struct fixture *fixture)
@@ -211,7 +212,7 @@ static void new_files_while_paused(struct fixture *fixture)
 
 static void outdated_registry(struct fixture *fixture)
 {
-    fixture->inputs.running_digest = "0";
+    fixture->inputs.running_bundle_digest = "0";
 }
 
 static void outdated_registry_while_paused(struct fixture *fixture)
@@ -229,31 +230,31 @@ static void outdated_registry_before_turn(struct fixture *fixture)
 static void outdated_registry_already_restarted(struct fixture *fixture)
 {
     outdated_registry(fixture);
-    fixture->state.restarted_version = (struct bundle_order_version){1, "a"};
+    fixture->state.last_restart_version = (struct bundle_consensus_version){1, "a"};
 }
 
 static void outdated_registry_without_quorum(struct fixture *fixture)
 {
     outdated_registry(fixture);
     fixture->second->is_reachable = fixture->third->is_reachable = false;
-    fixture->inputs.wait_expired = true;
+    fixture->inputs.majority_wait_expired = true;
 }
 
 /* Generation 2 ("b") runs and is on trial; "a" is the rollback target. */
 static void trial_running(struct fixture *fixture)
 {
-    const struct bundle_order_trial trial = {2, BUNDLE_ORDER_TRIAL_NEW, {1, "a"}, ""};
+    const struct bundle_consensus_trial trial = {2, BUNDLE_CONSENSUS_TRIAL_NEW, {1, "a"}, ""};
 
     for (size_t i = 0; i < 3; i++) {
-        struct bundle_order_report *report = &fixture->state.order.reports[i];
+        struct bundle_consensus_report *report = &fixture->state.consensus.reports[i];
 
-        report->acknowledged = report->current = (struct bundle_order_version){2, "b"};
+        report->last_vote = report->current = (struct bundle_consensus_version){2, "b"};
         report->trial = trial;
         memcpy(report->files_digest, "b", 2);
     }
     fixture->state.own_report = *fixture->own;
-    fixture->inputs.running_digest = "b";
-    fixture->inputs.trial.is_known = true;
+    fixture->inputs.running_bundle_digest = "b";
+    fixture->inputs.trial.is_registry_state_known = true;
     fixture->inputs.trial.start_timeout_ns = NS_PER_S;
 }
 
@@ -269,7 +270,7 @@ static void trial_failing(struct fixture *fixture)
 static void trial_passed(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->inputs.trial.is_serving = true;
+    fixture->inputs.trial.has_become_ready = true;
 }
 
 static void trial_failing_while_paused(struct fixture *fixture)
@@ -281,43 +282,44 @@ static void trial_failing_while_paused(struct fixture *fixture)
 static void trial_failing_without_quorum(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->inputs.wait_expired = true;
+    fixture->inputs.majority_wait_expired = true;
     fixture->second->is_reachable = fixture->third->is_reachable = false;
 }
 
 static void trial_on_other_node(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->inputs.should_run = false;
+    fixture->inputs.should_run_registry = false;
 }
 
 static void trial_without_launcher(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->inputs.trial.is_known = false;
+    fixture->inputs.trial.is_registry_state_known = false;
 }
 
 static void trial_passed_on_peer(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->third->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
-    fixture->done = 1u << BUNDLE_STEP_SAVE;
+    fixture->third->trial.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
+    fixture->done = 1u << BUNDLE_STEP_SAVE_STATE;
 }
 
 /* This node's turn to restart comes only after the first node's trial period. */
 static void trial_before_turn(struct fixture *fixture)
 {
     trial_running(fixture);
-    fixture->inputs.running_digest = "a";
+    fixture->inputs.running_bundle_digest = "a";
     fixture->inputs.restart_delay_ns = 1;
-    fixture->state.restart_version = (struct bundle_order_version){2, "b"};
+    fixture->state.pending_restart_version = (struct bundle_consensus_version){2, "b"};
     fixture->state.restart_due_since = monotime_add(now, -1);
 }
 
 /* All nodes have the files that failed their trial, and "a" has been restored. */
 static void new_files_failed_trial(struct fixture *fixture)
 {
-    const struct bundle_order_trial trial = {1, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {9, "b"}, ""};
+    const struct bundle_consensus_trial trial = {
+        1, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK, {9, "b"}, ""};
 
     new_files_everywhere(fixture);
     fixture->own->trial = fixture->state.own_report.trial = trial;
@@ -331,19 +333,19 @@ static void test_next_step_for_each_state(void **state)
         const char *wait_reason; /* Substring of the reason for waiting; NULL if there is none. */
     } rows[] = {
         {change_nothing, BUNDLE_STEP_NONE, NULL},
-        {cast_vote, BUNDLE_STEP_SAVE, NULL},
+        {cast_vote, BUNDLE_STEP_SAVE_STATE, NULL},
         {vote_while_saving, BUNDLE_STEP_NONE, NULL},
         {disk_error_before_retry, BUNDLE_STEP_NONE, NULL},
-        {disk_error_retry_due, BUNDLE_STEP_SAVE, NULL},
-        {have_offer, BUNDLE_STEP_REPLY, NULL},
+        {disk_error_retry_due, BUNDLE_STEP_SAVE_STATE, NULL},
+        {have_offer, BUNDLE_STEP_REPLY_TO_OFFER, NULL},
         {have_offer_while_saving, BUNDLE_STEP_NONE, NULL},
-        {have_unacknowledged_offer, BUNDLE_STEP_REPLY, NULL},
-        {begin_ballot, BUNDLE_STEP_OFFER, NULL},
+        {have_unacknowledged_offer, BUNDLE_STEP_REPLY_TO_OFFER, NULL},
+        {begin_ballot, BUNDLE_STEP_SEND_OFFER, NULL},
         {ballot_offered, BUNDLE_STEP_NONE, NULL},
         {ballot_won, BUNDLE_STEP_COMMIT, NULL},
-        {ballot_lost, BUNDLE_STEP_ABORT, NULL},
-        {ballot_timed_out, BUNDLE_STEP_ABORT, NULL},
-        {own_vote_lost, BUNDLE_STEP_ABORT, NULL},
+        {ballot_lost, BUNDLE_STEP_ABORT_PROPOSAL, NULL},
+        {ballot_timed_out, BUNDLE_STEP_ABORT_PROPOSAL, NULL},
+        {own_vote_lost, BUNDLE_STEP_ABORT_PROPOSAL, NULL},
         {peer_has_newer_version, BUNDLE_STEP_ADOPT_CURRENT, NULL},
         {newer_version_already_followed, BUNDLE_STEP_NONE, NULL},
         {vote_record_lost, BUNDLE_STEP_RESUME_VOTING, NULL},
@@ -357,14 +359,14 @@ static void test_next_step_for_each_state(void **state)
         {new_files_already_replaced, BUNDLE_STEP_NONE, "was published later"},
         {new_files_invalid, BUNDLE_STEP_NONE, "cannot be understood"},
         {new_files_while_paused, BUNDLE_STEP_NONE, "published after the pause"},
-        {outdated_registry, BUNDLE_STEP_RESTART, NULL},
+        {outdated_registry, BUNDLE_STEP_RESTART_REGISTRY, NULL},
         {outdated_registry_while_paused, BUNDLE_STEP_NONE, "restarted after the pause"},
         {outdated_registry_before_turn, BUNDLE_STEP_NONE, "this node's turn"},
         {outdated_registry_already_restarted, BUNDLE_STEP_NONE, NULL},
         {outdated_registry_without_quorum, BUNDLE_STEP_NONE, NULL},
         {trial_running, BUNDLE_STEP_NONE, NULL},
         {trial_failing, BUNDLE_STEP_PROPOSE, NULL},
-        {trial_passed, BUNDLE_STEP_SAVE, NULL},
+        {trial_passed, BUNDLE_STEP_SAVE_STATE, NULL},
         {trial_failing_while_paused, BUNDLE_STEP_NONE, "comes back after the pause"},
         {trial_failing_without_quorum, BUNDLE_STEP_NONE, "once a majority agrees"},
         {trial_on_other_node, BUNDLE_STEP_NONE, NULL},
@@ -377,7 +379,7 @@ static void test_next_step_for_each_state(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct fixture fixture = make_fixture();
-        struct bundle_order_report *reports = fixture.state.order.reports;
+        struct bundle_consensus_report *reports = fixture.state.consensus.reports;
 
         fixture.own = &reports[0];
         fixture.second = &reports[1];
@@ -399,19 +401,19 @@ static void test_next_step_for_each_state(void **state)
 static void test_start_waits_for_quorum_then_falls_back(void **state)
 {
     struct fixture fixture = make_fixture();
-    struct bundle_order_report *reports = fixture.state.order.reports;
+    struct bundle_consensus_report *reports = fixture.state.consensus.reports;
 
     (void)state;
     reports[1].is_reachable = reports[2].is_reachable = false;
     (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
-    assert_false(fixture.state.is_ready);
-    fixture.inputs.wait_expired = true;
+    assert_false(fixture.state.is_active_version_known);
+    fixture.inputs.majority_wait_expired = true;
     (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
-    assert_true(fixture.state.is_ready && !fixture.state.is_confirmed);
-    assert_int_equal(fixture.state.active.generation, 1);
+    assert_true(fixture.state.is_active_version_known && !fixture.state.is_confirmed_by_majority);
+    assert_int_equal(fixture.state.active_version.generation, 1);
     reports[1].is_reachable = true;
     (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
-    assert_true(fixture.state.is_confirmed);
+    assert_true(fixture.state.is_confirmed_by_majority);
 }
 
 /* A bundle that was already failing when it was replaced is not a rollback target. */
@@ -421,13 +423,13 @@ static void test_failing_bundle_is_no_rollback_target(void **state)
     for (int is_down = 0; is_down < 2; is_down++) {
         struct fixture fixture = make_fixture();
 
-        fixture.own = &fixture.state.order.reports[0];
+        fixture.own = &fixture.state.consensus.reports[0];
         trial_running(&fixture);
-        fixture.inputs.running_digest = "a";
-        fixture.inputs.trial.is_down = is_down != 0;
+        fixture.inputs.running_bundle_digest = "a";
+        fixture.inputs.trial.is_probe_down = is_down != 0;
         (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
         assert_int_equal(fixture.state.own_report.trial.state,
-                         is_down ? BUNDLE_ORDER_TRIAL_ACCEPTED : BUNDLE_ORDER_TRIAL_NEW);
+                         is_down ? BUNDLE_CONSENSUS_TRIAL_ACCEPTED : BUNDLE_CONSENSUS_TRIAL_NEW);
     }
 }
 
@@ -437,11 +439,11 @@ static void test_rollback_publishes_previous_bundle(void **state)
     struct fixture fixture = make_fixture();
 
     (void)state;
-    fixture.own = &fixture.state.order.reports[0];
+    fixture.own = &fixture.state.consensus.reports[0];
     trial_failing(&fixture);
     assert_int_equal(bundle_step_next(&fixture.state, &fixture.inputs, 0, now),
                      BUNDLE_STEP_PROPOSE);
-    const struct bundle_order_version version = bundle_step_version_to_propose(&fixture.state);
+    const struct bundle_consensus_version version = bundle_step_version_to_propose(&fixture.state);
     assert_int_equal(version.generation, 3);
     assert_string_equal(version.digest, "a");
 }

@@ -15,20 +15,20 @@
 #include "base/macro.h"
 #include "supervisord/policy/bundle_trial.h"
 
-#define NONE         BUNDLE_ORDER_TRIAL_NONE
-#define NEW          BUNDLE_ORDER_TRIAL_NEW
-#define BACK         BUNDLE_ORDER_TRIAL_ROLLBACK
-#define RETURNED     BUNDLE_ORDER_TRIAL_ROLLED_BACK
-#define NEITHER      BUNDLE_ORDER_TRIAL_BOTH_FAILED
-#define STAYS        BUNDLE_ORDER_TRIAL_ACCEPTED
-#define BY_AUTOMATIC BUNDLE_TRIAL_AUTOMATIC
-#define BY_PUBLISH   BUNDLE_TRIAL_BY_PUBLISH
-#define BY_ROLLBACK  BUNDLE_TRIAL_BY_ROLLBACK
+#define NONE         BUNDLE_CONSENSUS_TRIAL_NONE
+#define NEW          BUNDLE_CONSENSUS_TRIAL_NEW
+#define BACK         BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK
+#define RETURNED     BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK
+#define NEITHER      BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED
+#define STAYS        BUNDLE_CONSENSUS_TRIAL_ACCEPTED
+#define BY_AUTOMATIC BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH
+#define BY_PUBLISH   BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH
+#define BY_ROLLBACK  BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK
 
 /* Generation 5 ("b") is current, and the `other` bundle of its trial is "a". */
-static struct bundle_order_report make_report(enum bundle_order_trial_state state)
+static struct bundle_consensus_report make_report(enum bundle_consensus_trial_state state)
 {
-    return (struct bundle_order_report){
+    return (struct bundle_consensus_report){
         .is_reachable = true,
         .current = {5, "b"},
         .trial = {
@@ -38,10 +38,10 @@ static struct bundle_order_report make_report(enum bundle_order_trial_state stat
 static void test_initial_trial_state_and_rollback_target(void **state)
 {
     static const struct {
-        enum bundle_order_trial_state previous;
+        enum bundle_consensus_trial_state previous;
         enum bundle_trial_cause by;
         const char *next;
-        enum bundle_order_trial_state state;
+        enum bundle_consensus_trial_state state;
         const char *other; /* Expected rollback target; "" means none. */
     } rows[] = {
         {NONE, BY_AUTOMATIC, "c", NEW, "b"},
@@ -67,11 +67,11 @@ static void test_initial_trial_state_and_rollback_target(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order_report report = make_report(rows[i].previous);
-        struct bundle_order_version next = {6, ""};
+        const struct bundle_consensus_report report = make_report(rows[i].previous);
+        struct bundle_consensus_version next = {6, ""};
 
         snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
-        const struct bundle_order_trial trial = bundle_trial_begin(&report, &next, rows[i].by);
+        const struct bundle_consensus_trial trial = bundle_trial_begin(&report, &next, rows[i].by);
         if (trial.generation != 6 || trial.state != rows[i].state ||
             strcmp(trial.other_version.digest, rows[i].other) != 0)
             fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other_version.digest);
@@ -82,8 +82,8 @@ static void test_initial_trial_state_and_rollback_target(void **state)
 /* The first bundle has no rollback target, and a trial of another generation is ignored. */
 static void test_no_trial_for_first_or_other_generation(void **state)
 {
-    struct bundle_order_report report = {.current = {0, ""}};
-    const struct bundle_order_version next = {1, "a"};
+    struct bundle_consensus_report report = {.current = {0, ""}};
+    const struct bundle_consensus_version next = {1, "a"};
 
     (void)state;
     assert_int_equal(bundle_trial_begin(&report, &next, BY_AUTOMATIC).state, STAYS);
@@ -93,7 +93,7 @@ static void test_no_trial_for_first_or_other_generation(void **state)
     assert_int_equal(bundle_trial_state(&report), NONE);
     report.trial.generation = 5;
     report.trial.state =
-        BUNDLE_ORDER_TRIAL_STATE_COUNT; /* An unknown state from a newer version. */
+        BUNDLE_CONSENSUS_TRIAL_STATE_COUNT; /* An unknown state from a newer version. */
     assert_int_equal(bundle_trial_state(&report), NONE);
 }
 
@@ -104,9 +104,9 @@ static void test_no_trial_for_first_or_other_generation(void **state)
 static void test_infers_trial_only_for_new_bundle(void **state)
 {
     static const struct {
-        enum bundle_order_trial_state previous;
+        enum bundle_consensus_trial_state previous;
         const char *next;
-        enum bundle_order_trial_state state;
+        enum bundle_consensus_trial_state state;
         const char *other;
     } rows[] = {
         {STAYS, "c", NEW, "b"},    {NEW, "c", NEW, "a"},  {NEW, "a", NONE, ""},
@@ -115,11 +115,11 @@ static void test_infers_trial_only_for_new_bundle(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_order_report report = make_report(rows[i].previous);
-        struct bundle_order_version next = {6, ""};
+        const struct bundle_consensus_report report = make_report(rows[i].previous);
+        struct bundle_consensus_version next = {6, ""};
 
         snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
-        const struct bundle_order_trial trial = bundle_trial_guess(&report, &next);
+        const struct bundle_consensus_trial trial = bundle_trial_guess_state(&report, &next);
         if (trial.generation != 6 || trial.state != rows[i].state ||
             strcmp(trial.other_version.digest, rows[i].other) != 0)
             fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other_version.digest);
@@ -133,20 +133,20 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     static const struct {
         const char *name;
         struct bundle_trial_inputs inputs;
-        int64_t fails_ns;                    /* When the trial fails; -1 means never. */
-        enum bundle_order_trial_state state; /* Final state, starting from NEW. */
+        int64_t fails_ns;                        /* When the trial fails; -1 means never. */
+        enum bundle_consensus_trial_state state; /* Final state, starting from NEW. */
     } rows[] = {
-        {"serves", {.is_serving = true}, -1, STAYS},
-        {"silent", {.is_down = true}, 10 * S, NEW},
-        {"answers errors", {.has_errors = true}, 5 * S, NEW},
+        {"serves", {.has_become_ready = true}, -1, STAYS},
+        {"silent", {.is_probe_down = true}, 10 * S, NEW},
+        {"answers errors", {.has_probe_error = true}, 5 * S, NEW},
         {"crashes", {.is_crashing = true, .start_count = 1}, 2 * S, NEW},
         {"crashed before", {.is_crashing = true}, 10 * S, NEW},
-        {"cannot be told", {.is_unproven = true}, -1, STAYS},
+        {"cannot be told", {.is_probe_inconclusive = true}, -1, STAYS},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct bundle_order_report own = make_report(NEW);
+        struct bundle_consensus_report own = make_report(NEW);
         struct bundle_trial_inputs inputs = rows[i].inputs;
         struct bundle_trial_watch watch = {.started_at = {0}};
 
@@ -171,19 +171,19 @@ static void test_trial_failure_deadline_per_symptom(void **state)
  */
 static void test_error_timer_resets_and_rollback_completes(void **state)
 {
-    struct bundle_order_report own = make_report(BACK);
-    struct bundle_trial_inputs inputs = {.has_errors = true, .start_timeout_ns = 60 * S};
+    struct bundle_consensus_report own = make_report(BACK);
+    struct bundle_trial_inputs inputs = {.has_probe_error = true, .start_timeout_ns = 60 * S};
     struct bundle_trial_watch watch = {.started_at = {0}};
 
     (void)state;
     assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){100 * S}));
-    inputs.has_errors = false;
+    inputs.has_probe_error = false;
     assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){104 * S}));
-    inputs.has_errors = true;
+    inputs.has_probe_error = true;
     assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){105 * S}));
     assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){109 * S}));
     assert_true(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){110 * S}));
-    inputs.is_serving = true;
+    inputs.has_become_ready = true;
     assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){111 * S}));
     assert_int_equal(own.trial.state, RETURNED);
     assert_true(bundle_trial_has_failed(&own, "a"));
@@ -193,8 +193,8 @@ static void test_error_timer_resets_and_rollback_completes(void **state)
 /* The most advanced trial state is adopted from reachable nodes with the same bundle. */
 static void test_adopts_trial_state_from_peers(void **state)
 {
-    struct bundle_order order = {.node_count = 4, .self_index = 0};
-    struct bundle_order_report own = make_report(NEW);
+    struct bundle_consensus order = {.node_count = 4, .self_index = 0};
+    struct bundle_consensus_report own = make_report(NEW);
 
     (void)state;
     for (size_t i = 0; i < 4; i++)
@@ -206,20 +206,20 @@ static void test_adopts_trial_state_from_peers(void **state)
     order.reports[2].current.digest[0] = 'x';
     /* A node without trial support. */
     memset(&order.reports[3].trial, 0, sizeof(order.reports[3].trial));
-    bundle_trial_merge(&order, &own);
+    bundle_trial_merge_peer_reports(&order, &own);
     assert_int_equal(own.trial.state, NEW);
     order.reports[1].is_reachable = true;
     order.reports[1].trial.state = NEW;
     /* This node was down while generation 4 was current. */
     order.reports[1].trial.other_version.generation = 3;
-    bundle_trial_merge(&order, &own);
+    bundle_trial_merge_peer_reports(&order, &own);
     assert_int_equal(own.trial.other_version.generation, 4);
     own.trial.other_version.generation = 3;
     order.reports[1].trial.other_version.generation = 4;
-    bundle_trial_merge(&order, &own);
+    bundle_trial_merge_peer_reports(&order, &own);
     assert_int_equal(own.trial.other_version.generation, 4);
     order.reports[1].trial.state = STAYS;
-    bundle_trial_merge(&order, &own);
+    bundle_trial_merge_peer_reports(&order, &own);
     assert_int_equal(own.trial.state, STAYS);
 }
 

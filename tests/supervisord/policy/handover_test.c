@@ -43,7 +43,7 @@ static enum handover_phase step_at(struct handover *handover, const struct hando
 
 static int64_t next_deadline(const struct handover *handover, int64_t after_ns)
 {
-    return handover_next_check(handover, (struct monotime){START_NS + after_ns}).ns - START_NS;
+    return handover_next_check_time(handover, (struct monotime){START_NS + after_ns}).ns - START_NS;
 }
 
 static void runs_through_phases_in_order(void **unused)
@@ -53,22 +53,22 @@ static void runs_through_phases_in_order(void **unused)
 
     (void)unused;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 2); /* The eligible peer with the highest priority. */
+    assert_int_equal(handover.successor_node, 2); /* The eligible peer with the highest priority. */
     inputs.peers[1].is_ready = true;
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS - 1),
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS - 1),
                      HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_DELAY_NS - 1),
-                     HANDOVER_ANNOUNCE_DELAY_NS);
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
+    assert_int_equal(next_deadline(&handover, HANDOVER_SUCCESSOR_NOTICE_NS - 1),
+                     HANDOVER_SUCCESSOR_NOTICE_NS);
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS), HANDOVER_RELEASING);
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
     inputs.is_active = false;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_VERIFYING);
-    inputs.is_other_active = true;
+    inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S),
                      HANDOVER_DRAINING); /* There is no read probe to verify with. */
     assert_false(handover.is_verified);
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_DRAINING);
-    inputs.is_drained = true;
+    inputs.are_registries_stopped = true;
     assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_DONE);
     assert_false(handover_is_in_progress(&handover));
     assert_int_equal(next_deadline(&handover, 3 * NS_PER_S), MONOTIME_NEVER.ns - START_NS);
@@ -81,7 +81,7 @@ static void requested_successor_has_no_fallback(void **unused)
 
     (void)unused;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 0);
+    assert_int_equal(handover.successor_node, 0);
     inputs.peers[0].can_take_over = false;
     assert_int_equal(step_at(&handover, &inputs, 1), HANDOVER_FAILED);
     assert_int_equal(handover_choose_successor(&inputs, 0), -1);
@@ -99,8 +99,8 @@ static void unfit_successor_is_replaced_while_preparing(void **unused)
     inputs.peers[1].can_take_over = false;
     inputs.peers[0].is_ready = true;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 0);
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_ANNOUNCE_DELAY_NS),
+    assert_int_equal(handover.successor_node, 0);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_SUCCESSOR_NOTICE_NS),
                      HANDOVER_RELEASING);
     inputs.peers[0].can_take_over = false; /* Too late to choose another successor. */
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_FAILED);
@@ -118,21 +118,21 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
     (void)unused;
     inputs.peers[2].can_take_over = true;
     (void)step_at(&handover, &inputs, 0);
-    assert_int_equal(handover.successor, 3);
+    assert_int_equal(handover.successor_node, 3);
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 2);
+    assert_int_equal(handover.successor_node, 2);
     assert_int_equal(next_deadline(&handover, PREPARE_TIMEOUT_NS),
-                     PREPARE_TIMEOUT_NS + HANDOVER_ANNOUNCE_DELAY_NS);
+                     PREPARE_TIMEOUT_NS + HANDOVER_SUCCESSOR_NOTICE_NS);
     inputs.peers[1].can_take_over = false;
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 0);
+    assert_int_equal(handover.successor_node, 0);
     assert_int_equal(next_deadline(&handover, PREPARE_TIMEOUT_NS + 2 * NS_PER_S),
                      2 * PREPARE_TIMEOUT_NS + NS_PER_S);
     inputs.peers[1].can_take_over = true;
     assert_int_equal(step_at(&handover, &inputs, 2 * PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_FAILED);
-    assert_int_equal(handover.successor, 0);
+    assert_int_equal(handover.successor_node, 0);
     assert_string_equal(handover.failure_reason, "the successor did not get ready in time");
 
     handover = begin_handover(3);
@@ -142,7 +142,7 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
     handover_begin(&handover, HANDOVER_ANY_NODE, PREPARE_TIMEOUT_NS, DRAIN_TIMEOUT_NS,
                    (struct monotime){START_NS});
     (void)step_at(&handover, &inputs, 0);
-    assert_int_equal(handover.successor, 2);
+    assert_int_equal(handover.successor_node, 2);
 }
 
 static void fails_without_eligible_successor(void **unused)
@@ -158,7 +158,7 @@ static void fails_without_eligible_successor(void **unused)
     handover = begin_handover(3);
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "the successor cannot take over: it is drained");
-    assert_int_equal(handover_destination(&handover), 3);
+    assert_int_equal(handover_destination_node(&handover), 3);
 }
 
 static void every_phase_has_a_timeout(void **unused)
@@ -168,8 +168,8 @@ static void every_phase_has_a_timeout(void **unused)
 
     (void)unused;
     (void)step_at(&handover, &inputs, 0);
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_DELAY_NS),
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS), HANDOVER_PREPARING);
+    assert_int_equal(next_deadline(&handover, HANDOVER_SUCCESSOR_NOTICE_NS),
                      PREPARE_TIMEOUT_NS); /* Waits for the timeout instead of busy-looping. */
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
@@ -185,9 +185,9 @@ static void every_phase_has_a_timeout(void **unused)
     handover = begin_handover(HANDOVER_ANY_NODE);
     inputs.is_active = false; /* The router failed over in the meantime. */
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_VERIFYING);
-    inputs.is_other_active = true;
+    inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_DRAINING);
-    inputs.is_other_active = false;
+    inputs.is_other_node_active = false;
     assert_int_equal(step_at(&handover, &inputs, DRAIN_TIMEOUT_NS - 1), HANDOVER_DRAINING);
     assert_int_equal(step_at(&handover, &inputs, DRAIN_TIMEOUT_NS), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "no other node is Active");
@@ -215,11 +215,11 @@ static struct handover run_until_verifying(struct handover_inputs *inputs)
 
     *inputs = healthy_inputs();
     inputs->peers[1].is_ready = true;
-    inputs->test_read = HANDOVER_READ_SUCCEEDED;
+    inputs->vip_probe_result = HANDOVER_VIP_PROBE_SUCCEEDED;
     (void)step_at(&handover, inputs, 0);
     (void)step_at(&handover, inputs, NS_PER_S);
     inputs->is_active = false;
-    inputs->test_read = HANDOVER_READ_PENDING;
+    inputs->vip_probe_result = HANDOVER_VIP_PROBE_PENDING;
     assert_int_equal(step_at(&handover, inputs, NS_PER_S), HANDOVER_VERIFYING);
     return handover;
 }
@@ -231,14 +231,15 @@ static void verification_needs_read_through_vip(void **unused)
 
     (void)unused;
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS);
-    inputs.is_other_active = true;
+    inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_VERIFYING);
-    inputs.test_read = HANDOVER_READ_FAILED; /* Not final, because the read is retried. */
+    inputs.vip_probe_result =
+        HANDOVER_VIP_PROBE_FAILED; /* Not final, because the read is retried. */
     assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_VERIFYING);
-    inputs.test_read = HANDOVER_READ_SUCCEEDED;
-    inputs.is_other_active = false; /* The address answers, but none of our nodes is Active. */
+    inputs.vip_probe_result = HANDOVER_VIP_PROBE_SUCCEEDED;
+    inputs.is_other_node_active = false; /* The address answers, but none of our nodes is Active. */
     assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_VERIFYING);
-    inputs.is_other_active = true;
+    inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, 4 * NS_PER_S), HANDOVER_DRAINING);
     assert_true(handover.is_verified);
 }
@@ -250,25 +251,25 @@ static void rolls_back_if_verification_read_fails(void **unused)
     const int64_t verify_deadline_ns = NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS;
 
     (void)unused;
-    inputs.is_other_active = true;
-    inputs.test_read = HANDOVER_READ_FAILED;
-    inputs.test_read_text = "connection refused";
+    inputs.is_other_node_active = true;
+    inputs.vip_probe_result = HANDOVER_VIP_PROBE_FAILED;
+    inputs.vip_probe_text = "connection refused";
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns - 1), HANDOVER_VERIFYING);
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason,
                         "no read through the address worked: connection refused");
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_false(handover.is_requesting_return); /* Not before the local registry is ready. */
-    inputs.is_ready_here = true;
+    assert_false(handover.requests_failback); /* Not before the local registry is ready. */
+    inputs.are_local_registries_ready = true;
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_true(handover.is_requesting_return);
+    assert_true(handover.requests_failback);
     inputs.is_active = true;
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns + 1), HANDOVER_FAILED);
-    assert_false(handover.is_requesting_return);
+    assert_false(handover.requests_failback);
 
     handover = run_until_verifying(&inputs); /* This time the router is not handed back. */
-    inputs.is_other_active = true;
-    inputs.test_read_text =
+    inputs.is_other_node_active = true;
+    inputs.vip_probe_text =
         "a sentence that is longer than there is room for it, which is cut, and "
         "no byte behind its end is written, however long it may be";
     (void)step_at(&handover, &inputs, verify_deadline_ns);
@@ -302,9 +303,9 @@ static void rolls_back_if_no_node_takes_over(void **unused)
     assert_string_equal(handover.failure_reason, "no other node is Active");
     assert_int_equal(handover.revert_count, 1);
     /* The successor took over late and may keep the router. */
-    inputs.is_other_active = inputs.is_ready_here = true;
+    inputs.is_other_node_active = inputs.are_local_registries_ready = true;
     assert_int_equal(step_at(&handover, &inputs, 8 * NS_PER_S), HANDOVER_DRAINING);
-    assert_false(handover.is_requesting_return);
+    assert_false(handover.requests_failback);
     assert_string_equal(handover.failure_reason, "");
 }
 
@@ -328,16 +329,16 @@ static void failed_successor_is_chosen_last(void **unused)
 
     begin_again(&handover, 2, 30 * NS_PER_S); /* An explicitly requested node is still used. */
     (void)step_at(&handover, &inputs, 30 * NS_PER_S);
-    assert_int_equal(handover.successor, 2);
+    assert_int_equal(handover.successor_node, 2);
     inputs.peers[1].can_take_over = false;
     assert_int_equal(step_at(&handover, &inputs, 31 * NS_PER_S), HANDOVER_FAILED);
     inputs.peers[1].can_take_over = true;
     begin_again(&handover, HANDOVER_ANY_NODE, 60 * NS_PER_S);
     (void)step_at(&handover, &inputs, 60 * NS_PER_S);
-    assert_int_equal(handover.successor, 0);
+    assert_int_equal(handover.successor_node, 0);
     inputs.peers[0].can_take_over = false; /* The node that failed is better than none. */
     (void)step_at(&handover, &inputs, 61 * NS_PER_S);
-    assert_int_equal(handover.successor, 2);
+    assert_int_equal(handover.successor_node, 2);
 }
 
 static void retry_delay_grows_with_each_rollback(void **unused)
@@ -368,7 +369,7 @@ static struct handover run_until_emptying(struct handover_inputs *inputs, bool c
     handover.syn_hold_ns = NS_PER_S / 2;
     *inputs = healthy_inputs();
     inputs->peers[1].is_ready = true;
-    inputs->syn_hold.stops_gracefully = can_end;
+    inputs->syn_hold.registry_stops_gracefully = can_end;
     (void)step_at(&handover, inputs, 0);
     assert_int_equal(step_at(&handover, inputs, NS_PER_S), HANDOVER_QUIESCING);
     assert_false(handover.must_stop_registries);
@@ -377,7 +378,7 @@ static struct handover run_until_emptying(struct handover_inputs *inputs, bool c
 
 static void report_hold(struct handover_inputs *inputs, int64_t after_ns, bool is_unsent)
 {
-    inputs->syn_hold.is_held = true;
+    inputs->syn_hold.is_dropping_syns = true;
     inputs->syn_hold.has_unsent_data = is_unsent;
     inputs->syn_hold.queried_at.ns = START_NS + after_ns;
 }
@@ -386,10 +387,11 @@ static void requests_in_flight_finish_before_release(void **unused)
 {
     struct handover_inputs inputs;
     struct handover handover = run_until_emptying(&inputs, true);
-    const int64_t held_ns = NS_PER_S + 2, stop_ns = held_ns + HANDOVER_ACCEPT_DELAY_NS;
+    const int64_t held_ns = NS_PER_S + 2, stop_ns = held_ns + HANDOVER_REGISTRY_STOP_DELAY_NS;
 
     (void)unused;
-    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
+    assert_int_equal(next_deadline(&handover, NS_PER_S),
+                     NS_PER_S + HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS);
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S + 1), HANDOVER_QUIESCING);
     report_hold(&inputs, held_ns, false);
     (void)step_at(&handover, &inputs, held_ns);
@@ -398,7 +400,7 @@ static void requests_in_flight_finish_before_release(void **unused)
     assert_false(handover.must_stop_registries); /* Established connections are accepted first. */
     (void)step_at(&handover, &inputs, stop_ns);
     assert_true(handover.must_stop_registries);
-    inputs.is_drained = true;
+    inputs.are_registries_stopped = true;
     assert_int_equal(step_at(&handover, &inputs, stop_ns + 10),
                      HANDOVER_QUIESCING); /* The hold status predates the exit. */
     report_hold(&inputs, stop_ns + 11, true);
@@ -408,7 +410,7 @@ static void requests_in_flight_finish_before_release(void **unused)
     assert_int_equal(step_at(&handover, &inputs, stop_ns + 14), HANDOVER_RELEASING);
     /* The registry is not restarted just before the router leaves. */
     assert_true(handover.must_stop_registries);
-    assert_false(handover.was_interrupted);
+    assert_false(handover.interrupted_requests);
     inputs.is_active = false;
     (void)step_at(&handover, &inputs, 2 * NS_PER_S);
     assert_false(handover.must_stop_registries);
@@ -423,15 +425,15 @@ static void connections_are_cut_after_hold_timeout(void **unused)
     report_hold(&inputs, NS_PER_S, false);
     (void)step_at(&handover, &inputs, NS_PER_S);
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_RELEASING);
-    assert_true(handover.was_interrupted);
+    assert_true(handover.interrupted_requests);
 
     /*
      * The hold is never confirmed: the handover proceeds without it and does not stop the registry.
      */
     handover = run_until_emptying(&inputs, true);
-    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS);
     assert_int_equal(handover.phase, HANDOVER_RELEASING);
-    assert_true(handover.was_interrupted);
+    assert_true(handover.interrupted_requests);
     assert_false(handover.must_stop_registries);
 }
 
@@ -458,9 +460,9 @@ static void aborts_if_successor_fails_while_emptying(void **unused)
     (void)unused;
     report_hold(&inputs, NS_PER_S, false);
     (void)step_at(&handover, &inputs, NS_PER_S);
-    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_REGISTRY_STOP_DELAY_NS);
     inputs.peers[1].can_take_over = false;
-    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_REGISTRY_STOP_DELAY_NS);
     assert_int_equal(handover.phase, HANDOVER_FAILED);
     assert_false(handover.must_stop_registries);
 }
@@ -485,8 +487,8 @@ static void forced_handover_only_needs_reachable_peer(void **unused)
     (void)unused;
     handover.is_forced = true;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 3);
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
+    assert_int_equal(handover.successor_node, 3);
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS), HANDOVER_RELEASING);
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
     inputs.peers[2].is_available = false;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_FAILED);

@@ -15,7 +15,7 @@
 
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/role.h"
-#include "supervisord/policy/role_store.h"
+#include "supervisord/policy/role_storage.h"
 
 #define NODES 3
 #define STEPS 24
@@ -78,7 +78,7 @@ struct step {
 struct stream {
     uint64_t seed;
     bool is_shared; /* Only events that affect all nodes occur, so there must be no failover. */
-    struct role_policy policy;
+    struct role_failover_policy policy;
     size_t count;
     struct step steps[STEPS];
 };
@@ -119,12 +119,12 @@ static struct stream make_stream(uint64_t number)
     uint64_t state = number * 2654435761U + 1;
     struct stream stream = {.seed = next_random(&state), .is_shared = random_below(&state, 2) == 0};
 
-    stream.policy = (struct role_policy){
-        .startup_hold_ns = STARTUP_HOLD_NS,
+    stream.policy = (struct role_failover_policy){
+        .startup_wait_ns = STARTUP_HOLD_NS,
         .failure_lifetime_ns = FORGET_NS,
-        .readonly_hold_ns = READONLY_HOLD_NS,
-        .on_store_readonly = random_below(&state, 3),
-        .on_store_down = 1 + random_below(&state, 2),
+        .readonly_delay_ns = READONLY_HOLD_NS,
+        .on_storage_readonly = random_below(&state, 3),
+        .on_storage_down = 1 + random_below(&state, 2),
         .on_isolated = random_below(&state, 3),
     };
     stream.count = 4 + random_below(&state, STEPS - 3);
@@ -143,8 +143,8 @@ struct probe {
 };
 
 struct node {
-    struct role_recovery past;
-    struct role_memory memory;
+    struct role_recovery_attempts past;
+    struct role_history memory;
     struct role_verdict verdict;
     enum vrrp_state state;
     struct probe write, read, registry_probe, other, disk;
@@ -157,9 +157,9 @@ struct node {
     struct monotime recovers_at;
     bool is_cut, other_fails, disk_fails, is_broken, crashes, is_silent, launcher_is_down,
         is_unreadable, stopped_by_operator, is_paused, is_forced, is_imposed;
-    enum role_mode mode;
+    enum role_operator_mode mode;
     enum probe_health gateway;
-    enum role_handover handover;
+    enum role_handover_part handover;
     /* State for the property checks. */
     struct monotime yielded;
     bool was_readonly, was_yielding;
@@ -289,19 +289,20 @@ static void probe_registry(struct model *model, struct node *node)
 }
 
 /* Tracks since when each other node succeeds while this node fails. */
-static void track_peer_successes(struct model *model, size_t self, enum role_store_use use)
+static void track_peer_successes(struct model *model, size_t self, enum role_storage_operation use)
 {
     struct node *node = &model->nodes[self];
-    const struct probe *ours = use == ROLE_STORE_READ ? &node->read : &node->write;
+    const struct probe *ours = use == ROLE_STORAGE_OPERATION_READ ? &node->read : &node->write;
 
     for (size_t i = 0; i < NODES; i++) {
         const struct node *other = &model->nodes[i];
-        const struct probe *theirs = use == ROLE_STORE_READ ? &other->read : &other->write;
-        struct monotime *since = &node->proved[use == ROLE_STORE_READ][i];
+        const struct probe *theirs =
+            use == ROLE_STORAGE_OPERATION_READ ? &other->read : &other->write;
+        struct monotime *since = &node->proved[use == ROLE_STORAGE_OPERATION_READ][i];
         const bool proves =
             i != self && !other->is_silent && !node->is_silent && theirs->health == PROBE_UP &&
             theirs->failure_started.ns == 0 &&
-            role_store_is_success_newer(theirs->success_started, ours->failure_started);
+            role_storage_is_peer_success_newer(theirs->success_started, ours->failure_started);
 
         if (!proves)
             *since = (struct monotime){0};
@@ -310,32 +311,33 @@ static void track_peer_successes(struct model *model, size_t self, enum role_sto
     }
 }
 
-static struct monotime proved_elsewhere(const struct node *node, enum role_store_use use)
+static struct monotime proved_elsewhere(const struct node *node, enum role_storage_operation use)
 {
     struct monotime first = {0};
 
     for (size_t i = 0; i < NODES; i++) {
-        const struct monotime since = node->proved[use == ROLE_STORE_READ][i];
+        const struct monotime since = node->proved[use == ROLE_STORAGE_OPERATION_READ][i];
         if (since.ns != 0 && (first.ns == 0 || since.ns < first.ns))
             first = since;
     }
     return first;
 }
 
-static struct role_store store_of(const struct model *model, size_t self, enum role_store_use use)
+static struct role_storage_probe store_of(const struct model *model, size_t self,
+                                          enum role_storage_operation use)
 {
     const struct node *node = &model->nodes[self];
-    const struct probe *probe = use == ROLE_STORE_READ ? &node->read : &node->write;
+    const struct probe *probe = use == ROLE_STORAGE_OPERATION_READ ? &node->read : &node->write;
 
-    return (struct role_store){use,
-                               {.health = probe->health,
-                                .changed_at = probe->changed,
-                                .failure_started = probe->failure_started,
-                                .failed_attempt_start = probe->failed,
-                                .contradicted_since = proved_elsewhere(node, use),
-                                .interval_ns = INTERVAL_NS,
-                                .timeout_ns = TIMEOUT_NS,
-                                .is_refused = model->stream->seed % 2 == 0}};
+    return (struct role_storage_probe){use,
+                                       {.health = probe->health,
+                                        .changed_at = probe->changed,
+                                        .failing_since = probe->failure_started,
+                                        .failed_attempt_start = probe->failed,
+                                        .peer_succeeded_since = proved_elsewhere(node, use),
+                                        .interval_ns = INTERVAL_NS,
+                                        .timeout_ns = TIMEOUT_NS,
+                                        .was_connection_refused = model->stream->seed % 2 == 0}};
 }
 
 static bool is_out(const struct node *node)
@@ -353,9 +355,9 @@ static void add_peers(const struct model *model, size_t self, struct role_inputs
         inputs->peers[inputs->peer_count++] = (struct role_peer){
             .is_reachable = !node->is_silent && !model->nodes[self].is_silent,
             .is_active = node->state == VRRP_ACTIVE,
-            .stopped_mask = node->stopped_by_operator,
+            .stopped_registry_mask = node->stopped_by_operator,
             .is_out_of_service = is_out(node),
-            .failed_mask =
+            .failed_registry_mask =
                 node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET_NS,
         };
     }
@@ -364,44 +366,47 @@ static void add_peers(const struct model *model, size_t self, struct role_inputs
 static struct role_inputs make_inputs(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_store_backend storage_probe = {
+    const struct role_storage_read_state storage_probe = {
         node->read.health, node->read.changed, node->read.success_started, node->store_failed};
     struct role_inputs inputs = {
-        .requirement_count = 4,
-        .requirements =
-            {{.health = node->other.health, .registry_index = ROLE_NO_REGISTRY},
-             {.health = node->registry_probe.health,
-              .reads_storage = true,
-              .is_storage_suspected = role_store_may_be_cause(
-                  &storage_probe, node->registry_probe.failure_started, RECOVER_NS, model->now),
-              .registry_index = 0},
-             {.health = node->disk.health, .is_storage = true, .registry_index = ROLE_NO_REGISTRY},
-             {.health = node->read.health,
-              .scope = PROBE_SCOPE_SHARED,
-              .registry_index = ROLE_NO_REGISTRY,
-              .shared_probe = store_of(model, self, ROLE_STORE_READ).shared_probe}},
+        .required_probe_count = 4,
+        .required_probes = {{.health = node->other.health, .registry_index = ROLE_NO_REGISTRY},
+                            {.health = node->registry_probe.health,
+                             .reads_storage = true,
+                             .is_storage_suspected = role_storage_may_explain_failure(
+                                 &storage_probe, node->registry_probe.failure_started, RECOVER_NS,
+                                 model->now),
+                             .registry_index = 0},
+                            {.health = node->disk.health,
+                             .is_storage_probe = true,
+                             .registry_index = ROLE_NO_REGISTRY},
+                            {.health = node->read.health,
+                             .scope = PROBE_SCOPE_SHARED,
+                             .registry_index = ROLE_NO_REGISTRY,
+                             .cluster_state =
+                                 store_of(model, self, ROLE_STORAGE_OPERATION_READ).cluster_state}},
         .registry_count = 1,
         .registries = {{.recovery = &node->past,
-                        .is_known = !node->launcher_is_down,
+                        .is_state_known = !node->launcher_is_down,
                         .is_config_unreadable = node->is_unreadable,
                         .state = node->registry,
                         .started_at = node->started,
                         .start_timeout_ns = START_TIMEOUT_NS,
                         .is_stopped_by_operator = node->stopped_by_operator}},
         .storage_probe_count = 2,
-        .storage_probes = {store_of(model, self, ROLE_STORE_READ),
-                           store_of(model, self, ROLE_STORE_WRITE)},
-        .is_storage_unsettled = model->stalls,
-        .is_alone = node->is_silent,
+        .storage_probes = {store_of(model, self, ROLE_STORAGE_OPERATION_READ),
+                           store_of(model, self, ROLE_STORAGE_OPERATION_WRITE)},
+        .is_storage_unstable = model->stalls,
+        .are_all_peers_lost = node->is_silent,
         .gateway_health = node->gateway,
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * self),
-        .higher_priority_nodes = self,
+        .higher_priority_count = self,
         .mode = node->mode,
-        .is_forced = node->is_forced,
+        .is_mode_forced = node->is_forced,
         .is_paused = node->is_paused,
         .handover = node->handover,
-        .is_pinned = node->is_imposed,
+        .is_forced_active = node->is_imposed,
         .probing_since = {START_NS},
         .policy = model->stream->policy,
     };
@@ -419,13 +424,14 @@ static bool is_degraded(const struct role_verdict *verdict)
 
 static bool may_refuse(enum role_cause cause)
 {
-    return cause == ROLE_STARTING || cause == ROLE_ISOLATED || cause == ROLE_DRAINED ||
-           cause == ROLE_MAINTENANCE || cause == ROLE_HANDING_OVER;
+    return cause == ROLE_CAUSE_STARTING || cause == ROLE_CAUSE_ISOLATED ||
+           cause == ROLE_CAUSE_DRAINED || cause == ROLE_CAUSE_MAINTENANCE ||
+           cause == ROLE_CAUSE_HANDING_OVER;
 }
 
 static void check_yield(struct model *model, struct node *node)
 {
-    const bool yields = node->memory.is_yielding;
+    const bool yields = node->memory.is_storage_failover_pending;
 
     if (yields && !node->was_yielding) {
         check_property(
@@ -440,7 +446,7 @@ static void check_yield(struct model *model, struct node *node)
 
 static void check_readonly(struct model *model, struct node *node)
 {
-    const bool is_readonly = node->verdict.readonly;
+    const bool is_readonly = node->verdict.is_readonly;
     const struct monotime failing = node->write.failure_started.ns != 0
                                         ? node->write.failure_started
                                         : node->write.changed; /* The probe has succeeded once. */
@@ -453,7 +459,7 @@ static void check_readonly(struct model *model, struct node *node)
                        "read-only only when for readonly_hold writes have failed and reads worked");
     if (!is_readonly && node->was_readonly)
         check_property(model,
-                       model->stream->policy.on_store_readonly !=
+                       model->stream->policy.on_storage_readonly !=
                                ROLE_ON_STORAGE_FAILURE_READONLY ||
                            (node->write.health == PROBE_UP &&
                             monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
@@ -466,7 +472,7 @@ static void check_readonly(struct model *model, struct node *node)
         model->stalls && node->registry == REGISTRY_RUNNING &&
         node->registry_probe.health == PROBE_DOWN; /* A restart would interrupt waiting requests. */
     if (!node->is_paused && node->memory.is_startup_wait_over && !waits &&
-        model->stream->policy.on_store_readonly == ROLE_ON_STORAGE_FAILURE_READONLY &&
+        model->stream->policy.on_storage_readonly == ROLE_ON_STORAGE_FAILURE_READONLY &&
         node->write.health == PROBE_DOWN && node->read.health == PROBE_UP)
         check_property(
             model, is_readonly || monotime_since(since, model->now) < READONLY_HOLD_NS + TICK_NS,
@@ -500,7 +506,7 @@ static void check_verdict(struct model *model, size_t self)
 
     check_property(model, is_degraded(verdict) || verdict->priority == 150 - 10 * self,
                    "the priority is the configured one, or in the degraded band");
-    check_property(model, verdict->is_candidate || may_refuse(verdict->cause),
+    check_property(model, verdict->may_become_active || may_refuse(verdict->cause),
                    "health alone takes no candidacy: the Active stays where nobody is better");
     check_property(model,
                    !verdict->should_run_registries || node->state == VRRP_ACTIVE ||
@@ -509,13 +515,14 @@ static void check_verdict(struct model *model, size_t self)
     check_property(model, !(verdict->should_run_registries && verdict->is_stopped_for_storage),
                    "what is stopped does not run");
     if (node->is_paused)
-        check_property(model, verdict->restart_mask == 0 && verdict->retry_mask == 0,
+        check_property(model,
+                       verdict->restart_registry_mask == 0 && verdict->retry_registry_mask == 0,
                        "while paused nothing is restarted");
     if (node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE &&
-        verdict->cause != ROLE_STARTING && node->handover != ROLE_HANDOVER_REVERTING)
-        check_property(model, !verdict->is_candidate,
+        verdict->cause != ROLE_CAUSE_STARTING && node->handover != ROLE_HANDOVER_REVERTING)
+        check_property(model, !verdict->may_become_active,
                        "who is drained or in maintenance is no candidate");
-    if (node->stopped_by_operator && may_run_elsewhere(model, self) && verdict->is_candidate &&
+    if (node->stopped_by_operator && may_run_elsewhere(model, self) && verdict->may_become_active &&
         !node->is_imposed)
         check_property(model, is_degraded(verdict),
                        "who was told not to serve ranks behind all that do");
@@ -534,12 +541,13 @@ static void count_coverage(struct model *model, const struct node *node,
     uint64_t *coverage = model->coverage;
 
     coverage[verdict->cause]++;
-    coverage[CASE_RESTART] += verdict->restart_mask != 0;
-    coverage[CASE_RETRY] += verdict->retry_mask != 0;
-    coverage[CASE_DOUBT] += read_fails && inputs->requirements[1].is_storage_suspected;
-    coverage[CASE_UNSETTLED] += read_fails && inputs->is_storage_unsettled;
-    const int lost = role_store_find_local_failure(inputs, model->now, &again);
-    coverage[CASE_YIELD_RATE_LIMITED] += active && lost >= 0 && verdict->cause == ROLE_HEALTHY;
+    coverage[CASE_RESTART] += verdict->restart_registry_mask != 0;
+    coverage[CASE_RETRY] += verdict->retry_registry_mask != 0;
+    coverage[CASE_DOUBT] += read_fails && inputs->required_probes[1].is_storage_suspected;
+    coverage[CASE_UNSETTLED] += read_fails && inputs->is_storage_unstable;
+    const int lost = role_storage_find_local_failure(inputs, model->now, &again);
+    coverage[CASE_YIELD_RATE_LIMITED] +=
+        active && lost >= 0 && verdict->cause == ROLE_CAUSE_HEALTHY;
     coverage[CASE_YIELD_PENDING] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
     coverage[CASE_STORE_STOP] +=
         verdict->is_stopped_for_storage && !node->previous_verdict.is_stopped_for_storage;
@@ -549,10 +557,11 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[CASE_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
     coverage[CASE_JUST_STARTED] += read_fails && node->is_broken &&
                                    monotime_since(node->started, model->now) < START_TIMEOUT_NS;
-    coverage[CASE_ALONE_HOLDS] += active && inputs->is_alone && verdict->is_candidate;
+    coverage[CASE_ALONE_HOLDS] +=
+        active && inputs->are_all_peers_lost && verdict->may_become_active;
     coverage[CASE_SUCCESSOR] += verdict->is_successor;
-    coverage[CASE_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_HEALTHY &&
-                              verdict->is_candidate && !is_degraded(verdict);
+    coverage[CASE_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_CAUSE_HEALTHY &&
+                              verdict->may_become_active && !is_degraded(verdict);
     coverage[CASE_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
 }
 
@@ -560,7 +569,8 @@ static void count_coverage(struct model *model, const struct node *node,
 static void simulate_launcher(struct model *model, struct node *node)
 {
     const bool was_running = registry_runs(node);
-    const bool restarts = (node->verdict.restart_mask | node->verdict.retry_mask) != 0;
+    const bool restarts =
+        (node->verdict.restart_registry_mask | node->verdict.retry_registry_mask) != 0;
 
     if (!node->verdict.should_run_registries || node->launcher_is_down || node->stopped_by_operator)
         node->registry = node->launcher_is_down ? node->registry : REGISTRY_STOPPED;
@@ -570,7 +580,7 @@ static void simulate_launcher(struct model *model, struct node *node)
         node->registry = REGISTRY_RUNNING;
     if (registry_runs(node) && (!was_running || restarts))
         node->started = model->now;
-    if (node->verdict.failed_mask != 0)
+    if (node->verdict.failed_registry_mask != 0)
         node->failed = model->now;
 }
 
@@ -603,7 +613,7 @@ static int find_best(const struct model *model, bool healthy)
     for (int i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
 
-        if (node->is_silent || !node->verdict.is_candidate || node->state == VRRP_ACTIVE ||
+        if (node->is_silent || !node->verdict.may_become_active || node->state == VRRP_ACTIVE ||
             (healthy && is_degraded(&node->verdict)))
             continue;
         if (best < 0 || node->verdict.priority > model->nodes[best].verdict.priority)
@@ -616,8 +626,8 @@ static void elect(struct model *model)
 {
     const int active = find_active(model);
     const struct role_verdict *verdict = active >= 0 ? &model->nodes[active].verdict : NULL;
-    const bool resigns = verdict && !verdict->is_candidate;
-    const bool wants_takeover = verdict && verdict->is_candidate && is_degraded(verdict);
+    const bool resigns = verdict && !verdict->may_become_active;
+    const bool wants_takeover = verdict && verdict->may_become_active && is_degraded(verdict);
     const int next = !verdict || resigns ? find_best(model, false)
                      : wants_takeover    ? find_best(model, true)
                                          : -1;
@@ -626,7 +636,7 @@ static void elect(struct model *model)
     if (resigns)
         model->nodes[active].state = VRRP_BACKUP;
     for (int i = 0; i < NODES; i++) /* An isolated node that is not a candidate also steps down. */
-        if (model->nodes[i].is_silent && !model->nodes[i].verdict.is_candidate)
+        if (model->nodes[i].is_silent && !model->nodes[i].verdict.may_become_active)
             model->nodes[i].state = VRRP_BACKUP;
     if (next < 0)
         return;
@@ -652,8 +662,8 @@ static void tick(struct model *model)
         record_probe_result(&node->disk, outcome_of(node->disk_fails), model->now);
     }
     for (size_t i = 0; i < NODES; i++) {
-        track_peer_successes(model, i, ROLE_STORE_READ);
-        track_peer_successes(model, i, ROLE_STORE_WRITE);
+        track_peer_successes(model, i, ROLE_STORAGE_OPERATION_READ);
+        track_peer_successes(model, i, ROLE_STORAGE_OPERATION_WRITE);
     }
     for (size_t i = 0; i < NODES; i++)
         evaluate_node(model, i);
@@ -727,7 +737,7 @@ static void apply_step(struct model *model, struct node *node, const struct step
                 model->nodes[i].crashes = enable;
         break;
     case MODE:
-        node->mode = (enum role_mode)(step->value % 3);
+        node->mode = (enum role_operator_mode)(step->value % 3);
         break;
     case FORCE:
         node->is_forced = enable;
@@ -743,7 +753,7 @@ static void apply_step(struct model *model, struct node *node, const struct step
         node->gateway = (enum probe_health)(step->value % 3);
         break;
     case HANDOVER:
-        node->handover = (enum role_handover)(step->value % 5);
+        node->handover = (enum role_handover_part)(step->value % 5);
         break;
     case LAUNCHER:
         node->launcher_is_down = enable;
@@ -814,7 +824,7 @@ static void print_stream(const struct stream *stream, uint64_t number, const cha
 {
     printf("stream %llu: %s\n  %s, on_store_readonly=%d on_store_down=%d on_isolated=%d\n",
            (unsigned long long)number, violation, stream->is_shared ? "all shared" : "of all kinds",
-           stream->policy.on_store_readonly, stream->policy.on_store_down,
+           stream->policy.on_storage_readonly, stream->policy.on_storage_down,
            stream->policy.on_isolated);
     for (size_t i = 0; i < stream->count; i++)
         printf("  %s node=%u value=%u\n", action_names[stream->steps[i].action],
@@ -922,17 +932,17 @@ static void check_breaker_properties(struct breaker_model *breaker_model,
         open += peer_verdict->state == BREAKER_OPEN;
         if (peer_verdict->state != BREAKER_OPEN || !peer_verdict->has_changed)
             continue;
-        if (peer->is_excluded || inputs->is_disabled || peer->unanswered_since.ns == 0)
+        if (peer->is_local_host || inputs->is_disabled || peer->unanswered_since.ns == 0)
             breaker_model->violation =
                 "P8: nothing is cut off that answers, is here, or while it is off";
-        if (verdict->has_stalled)
+        if (verdict->has_reghad_stalled)
             breaker_model->violation = "P8: nothing is cut off because we stood still";
         if (!other_peer_answered(inputs, i))
             breaker_model->violation = "P8: nothing is cut off when nobody answers";
     }
     if (!stays_readable(&inputs->params, open))
         breaker_model->violation = "P8: what is cut off never makes a readable store unreadable";
-    if (open > inputs->params.max_open)
+    if (open > inputs->params.max_open_breakers)
         breaker_model->violation = "P8: never more than max_open";
 }
 
@@ -964,8 +974,8 @@ static void random_drive_layout(uint64_t *random_state, struct breaker_params *p
 
 static void count_breaker_coverage(const struct breaker_verdict *verdict, uint64_t *coverage)
 {
-    coverage[CASE_SPARES_NONE] += verdict->unavailable_limit == 0;
-    coverage[CASE_SPARES_MORE] += verdict->unavailable_limit > 1;
+    coverage[CASE_SPARES_NONE] += verdict->max_unavailable_peers == 0;
+    coverage[CASE_SPARES_MORE] += verdict->max_unavailable_peers > 1;
     coverage[CASE_SEVERAL_OPEN] += verdict->open_count > 1;
     for (size_t i = 0; i < PEERS; i++) {
         coverage[CASE_BREAKER + (int)verdict->peers[i].state]++;
@@ -978,17 +988,17 @@ static const char *run_breaker(uint64_t number, uint64_t *coverage)
     struct breaker_model breaker_model = {.now = {START_NS}, .random_state = number * 7919 + 3};
 
     breaker_model.inputs.params = (struct breaker_params){
-        .interval_ns = NS_PER_S,
-        .suspect_interval_ns = 100 * NS_PER_MS,
+        .probe_interval_ns = NS_PER_S,
+        .suspect_probe_interval_ns = 100 * NS_PER_MS,
         .connect_timeout_ns = 150 * NS_PER_MS,
         .answer_timeout_ns = 1500 * NS_PER_MS,
-        .silence_ns = 200 * NS_PER_MS,
-        .max_open = 1 + random_below(&breaker_model.random_state, 3),
+        .host_silence_timeout_ns = 200 * NS_PER_MS,
+        .max_open_breakers = 1 + random_below(&breaker_model.random_state, 3),
     };
     random_drive_layout(&breaker_model.random_state, &breaker_model.inputs.params);
     breaker_model.inputs.is_disabled = random_below(&breaker_model.random_state, 10) == 0;
     breaker_model.inputs.peer_count = PEERS;
-    breaker_model.inputs.peers[0].is_excluded = random_below(&breaker_model.random_state, 2);
+    breaker_model.inputs.peers[0].is_local_host = random_below(&breaker_model.random_state, 2);
     for (int step = 0; step < 32 && !breaker_model.violation; step++) {
         const bool is_stalled = random_below(&breaker_model.random_state, 40) == 0;
         breaker_model.now = monotime_add(breaker_model.now, (is_stalled ? 2000 : 50) * NS_PER_MS);
@@ -1051,9 +1061,9 @@ static int check_coverage(const uint64_t *coverage)
     for (size_t coverage_case = 0; coverage_case < CASE_COUNT; coverage_case++) {
         coverage_case_name(coverage_case, name);
         printf("  %10llu %s\n", (unsigned long long)coverage[coverage_case], name);
-        if (coverage[coverage_case] == 0 && coverage_case != ROLE_WITNESS &&
-            coverage_case != ROLE_VRID_IN_USE && coverage_case != ROLE_WRONG_NETWORK &&
-            coverage_case != ROLE_READS_FAIL) {
+        if (coverage[coverage_case] == 0 && coverage_case != ROLE_CAUSE_WITNESS &&
+            coverage_case != ROLE_CAUSE_VRID_IN_USE && coverage_case != ROLE_CAUSE_WRONG_NETWORK &&
+            coverage_case != ROLE_CAUSE_DEPENDENCY_FAILED) {
             printf("  ^ never reached: the generator proves nothing of it\n");
             missed++;
         }

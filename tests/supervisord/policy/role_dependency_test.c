@@ -55,8 +55,8 @@ static const struct row rows[] = {
 };
 
 struct node {
-    struct role_memory memory;
-    struct role_recovery past, second_past;
+    struct role_history memory;
+    struct role_recovery_attempts past, second_past;
     struct role_verdict verdict;
     enum vrrp_state state;
     enum registry_state registry;
@@ -122,9 +122,9 @@ static void add_peers(const struct model *model, size_t self, struct role_inputs
             inputs->peers[inputs->peer_count++] = (struct role_peer){
                 .is_reachable = !node->is_dead,
                 .is_active = node->state == VRRP_ACTIVE,
-                .failed_mask =
+                .failed_registry_mask =
                     node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET_NS,
-                .ready_mask = node->registry == REGISTRY_RUNNING && node->was_ready,
+                .ready_registry_mask = node->registry == REGISTRY_RUNNING && node->was_ready,
             };
     }
 }
@@ -134,36 +134,36 @@ static void evaluate_node(struct model *model, size_t node_index)
     struct node *node = &model->nodes[node_index];
     const bool runs = node->state == VRRP_ACTIVE;
     struct role_inputs inputs = {
-        .requirement_count = 1,
-        .requirements = {{.health = node->health,
-                          .reads_storage = model->row->has_store,
-                          .fault = model->row->fault,
-                          .shared_probe.failure_started = node->since}},
+        .required_probe_count = 1,
+        .required_probes = {{.health = node->health,
+                             .reads_storage = model->row->has_store,
+                             .fault = model->row->fault,
+                             .cluster_state.failing_since = node->since}},
         .registry_count = model->row->has_second ? 2 : 1,
         .registries = {{.recovery = &node->past,
-                        .is_known = true,
+                        .is_state_known = true,
                         .state = node->registry,
                         .started_at = node->started,
                         .start_timeout_ns = START_TIMEOUT_NS,
                         .is_healthy = node->health == PROBE_UP &&
                                       monotime_since(node->since, model->now) >= 5 * S,
-                        .is_cache = model->row->is_cache},
+                        .is_pull_through_cache = model->row->is_cache},
                        {.recovery = &node->second_past,
-                        .is_known = true,
+                        .is_state_known = true,
                         .state = runs ? REGISTRY_RUNNING : REGISTRY_STOPPED}},
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * node_index),
-        .higher_priority_nodes = node_index,
+        .higher_priority_count = node_index,
         .probing_since = {START_NS - 60 * S},
         .policy = {.failure_lifetime_ns = FORGET_NS},
     };
 
     add_peers(model, node_index, &inputs);
     node->verdict = role_evaluate(&inputs, &node->memory, model->now);
-    model->restarts += node->verdict.restart_mask != 0;
-    if (node->verdict.recovered_mask != 0)
+    model->restarts += node->verdict.restart_registry_mask != 0;
+    if (node->verdict.recovered_registry_mask != 0)
         node->failed = (struct monotime){0};
-    if (node->verdict.failed_mask != 0)
+    if (node->verdict.failed_registry_mask != 0)
         node->failed = model->now;
 }
 
@@ -198,7 +198,7 @@ static void check_recovery(const struct model *model)
     if (model->now.ns < REPAIR_NS + 40 * S)
         return;
     for (size_t i = 0; i < NODES; i++)
-        if (!model->nodes[i].is_dead && model->nodes[i].verdict.cause != ROLE_HEALTHY)
+        if (!model->nodes[i].is_dead && model->nodes[i].verdict.cause != ROLE_CAUSE_HEALTHY)
             fail_msg("%s: %d s after the cure node %zu says \"%s\"", model->row->rule,
                      (int)((model->now.ns - REPAIR_NS) / S), i + 1,
                      role_cause_text(model->nodes[i].verdict.cause));

@@ -10,7 +10,7 @@
 
 #include "base/macro.h"
 #include "supervisord/policy/role.h"
-#include "supervisord/policy/role_store.h"
+#include "supervisord/policy/role_storage.h"
 
 #define PRIORITY         150
 #define SETTINGS_NODES   32
@@ -63,10 +63,10 @@ struct row {
     const char *peers;
     bool alone;
     enum probe_health gateway;
-    enum role_on_isolated on_isolated;
-    enum role_mode mode;
+    enum role_isolation_action on_isolated;
+    enum role_operator_mode mode;
     bool forced;
-    enum role_handover handover;
+    enum role_handover_part handover;
     bool imposed;       /* The router was forced onto this node. */
     int64_t yielded_ns; /* Time since the node last yielded; 0 means never. */
     /* Expected verdict. */
@@ -102,14 +102,15 @@ static const struct row rows[] = {
     {"all well: it runs on the Active", HEALTHY_ACTIVE},
 
     {"required local probe DOWN: not eligible", HEALTHY_BACKUP, .other_probe = PROBE_DOWN,
-     .priority = PRIORITY_DEGRADED, .cause = ROLE_REQUIREMENT_DOWN},
+     .priority = PRIORITY_DEGRADED, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"required local probe DOWN on the Active: says so, serves until somebody takes over",
      HEALTHY_ACTIVE, .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED,
-     .cause = ROLE_REQUIREMENT_DOWN},
+     .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"nobody eligible: the store decides the rank", HEALTHY_BACKUP, .storage_probe = PROBE_DOWN,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_DOWN},
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
     {"the worst finding is told", HEALTHY_BACKUP, .storage_probe = PROBE_DOWN,
-     .other_probe = PROBE_DOWN, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_DOWN},
+     .other_probe = PROBE_DOWN, .priority = PRIORITY_STORAGE_DOWN,
+     .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
 
     {"a service not meant to run here does not count", HEALTHY_BACKUP,
      .registry_probe = PROBE_NOT_APPLICABLE},
@@ -119,13 +120,13 @@ static const struct row rows[] = {
      .storage_probe = PROBE_UNKNOWN, .shared_probe = PROBE_UNKNOWN,
      .registry_probe = PROBE_UNKNOWN},
     {"at start the election waits for first results", HEALTHY_BACKUP, .other_probe = PROBE_UNKNOWN,
-     .uptime_ns = STARTUP_HOLD_NS - 1, .candidate = false, .cause = ROLE_STARTING},
+     .uptime_ns = STARTUP_HOLD_NS - 1, .candidate = false, .cause = ROLE_CAUSE_STARTING},
     {"at most startup_hold", HEALTHY_BACKUP, .other_probe = PROBE_UNKNOWN,
      .uptime_ns = STARTUP_HOLD_NS},
     {"the probe of a service that does not run is not waited for", HEALTHY_BACKUP,
      .registry_probe = PROBE_UNKNOWN, .uptime_ns = 1},
     {"the launcher is waited for", HEALTHY_BACKUP, .launcher_down = true, .uptime_ns = 1,
-     .candidate = false, .cause = ROLE_STARTING},
+     .candidate = false, .cause = ROLE_CAUSE_STARTING},
     {"what is found Active is not questioned", HEALTHY_ACTIVE, .other_probe = PROBE_UNKNOWN,
      .uptime_ns = 1},
 
@@ -137,9 +138,9 @@ static const struct row rows[] = {
      .registry_probe = PROBE_DOWN, .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
     {"it fails again: resigns, ranks last", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
      .age_ns = START_TIMEOUT_NS, .restarted_ns = START_TIMEOUT_NS + 1, .priority = PRIORITY_FAILED,
-     .cause = ROLE_REGISTRY_FAILED},
+     .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"ranks last for as long as that is remembered", HEALTHY_BACKUP, .failed_ns = 1,
-     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"a restart long ago is forgotten", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
      .age_ns = FORGET_NS, .restarted_ns = FORGET_NS, .restart = 1},
 
@@ -153,43 +154,45 @@ static const struct row rows[] = {
      .restart = 1},
     {"it answers, its reads fail though the store is read: no restart, another node tries",
      HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_ERROR,
-     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"a read hangs though the store is read: restarted", HEALTHY_ACTIVE,
      .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_TIMEOUT, .restart = 1},
     {"reads failed on another node, too: the address stays", HEALTHY_ACTIVE,
      .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_ERROR, .peers = "wfw",
-     .cause = ROLE_READS_FAIL},
+     .cause = ROLE_CAUSE_DEPENDENCY_FAILED},
 
     {"crash loop: resigns", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
-     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"a death that is being repaired changes nothing", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_BACKOFF, .registry_probe = PROBE_DOWN},
 
     {"the launcher is away on a Backup: it could start nothing", HEALTHY_BACKUP,
-     .launcher_down = true, .priority = PRIORITY_DEGRADED, .cause = ROLE_REGISTRY_UNKNOWN},
+     .launcher_down = true, .priority = PRIORITY_DEGRADED,
+     .cause = ROLE_CAUSE_LAUNCHER_UNAVAILABLE},
     {"the launcher is away on the Active: the registry goes on", HEALTHY_ACTIVE,
      .launcher_down = true},
     {"but not where the registry is gone, too: nobody starts it here", HEALTHY_ACTIVE,
      .launcher_down = true, .registry_state = REGISTRY_STOPPED, .lost = true,
-     .priority = PRIORITY_DEGRADED, .cause = ROLE_REGISTRY_UNKNOWN},
+     .priority = PRIORITY_DEGRADED, .cause = ROLE_CAUSE_LAUNCHER_UNAVAILABLE},
     {"a configuration that cannot be read here: it could not start", HEALTHY_BACKUP,
-     .unreadable = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_UNREADABLE},
+     .unreadable = true, .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_CONFIG_UNREADABLE},
     {"one that became unreadable under a running registry: it runs on", HEALTHY_ACTIVE,
      .unreadable = true},
 
     {"stopped by people on a Backup: it would not serve, so it ranks last", HEALTHY_BACKUP,
-     .stopped_by_operator = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
+     .stopped_by_operator = true, .priority = PRIORITY_FAILED,
+     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"stopped by people on the Active: says so, for somebody else to take over", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "tw",
-     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
+     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"or for a silent one: its registry may serve while its word is lost", HEALTHY_BACKUP,
      .stopped_by_operator = true, .peers = "so", .priority = PRIORITY_FAILED,
-     .cause = ROLE_REGISTRY_STOPPED},
+     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"not for a silent one while another one is heard", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "ts"},
     {"but for one that holds the address, though its reghad is away", HEALTHY_BACKUP,
      .stopped_by_operator = true, .peers = "at", .priority = PRIORITY_FAILED,
-     .cause = ROLE_REGISTRY_STOPPED},
+     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"stopped by people wherever it could run: no reason to move", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "totg"},
     {"the same on a Backup", HEALTHY_BACKUP, .stopped_by_operator = true, .peers = "tt"},
@@ -197,12 +200,13 @@ static const struct row rows[] = {
      .stopped_by_operator = true, .peers = ""},
     {"stopped by people, and the address was forced there: stays", HEALTHY_ACTIVE, .imposed = true,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true,
-     .cause = ROLE_REGISTRY_STOPPED},
+     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"stopped by people: no successor", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
-     .stopped_by_operator = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
+     .stopped_by_operator = true, .priority = PRIORITY_FAILED,
+     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"stopped by people, and isolated: what takes the candidacy is told", HEALTHY_ACTIVE,
      .stopped_by_operator = true, .alone = true, .gateway = PROBE_DOWN, .candidate = false,
-     .cause = ROLE_ISOLATED},
+     .cause = ROLE_CAUSE_ISOLATED},
 
     {"a read fails while a storage peer is silent or being cut: shared, unchanged", HEALTHY_ACTIVE,
      .registry_probe = PROBE_DOWN, .unsettled = true},
@@ -212,21 +216,21 @@ static const struct row rows[] = {
      .store_ns = 600 * NS_PER_S},
     {"another node contradicts it for long enough: yield", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
      .store_ns = 60 * NS_PER_S, .proved_ns = INTERVAL_NS + TIMEOUT_NS,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"not before an attempt here would have ended: what failed all may heal here last",
      HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 600 * NS_PER_S,
      .proved_ns = INTERVAL_NS + TIMEOUT_NS - 1},
     {"where nobody listens here a few seconds are enough", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_GRACE_NS,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"but no fewer, for it may be a restart", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_REFUSED_GRACE_NS - 1},
+     .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS - 1},
     {"where attempts hang, a last one must have failed", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
      .refused = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
-     .proved_ns = ROLE_REFUSED_GRACE_NS + 1, .tried_ns = 2},
+     .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS + 1, .tried_ns = 2},
     {"and then counts", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .refused = true,
-     .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_GRACE_NS + 1,
-     .tried_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+     .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS + 1,
+     .tried_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"nor where attempts hang while a storage peer is silent", HEALTHY_ACTIVE,
      .read_probe = PROBE_DOWN, .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
      .proved_ns = 59 * NS_PER_S, .tried_ns = 1},
@@ -236,13 +240,13 @@ static const struct row rows[] = {
      .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS - 1},
     {"and then once more", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
      .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_STORAGE_LOST},
+     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"a Backup that alone cannot reach the store is not eligible", HEALTHY_BACKUP,
      .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S,
-     .yielded_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+     .yielded_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"any shared probe that is required counts", HEALTHY_ACTIVE, .shared_probe = PROBE_DOWN,
      .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_STORAGE_LOST},
+     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
 
     {"writes fail, reads work: read-only after readonly_hold", HEALTHY_ACTIVE,
      .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
@@ -293,73 +297,76 @@ static const struct row rows[] = {
      .store_stop = true},
 
     {"every peer failed the same way within forget: stays", HEALTHY_ACTIVE,
-     .registry_state = REGISTRY_FAILED, .peers = "fff", .cause = ROLE_FAILED_EVERYWHERE},
+     .registry_state = REGISTRY_FAILED, .peers = "fff", .cause = ROLE_CAUSE_FAILED_ON_ALL_NODES},
     {"those who are silent or out do not count for that", HEALTHY_ACTIVE,
-     .registry_state = REGISTRY_FAILED, .peers = "fso", .cause = ROLE_FAILED_EVERYWHERE},
+     .registry_state = REGISTRY_FAILED, .peers = "fso", .cause = ROLE_CAUSE_FAILED_ON_ALL_NODES},
     {"one that has not failed may try", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
-     .peers = "ffw", .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+     .peers = "ffw", .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"nobody else is there: says so, and stays all the same", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_FAILED, .peers = "sso", .priority = PRIORITY_FAILED,
-     .cause = ROLE_REGISTRY_FAILED},
+     .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"a Backup that failed ranks last, whoever else failed", HEALTHY_BACKUP,
      .registry_state = REGISTRY_FAILED, .peers = "fff", .priority = PRIORITY_FAILED,
-     .cause = ROLE_REGISTRY_FAILED},
+     .cause = ROLE_CAUSE_REGISTRY_FAILED},
 
     {"isolated, no gateway: hold", HEALTHY_ACTIVE, .alone = true},
     {"isolated, the gateway answers: hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_UP},
     {"isolated, the gateway is silent: release", HEALTHY_ACTIVE, .alone = true,
-     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_ISOLATED},
+     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
     {"isolated, on a Backup: not eligible", HEALTHY_BACKUP, .alone = true, .gateway = PROBE_DOWN,
-     .candidate = false, .cause = ROLE_ISOLATED},
+     .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
     {"the gateway is silent, but others are heard: nothing", HEALTHY_ACTIVE, .gateway = PROBE_DOWN},
     {"on_isolated = release: whatever the gateway says", HEALTHY_ACTIVE, .alone = true,
-     .gateway = PROBE_UP, .on_isolated = ROLE_ON_ISOLATED_RELEASE, .candidate = false,
-     .cause = ROLE_ISOLATED},
+     .gateway = PROBE_UP, .on_isolated = ROLE_ISOLATED_RELEASE_VIPS, .candidate = false,
+     .cause = ROLE_CAUSE_ISOLATED},
     {"on_isolated = hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_DOWN,
-     .on_isolated = ROLE_ON_ISOLATED_HOLD},
+     .on_isolated = ROLE_ISOLATED_KEEP_VIPS},
 
     {"drained: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_DRAINED, .candidate = false,
-     .cause = ROLE_DRAINED},
+     .cause = ROLE_CAUSE_DRAINED},
     {"in maintenance: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_MAINTENANCE,
-     .candidate = false, .cause = ROLE_MAINTENANCE},
+     .candidate = false, .cause = ROLE_CAUSE_MAINTENANCE},
     {"to be drained: holds until another one is ready", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED},
     {"and then hands over", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED,
-     .handover = ROLE_HANDOVER_OUTGOING, .candidate = false, .cause = ROLE_HANDING_OVER},
+     .handover = ROLE_HANDOVER_OUTGOING, .candidate = false, .cause = ROLE_CAUSE_HANDING_OVER},
     {"forced: resigns, whoever is there", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED, .forced = true,
-     .candidate = false, .cause = ROLE_DRAINED},
+     .candidate = false, .cause = ROLE_CAUSE_DRAINED},
     {"the successor gets ready", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING, .run = true},
     {"unless it is not eligible", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
-     .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED, .cause = ROLE_REQUIREMENT_DOWN},
+     .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED,
+     .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"unless it was forced there", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
-     .imposed = true, .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN, .run = true},
+     .imposed = true, .other_probe = PROBE_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN,
+     .run = true},
     {"where it stays although it is not well", HEALTHY_ACTIVE, .imposed = true,
-     .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN},
+     .other_probe = PROBE_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"but not where nobody is heard", HEALTHY_ACTIVE, .imposed = true, .alone = true,
-     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_ISOLATED},
+     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
     {"one whose successor is not seen to serve takes it back", HEALTHY_BACKUP,
      .handover = ROLE_HANDOVER_REVERTING, .run = true},
     {"even if it was to be drained", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_REVERTING,
      .mode = ROLE_MODE_DRAINED, .run = true},
-    {"the others step aside meanwhile", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_ELSEWHERE,
-     .priority = PRIORITY_DEGRADED, .cause = ROLE_STEPPING_ASIDE},
+    {"the others step aside meanwhile", HEALTHY_BACKUP,
+     .handover = ROLE_HANDOVER_BETWEEN_OTHER_NODES, .priority = PRIORITY_DEGRADED,
+     .cause = ROLE_CAUSE_OTHER_NODES_HANDOVER},
 };
 #pragma GCC diagnostic pop
 
-static struct role_shared_probe shared_of(const struct row *row, enum probe_health health)
+static struct role_cluster_probe_state shared_of(const struct row *row, enum probe_health health)
 {
     const struct monotime since = {NOW - row->store_ns};
 
-    return (struct role_shared_probe){
+    return (struct role_cluster_probe_state){
         .health = health,
         .changed_at = since,
-        .failure_started = health == PROBE_DOWN ? since : (struct monotime){0},
+        .failing_since = health == PROBE_DOWN ? since : (struct monotime){0},
         .failed_attempt_start = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
-        .is_up_elsewhere = row->proved_ns > 0,
-        .contradicted_since = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
+        .is_up_on_other_node = row->proved_ns > 0,
+        .peer_succeeded_since = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
         .interval_ns = INTERVAL_NS,
         .timeout_ns = TIMEOUT_NS,
-        .is_refused = row->refused,
-        .is_hanging = row->hanging,
+        .was_connection_refused = row->refused,
+        .has_timed_out = row->hanging,
     };
 }
 
@@ -370,39 +377,39 @@ static void add_peers(struct role_inputs *inputs, const char *letters)
             .is_reachable = *letters != 's' && *letters != 'g' && *letters != 'a',
             .is_active = *letters == 'a',
             .is_out_of_service = *letters == 'o',
-            .failed_mask = *letters == 'f',
-            .stopped_mask = *letters == 't' || *letters == 'g',
+            .failed_registry_mask = *letters == 'f',
+            .stopped_registry_mask = *letters == 't' || *letters == 'g',
         };
 }
 
 /* Failure history of the registry in the current row. */
-static struct role_recovery past;
+static struct role_recovery_attempts past;
 
 /* Returns the policy memory of a node that has just started. */
-static struct role_memory fresh_memory(void)
+static struct role_history fresh_memory(void)
 {
-    past = (struct role_recovery){.retried_at = {0}};
-    return (struct role_memory){.is_startup_wait_over = false};
+    past = (struct role_recovery_attempts){.retried_at = {0}};
+    return (struct role_history){.is_startup_wait_over = false};
 }
 
 static struct role_inputs make_inputs(const struct row *row)
 {
     const struct monotime started = {row->age_ns > 0 ? NOW - row->age_ns : 0};
     struct role_inputs inputs = {
-        .requirement_count = 4,
-        .requirements =
+        .required_probe_count = 4,
+        .required_probes =
             {
                 {.health = row->other_probe,
                  .scope = PROBE_SCOPE_LOCAL,
                  .registry_index = ROLE_NO_REGISTRY},
                 {.health = row->storage_probe,
-                 .is_storage = true,
+                 .is_storage_probe = true,
                  .registry_index = ROLE_NO_REGISTRY},
                 {.health = row->shared_probe,
                  .scope = PROBE_SCOPE_SHARED,
-                 .is_storage = true,
+                 .is_storage_probe = true,
                  .registry_index = ROLE_NO_REGISTRY,
-                 .shared_probe = shared_of(row, row->shared_probe)},
+                 .cluster_state = shared_of(row, row->shared_probe)},
                 {.health = row->registry_probe,
                  .reads_storage = true,
                  .is_storage_suspected = row->in_doubt,
@@ -413,64 +420,64 @@ static struct role_inputs make_inputs(const struct row *row)
         .registries = {{&past, !row->launcher_down, row->lost, row->unreadable, row->registry_state,
                         started, START_TIMEOUT_NS, row->stopped_by_operator}},
         .storage_probe_count = 2,
-        .storage_probes = {{ROLE_STORE_WRITE, shared_of(row, row->write_probe)},
-                           {ROLE_STORE_READ, shared_of(row, row->read_probe)}},
-        .is_storage_unsettled = row->unsettled,
-        .is_alone = row->alone,
+        .storage_probes = {{ROLE_STORAGE_OPERATION_WRITE, shared_of(row, row->write_probe)},
+                           {ROLE_STORAGE_OPERATION_READ, shared_of(row, row->read_probe)}},
+        .is_storage_unstable = row->unsettled,
+        .are_all_peers_lost = row->alone,
         .gateway_health = row->gateway,
         .state = row->state,
         .priority = PRIORITY,
-        .higher_priority_nodes = 1,
+        .higher_priority_count = 1,
         .mode = row->mode,
-        .is_forced = row->forced,
+        .is_mode_forced = row->forced,
         .handover = row->handover,
-        .is_pinned = row->imposed,
+        .is_forced_active = row->imposed,
         .probing_since = {NOW - row->uptime_ns},
         .policy = {STARTUP_HOLD_NS, FORGET_NS, READONLY_HOLD_NS, row->on_readonly, row->on_down,
                    row->on_isolated},
     };
 
     if (row->reads_ns > 0)
-        inputs.storage_probes[1].shared_probe.changed_at.ns = NOW - row->reads_ns;
+        inputs.storage_probes[1].cluster_state.changed_at.ns = NOW - row->reads_ns;
     if (row->peers)
         add_peers(&inputs, row->peers);
     return inputs;
 }
 
-static struct role_memory make_memory(const struct row *row)
+static struct role_history make_memory(const struct row *row)
 {
-    struct role_memory memory = {.readonly = row->was_readonly,
-                                 .is_stopped_for_storage = row->was_stopped};
+    struct role_history memory = {.is_readonly = row->was_readonly,
+                                  .is_stopped_for_storage = row->was_stopped};
 
-    past = (struct role_recovery){.restarted_at.ns =
-                                      row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
+    past = (struct role_recovery_attempts){.restarted_at.ns =
+                                               row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
     memory.failed_registry = &past;
     if (row->failed_ns > 0)
         memory.failed_until.ns = NOW + row->failed_ns;
     if (row->yielded_ns > 0)
-        memory.yielded_at.ns = NOW - row->yielded_ns;
+        memory.storage_failover_at.ns = NOW - row->yielded_ns;
     return memory;
 }
 
 static void check_row(const struct row *row)
 {
     const struct role_inputs inputs = make_inputs(row);
-    struct role_memory memory = make_memory(row);
+    struct role_history memory = make_memory(row);
 
     const struct role_verdict got = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    if (got.is_candidate != row->candidate || got.priority != row->priority ||
-        got.cause != row->cause || got.restart_mask != row->restart ||
-        got.retry_mask != row->retry || got.should_run_registries != row->run ||
-        got.should_yield != (row->cause == ROLE_HANDING_OVER) ||
+    if (got.may_become_active != row->candidate || got.priority != row->priority ||
+        got.cause != row->cause || got.restart_registry_mask != row->restart ||
+        got.retry_registry_mask != row->retry || got.should_run_registries != row->run ||
+        got.should_hand_over != (row->cause == ROLE_CAUSE_HANDING_OVER) ||
         got.is_successor != ((row->handover == ROLE_HANDOVER_INCOMING ||
                               row->handover == ROLE_HANDOVER_REVERTING) &&
-                             (row->cause == ROLE_HEALTHY || row->imposed)) ||
-        got.readonly != row->readonly || got.is_stopped_for_storage != row->store_stop)
+                             (row->cause == ROLE_CAUSE_HEALTHY || row->imposed)) ||
+        got.is_readonly != row->readonly || got.is_stopped_for_storage != row->store_stop)
         fail_msg("%s: candidate %d priority %u cause \"%s\" restart %u retry %u run %d readonly %d "
                  "stop %d",
-                 row->rule, got.is_candidate, got.priority, role_cause_text(got.cause),
-                 got.restart_mask, got.retry_mask, got.should_run_registries, got.readonly,
-                 got.is_stopped_for_storage);
+                 row->rule, got.may_become_active, got.priority, role_cause_text(got.cause),
+                 got.restart_registry_mask, got.retry_registry_mask, got.should_run_registries,
+                 got.is_readonly, got.is_stopped_for_storage);
 }
 
 static void verdict_matches_each_rule(void **unused)
@@ -484,7 +491,7 @@ static void verdict_matches_each_rule(void **unused)
 static void failed_registry_is_retried_after_forget_time(void **unused)
 {
     const struct row *crash_loop = NULL;
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -495,39 +502,40 @@ static void failed_registry_is_retried_after_forget_time(void **unused)
 
     struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
-    assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS);
+    assert_int_equal(verdict.next_check_at.ns, NOW + FORGET_NS);
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS - 1});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
-    assert_int_equal(verdict.retry_mask, 0);
+    assert_int_equal(verdict.retry_registry_mask, 0);
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS});
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_int_equal(verdict.retry_mask, 1);
+    assert_int_equal(verdict.retry_registry_mask, 1);
     /* The launcher has not responded yet, so its old report is not a new failure. */
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + 1});
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_int_equal(verdict.retry_mask, 0);
+    assert_int_equal(verdict.retry_registry_mask, 0);
     verdict =
         role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + START_TIMEOUT_NS});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
-    assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS + START_TIMEOUT_NS + FORGET_NS);
+    assert_int_equal(verdict.next_check_at.ns, NOW + FORGET_NS + START_TIMEOUT_NS + FORGET_NS);
 }
 
 /* A cleared failure is forgotten, and the launcher's old report is not a new failure. */
 static void operator_can_clear_a_failure(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh_memory();
-    struct role_recovery another = {.retried_at = {0}};
+    struct role_history memory = fresh_memory();
+    struct role_recovery_attempts another = {.retried_at = {0}};
 
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
     const struct role_inputs inputs = make_inputs(&row);
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).priority,
                      PRIORITY_FAILED);
-    role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* A different registry. */
+    role_clear_registry_failure(&memory, &another,
+                                (struct monotime){NOW + 1}); /* A different registry. */
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).priority,
                      PRIORITY_FAILED);
-    role_clear_failure(&memory, &past, (struct monotime){NOW + 1});
+    role_clear_registry_failure(&memory, &past, (struct monotime){NOW + 1});
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).priority,
                      PRIORITY);
     assert_int_equal(
@@ -542,16 +550,16 @@ static void operator_can_clear_a_failure(void **unused)
 static void verdict_identifies_failed_registry(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[0]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     inputs.registry_count = 2;
-    struct role_recovery second = {.retried_at = {0}};
+    struct role_recovery_attempts second = {.retried_at = {0}};
     inputs.registries[1] = inputs.registries[0];
     inputs.registries[1].recovery = &second;
     inputs.registries[1].state = REGISTRY_FAILED;
     const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_REGISTRY_FAILED);
     assert_int_equal(verdict.cause_index, 1);
 }
 
@@ -559,20 +567,21 @@ static void verdict_identifies_failed_registry(void **unused)
 static void restart_waits_until_storage_has_settled(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     row.unsettled = true;
     row.registry_probe = PROBE_DOWN;
     struct role_inputs inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).restart_mask, 0);
-    inputs.is_storage_unsettled = false;
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).restart_registry_mask,
+                     0);
+    inputs.is_storage_unstable = false;
     const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
-    assert_int_equal(verdict.restart_mask, 0);
-    assert_int_equal(verdict.next_check.ns, NOW + ROLE_STORAGE_SETTLE_NS);
+    assert_int_equal(verdict.restart_registry_mask, 0);
+    assert_int_equal(verdict.next_check_at.ns, NOW + ROLE_STORAGE_RECOVERY_NS);
     assert_int_equal(
-        role_evaluate(&inputs, &memory, (struct monotime){NOW + ROLE_STORAGE_SETTLE_NS})
-            .restart_mask,
+        role_evaluate(&inputs, &memory, (struct monotime){NOW + ROLE_STORAGE_RECOVERY_NS})
+            .restart_registry_mask,
         1);
 }
 
@@ -580,7 +589,7 @@ static void storage_is_suspected_unless_seen_working(void **unused)
 {
     static const struct {
         const char *rule;
-        struct role_store_backend storage;
+        struct role_storage_read_state storage;
         bool doubt;
     } cases[] = {
         {"down", {PROBE_DOWN, {1}, {1}, {0}}, true},
@@ -597,9 +606,9 @@ static void storage_is_suspected_unless_seen_working(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        if (role_store_may_be_cause(&cases[i].storage, (struct monotime){100 * NS_PER_S},
-                                    7 * NS_PER_S,
-                                    (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
+        if (role_storage_may_explain_failure(&cases[i].storage, (struct monotime){100 * NS_PER_S},
+                                             7 * NS_PER_S,
+                                             (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
             fail_msg("%s", cases[i].rule);
 }
 
@@ -613,11 +622,11 @@ static void degraded_priorities_keep_node_order(void **unused)
     uint8_t last = VRRP_PRIORITY_DEGRADED_MAX + 1;
 
     (void)unused;
-    assert_int_equal(row.cause, ROLE_REQUIREMENT_DOWN);
+    assert_int_equal(row.cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
     for (size_t better_nodes = 0; better_nodes < SETTINGS_NODES; better_nodes++) {
         struct role_inputs inputs = make_inputs(&row);
-        struct role_memory memory = fresh_memory();
-        inputs.higher_priority_nodes = better_nodes;
+        struct role_history memory = fresh_memory();
+        inputs.higher_priority_count = better_nodes;
         const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
         assert_true(better_nodes < 3 ? verdict.priority < last : verdict.priority <= last);
         assert_in_range(verdict.priority, VRRP_PRIORITY_ORPHANED + 1, VRRP_PRIORITY_DEGRADED_MAX);
@@ -628,31 +637,31 @@ static void degraded_priorities_keep_node_order(void **unused)
 static void a_witness_is_never_a_candidate(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[0]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     inputs.is_witness = true;
     const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_false(verdict.is_candidate);
-    assert_int_equal(verdict.cause, ROLE_WITNESS);
+    assert_false(verdict.may_become_active);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_WITNESS);
 }
 
 static void other_vrrp_daemon_blocks_candidacy(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[0]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     inputs.state = VRRP_ACTIVE;
     inputs.vrid_in_use = true;
     struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_false(verdict.is_candidate);
+    assert_false(verdict.may_become_active);
     assert_false(verdict.should_run_registries);
-    assert_int_equal(verdict.cause, ROLE_VRID_IN_USE);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_VRID_IN_USE);
     /* Once the other daemon is gone, the node is a candidate again. */
     inputs.vrid_in_use = false;
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_true(verdict.is_candidate);
+    assert_true(verdict.may_become_active);
 }
 
 /*
@@ -662,13 +671,13 @@ static void other_vrrp_daemon_blocks_candidacy(void **unused)
 static void first_write_success_does_not_skip_readonly_hold(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
-    inputs.storage_probes[0].shared_probe = (struct role_shared_probe){
+    inputs.storage_probes[0].cluster_state = (struct role_cluster_probe_state){
         .health = PROBE_DOWN, .changed_at = {NOW - READONLY_HOLD_NS + 1}};
-    assert_false(role_evaluate(&inputs, &memory, (struct monotime){NOW}).readonly);
-    assert_true(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).readonly);
+    assert_false(role_evaluate(&inputs, &memory, (struct monotime){NOW}).is_readonly);
+    assert_true(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).is_readonly);
 }
 
 /*
@@ -678,30 +687,35 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
 static void guessed_interface_causes_no_split_brain(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     inputs.state = VRRP_BACKUP;
     inputs.probing_since.ns = NOW - 1;
-    inputs.interface_guessed = true;
+    inputs.is_interface_guessed = true;
     inputs.peer_count = 1;
     inputs.peers[0] = (struct role_peer){.is_reachable = false};
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_STARTING);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     ROLE_CAUSE_STARTING);
     inputs.peers[0].is_reachable = true;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     ROLE_CAUSE_HEALTHY);
     inputs.peers[0].is_active = true;
     const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_WRONG_NETWORK);
-    assert_false(verdict.is_candidate);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_WRONG_NETWORK);
+    assert_false(verdict.may_become_active);
     /* The Active node's adverts arrive, so the guess was right. */
     inputs.receives_adverts = true;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     ROLE_CAUSE_HEALTHY);
     inputs.receives_adverts = false;
     inputs.state = VRRP_ACTIVE; /* Split brain: the two nodes must not both step down. */
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     ROLE_CAUSE_HEALTHY);
     inputs.state = VRRP_BACKUP;
-    inputs.interface_guessed = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    inputs.is_interface_guessed = false;
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     ROLE_CAUSE_HEALTHY);
 }
 
 /*
@@ -711,62 +725,62 @@ static void guessed_interface_causes_no_split_brain(void **unused)
 static void pause_freezes_verdict(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_HEALTHY);
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
     inputs.is_paused = true;
-    inputs.requirements[0].health = PROBE_DOWN;
+    inputs.required_probes[0].health = PROBE_DOWN;
     inputs.registries[0].state = REGISTRY_FAILED;
-    inputs.storage_probes[0].shared_probe =
-        (struct role_shared_probe){.health = PROBE_DOWN, .failure_started = {1}};
-    inputs.is_alone = true;
+    inputs.storage_probes[0].cluster_state =
+        (struct role_cluster_probe_state){.health = PROBE_DOWN, .failing_since = {1}};
+    inputs.are_all_peers_lost = true;
     inputs.gateway_health = PROBE_DOWN;
     struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_HEALTHY);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_true(verdict.is_candidate);
-    assert_false(verdict.readonly);
-    assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
+    assert_true(verdict.may_become_active);
+    assert_false(verdict.is_readonly);
+    assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
     inputs.state = VRRP_BACKUP;
     assert_false(role_evaluate(&inputs, &memory, now).should_run_registries);
     inputs.mode = ROLE_MODE_MAINTENANCE;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_MAINTENANCE);
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_MAINTENANCE);
     inputs.mode = ROLE_MODE_READY;
-    assert_true(role_evaluate(&inputs, &memory, now).is_candidate);
+    assert_true(role_evaluate(&inputs, &memory, now).may_become_active);
     inputs.registries[0].is_stopped_by_operator = true;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_REGISTRY_STOPPED);
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REGISTRY_STOPPED);
     inputs.registries[0].is_stopped_by_operator = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_HEALTHY);
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
     inputs.is_paused = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_ISOLATED);
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_ISOLATED);
 }
 
 /* A probe that is down just after boot must not stay frozen as down for the whole pause. */
 static void pause_at_startup_freezes_only_once_healthy(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
     inputs.is_paused = true;
-    inputs.requirements[0].health = PROBE_DOWN;
-    inputs.requirements[3].health = PROBE_DOWN;
+    inputs.required_probes[0].health = PROBE_DOWN;
+    inputs.required_probes[3].health = PROBE_DOWN;
     struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_REQUIREMENT_DOWN);
-    assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
-    inputs.requirements[0].health = PROBE_UP;
+    assert_int_equal(verdict.cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
+    assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
+    inputs.required_probes[0].health = PROBE_UP;
     verdict = role_evaluate(&inputs, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_HEALTHY);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
-    inputs.requirements[0].health = PROBE_DOWN;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_HEALTHY);
-    inputs.requirements[0].health = PROBE_UP;
+    assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
+    inputs.required_probes[0].health = PROBE_DOWN;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
+    inputs.required_probes[0].health = PROBE_UP;
     inputs.is_paused = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).restart_mask,
+    assert_int_equal(role_evaluate(&inputs, &memory, now).restart_registry_mask,
                      1); /* The restart was deferred during the pause. */
 }
 
@@ -774,15 +788,15 @@ static void pause_at_startup_freezes_only_once_healthy(void **unused)
 static void pause_freezes_earlier_failure(void **unused)
 {
     struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
-    inputs.requirements[0].health = PROBE_DOWN;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
+    inputs.required_probes[0].health = PROBE_DOWN;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
     inputs.is_paused = true;
-    inputs.requirements[0].health = PROBE_UP;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
+    inputs.required_probes[0].health = PROBE_UP;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
 }
 
 /*
@@ -792,40 +806,40 @@ static void pause_freezes_earlier_failure(void **unused)
 static void yields_once_while_storage_is_unreachable(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     row.read_probe = PROBE_DOWN;
     row.proved_ns = 60 * NS_PER_S;
     struct role_inputs inputs = make_inputs(&row);
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_STORAGE_LOST);
+                     ROLE_CAUSE_STORAGE_UNREACHABLE);
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).cause,
-                     ROLE_STORAGE_LOST);
+                     ROLE_CAUSE_STORAGE_UNREACHABLE);
     inputs.state = VRRP_BACKUP;
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).cause,
-                     ROLE_STORAGE_LOST);
+                     ROLE_CAUSE_STORAGE_UNREACHABLE);
     inputs.state = VRRP_ACTIVE; /* The other nodes were worse. */
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 3}).cause,
-                     ROLE_HEALTHY);
+                     ROLE_CAUSE_HEALTHY);
 }
 
 /* The verdict schedules a reevaluation for the end of each wait, even if no event occurs. */
 static void schedules_reevaluation_when_wait_ends(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     row.write_probe = PROBE_DOWN;
     row.store_ns = NS_PER_S;
     struct role_inputs inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check.ns,
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,
                      NOW - NS_PER_S + READONLY_HOLD_NS);
     row.proved_ns = NS_PER_S;
     row.store_ns = READONLY_HOLD_NS;
     inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check.ns,
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,
                      NOW - row.proved_ns + INTERVAL_NS + TIMEOUT_NS);
 }
 
@@ -835,32 +849,32 @@ static void only_later_peer_success_contradicts_failure(void **unused)
     const struct monotime failed = {NOW};
 
     (void)unused;
-    assert_false(role_store_is_success_newer((struct monotime){NOW - 1}, failed));
-    assert_false(
-        role_store_is_success_newer((struct monotime){NOW + ROLE_STATUS_DELAY_NS}, failed));
-    assert_true(
-        role_store_is_success_newer((struct monotime){NOW + ROLE_STATUS_DELAY_NS + 1}, failed));
-    assert_false(role_store_is_success_newer((struct monotime){NOW}, (struct monotime){0}));
+    assert_false(role_storage_is_peer_success_newer((struct monotime){NOW - 1}, failed));
+    assert_false(role_storage_is_peer_success_newer(
+        (struct monotime){NOW + ROLE_PEER_STATUS_DELAY_MAX_NS}, failed));
+    assert_true(role_storage_is_peer_success_newer(
+        (struct monotime){NOW + ROLE_PEER_STATUS_DELAY_MAX_NS + 1}, failed));
+    assert_false(role_storage_is_peer_success_newer((struct monotime){NOW}, (struct monotime){0}));
 }
 
 /* A registry that fails on every node is retried, because the cause may be getting fixed. */
 static void registry_failing_everywhere_is_retried(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh_memory();
+    struct role_history memory = fresh_memory();
 
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
     row.peers = "fff";
     const struct role_inputs inputs = make_inputs(&row);
     struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.failed_mask, 1);
+    assert_int_equal(verdict.failed_registry_mask, 1);
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
-    assert_int_equal(verdict.retry_mask, 1);
+    assert_int_equal(verdict.retry_registry_mask, 1);
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 2});
-    assert_int_equal(verdict.retry_mask, 0);
+    assert_int_equal(verdict.retry_registry_mask, 0);
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 31 * NS_PER_S});
-    assert_int_equal(verdict.retry_mask, 1);
+    assert_int_equal(verdict.retry_registry_mask, 1);
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
@@ -874,13 +888,13 @@ static void recovery_clears_failure(void **unused)
 
     (void)unused;
     row.failed_ns = FORGET_NS;
-    struct role_memory memory = make_memory(&row);
+    struct role_history memory = make_memory(&row);
     struct role_inputs inputs = make_inputs(&row);
     struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_REGISTRY_FAILED);
     inputs.registries[0].is_healthy = true;
     verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_HEALTHY);
+    assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
@@ -892,14 +906,17 @@ static void last_node_retries_failed_registry(void **unused)
     (void)unused;
     for (size_t i = 0; i < 2; i++) {
         struct row row = rows[1];
-        struct role_memory memory = fresh_memory();
+        struct role_history memory = fresh_memory();
 
         row.registry_state = REGISTRY_FAILED;
         row.peers = others[i];
         const struct role_inputs inputs = make_inputs(&row);
-        assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).failed_mask, 1);
-        assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).retry_mask, 1);
-        assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).retry_mask, 0);
+        assert_int_equal(
+            role_evaluate(&inputs, &memory, (struct monotime){NOW}).failed_registry_mask, 1);
+        assert_int_equal(
+            role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).retry_registry_mask, 1);
+        assert_int_equal(
+            role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).retry_registry_mask, 0);
     }
 }
 

@@ -9,47 +9,49 @@
  * The storage is "unsettled" while one of its peers is unresponsive or being cut off, and shortly
  * afterwards.
  */
-#ifndef SUPERVISORD_ROLE_STORE_H
-#define SUPERVISORD_ROLE_STORE_H
+#ifndef SUPERVISORD_POLICY_ROLE_STORAGE_H
+#define SUPERVISORD_POLICY_ROLE_STORAGE_H
 
 #include "supervisord/policy/role_verdict.h"
 
 /* Maximum delay between another node sending its status and this node receiving it. */
-#define ROLE_STATUS_DELAY_NS (2 * NS_PER_S)
+#define ROLE_PEER_STATUS_DELAY_MAX_NS (2 * NS_PER_S)
 
 /*
  * Whether another node's successful probe attempt started after the local attempts began to fail.
  */
-bool role_store_is_success_newer(struct monotime success_started, struct monotime failure_started);
+bool role_storage_is_peer_success_newer(struct monotime success_started_at,
+                                        struct monotime failing_since);
 
 /*
  * How long a restarting storage server may refuse this node's connections while it already answers
  * other nodes.
  */
-#define ROLE_REFUSED_GRACE_NS (5 * NS_PER_S)
+#define ROLE_STORAGE_REFUSAL_GRACE_NS (5 * NS_PER_S)
 
 /*
  * Whether a required probe fails because of this node, and not because of the storage.
  * `is_storage_unsettled` means that a storage peer is, or recently was, unresponsive.
  */
-bool role_store_is_local_fault(const struct role_requirement *requirement,
-                               bool is_storage_unsettled);
+bool role_storage_is_local_fault(const struct role_required_probe *requirement,
+                                 bool is_storage_unstable);
 
 /* Time that probes get to recover after a storage peer was unresponsive or cut off. */
-#define ROLE_STORAGE_SETTLE_NS (10 * NS_PER_S)
+#define ROLE_STORAGE_RECOVERY_NS (10 * NS_PER_S)
 
 /*
  * Whether a storage peer is unresponsive or being cut off, or was within ROLE_STORAGE_SETTLE_NS.
  * Updates the timestamp in `memory`.
  */
-bool role_store_is_unsettled(const struct role_inputs *inputs, struct role_memory *memory,
-                             struct monotime now, struct monotime *ret_next_check);
+bool role_storage_is_unstable(const struct role_inputs *inputs, struct role_history *memory,
+                              struct monotime now, struct monotime *ret_next_check);
 
 /* State of the probe that reads the storage on which a required probe depends. */
-struct role_store_backend {
+struct role_storage_read_state {
     enum probe_health health;
-    struct monotime changed_at;      /* When the health last changed. */
-    struct monotime success_started; /* Start of the last successful attempt; 0 if there is none. */
+    struct monotime changed_at; /* When the health last changed. */
+    struct monotime
+        success_started_at; /* Start of the last successful attempt; 0 if there is none. */
     /* When an attempt last failed although the probe stayed UP; 0 means never. */
     struct monotime last_failure_at;
 };
@@ -59,15 +61,15 @@ struct role_store_backend {
  * is ruled out if it has been read successfully since that time and has had no failure for
  * `recover_ns`. A probe that failed only because of the storage would have recovered by then.
  */
-bool role_store_may_be_cause(const struct role_store_backend *backend,
-                             struct monotime failure_started, int64_t recover_ns,
-                             struct monotime now);
+bool role_storage_may_explain_failure(const struct role_storage_read_state *read_state,
+                                      struct monotime failing_since, int64_t recovery_ns,
+                                      struct monotime now);
 
 /*
  * Returns when the probe's current state began. For DOWN this is the start of the first failed
  * attempt, if known. Otherwise it is the time of the last health change.
  */
-struct monotime role_store_state_since(const struct role_shared_probe *shared_probe);
+struct monotime role_storage_probe_state_since(const struct role_cluster_probe_state *probe_state);
 
 /*
  * Whether a storage probe fails on this node only.
@@ -79,22 +81,22 @@ struct monotime role_store_state_since(const struct role_shared_probe *shared_pr
  * With `is_storage_unsettled`, attempts may hang on any node. A timeout then does not count, and an
  * attempt started after the wait must have failed too.
  */
-bool role_store_fails_only_locally(const struct role_shared_probe *shared_probe,
-                                   bool is_storage_unsettled, struct monotime now,
-                                   struct monotime *ret_next_check);
+bool role_storage_fails_only_locally(const struct role_cluster_probe_state *probe_state,
+                                     bool is_storage_unstable, struct monotime now,
+                                     struct monotime *ret_next_check);
 
 /*
  * Returns the index of a probe that fails on this node but works on another, or -1. Storage probes
  * are numbered first, followed by the required probes.
  */
-int role_store_find_local_failure(const struct role_inputs *inputs, struct monotime now,
-                                  struct monotime *ret_next_check);
+int role_storage_find_local_failure(const struct role_inputs *inputs, struct monotime now,
+                                    struct monotime *ret_next_check);
 
 /*
  * Decides whether registries are read-only or stopped, and stores the result in `memory`. Lowers
  * `ret_next_check` if a waiting period ends earlier.
  */
-void role_store_evaluate(const struct role_inputs *inputs, struct role_memory *memory,
-                         struct monotime now, struct monotime *ret_next_check);
+void role_storage_evaluate(const struct role_inputs *inputs, struct role_history *memory,
+                           struct monotime now, struct monotime *ret_next_check);
 
 #endif

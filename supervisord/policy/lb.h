@@ -13,104 +13,106 @@
  * its existing connections reach it through this ring. Once it leaves the ring, these connections
  * are reset.
  */
-#ifndef SUPERVISORD_POLICY_SHARE_H
-#define SUPERVISORD_POLICY_SHARE_H
+#ifndef SUPERVISORD_POLICY_LB_H
+#define SUPERVISORD_POLICY_LB_H
 
 #include "base/monotime.h"
 #include "vrrp/message.h"
 
-enum share_state {
+enum lb_node_state {
     /*
      * The node has not announced that it takes part in load balancing, for example because it runs
      * an older regha.
      */
-    SHARE_ABSENT,
-    SHARE_PATH_DOWN, /* Heartbeats arrive, but test packets do not return. */
-    SHARE_LOST,      /* Neither heartbeats nor test packets arrive. */
+    LB_NODE_NOT_PARTICIPATING,
+    LB_NODE_PATH_DOWN,   /* Heartbeats arrive, but test packets do not return. */
+    LB_NODE_UNREACHABLE, /* Neither heartbeats nor test packets arrive. */
     /*
      * A heartbeat or test packet is late. In this and the following states, the node is in the
      * forwarding ring.
      */
-    SHARE_SUSPECT,
-    SHARE_STANDBY, /* The node is healthy but takes no new connections. */
-    SHARE_SERVING,
-    SHARE_STATE_COUNT,
+    LB_NODE_SUSPECT,
+    LB_NODE_STANDBY, /* The node is healthy but takes no new connections. */
+    LB_NODE_TAKING_CONNECTIONS,
+    LB_NODE_STATE_COUNT,
 };
 
 /* What is known about another node that takes part in a load-balanced port. */
-struct share_inputs {
-    bool has_address;     /* The node has recently announced its address for forwarded packets. */
-    bool reports_serving; /* The node's last status reports that it serves. */
+struct lb_node_inputs {
+    bool
+        has_forwarding_address; /* The node has recently announced its address for forwarded packets. */
+    bool reports_ready;         /* The node's last status reports that it serves. */
     /*
      * The node gets no new connections: it has different VIPs, or it is only a fallback and a
      * better node serves.
      */
-    bool is_skipped;
-    bool is_reachable; /* The node's heartbeats arrive. */
-    bool is_late;      /* A heartbeat or advert is missing, or the node's status is stale. */
-    bool is_unmanaged; /* The node's reghad has been down for longer than the drain timeout. */
+    bool is_excluded;
+    bool is_reachable;      /* The node's heartbeats arrive. */
+    bool is_heartbeat_late; /* A heartbeat or advert is missing, or the node's status is stale. */
+    bool
+        is_supervisor_down; /* The node's reghad has been down for longer than the drain timeout. */
     /* The node has just become reachable again, so its forwarding ring may still be empty. */
-    bool has_returned;
+    bool has_just_reconnected;
     /*
      * The local reghad has just started, so a node that it has not tested yet may have connections.
      */
-    bool is_starting_up;
-    enum vrrp_ring_path ring_path;
+    bool is_local_daemon_starting;
+    enum vrrp_ring_path forwarding_path_state;
 };
 
-enum share_state share_evaluate(const struct share_inputs *inputs);
+enum lb_node_state lb_evaluate_node(const struct lb_node_inputs *inputs);
 
-static inline bool share_is_in_ring(enum share_state state)
+static inline bool lb_is_forwarding_target(enum lb_node_state state)
 {
-    return state >= SHARE_SUSPECT;
+    return state >= LB_NODE_SUSPECT;
 }
 
 /*
  * Drain state of this node after it has stopped accepting new connections on a load-balanced port.
  */
-struct share_leave {
-    struct monotime since;        /* When the node began to leave; 0 if it is not leaving. */
+struct lb_drain {
+    struct monotime started_at;   /* When the node began to leave; 0 if it is not leaving. */
     struct monotime last_busy_at; /* When data was last transferred or queued. */
     int64_t timeout_ns;
 };
 
 /* Traffic below this many bytes per second comes from probes and idle clients. */
-#define SHARE_BUSY_BYTES_PER_S 16384
+#define LB_BUSY_BYTES_PER_S 16384
 /*
  * A leaving node counts as drained after this long without traffic. The margin is needed because
  * traffic counters arrive once per second, and a client may pause between requests.
  */
-#define SHARE_DRAIN_IDLE_NS (2500 * NS_PER_MS)
+#define LB_DRAIN_IDLE_NS (2500 * NS_PER_MS)
 
 /*
  * Returns until when the registry keeps running for its existing connections; 0 if the node is not
  * leaving.
  */
-struct monotime share_leave_deadline(const struct share_leave *leave);
+struct monotime lb_drain_deadline(const struct lb_drain *drain);
 
 /*
  * Backoff for a node that does not answer forwarded SYNs, for example because its firewall drops
  * them. Test packets cannot detect this. The node gets no new connections for a while, and the
  * period doubles if the next SYNs also go unanswered.
  */
-struct share_syn_backoff {
+struct lb_syn_backoff {
     uint64_t counted_syns; /* Unanswered SYNs already accounted for. */
-    struct monotime until;
+    struct monotime ends_at;
     int64_t backoff_ns;
 };
 
 /* Unanswered SYNs that start a backoff. A single client sends this many in three seconds. */
-#define SHARE_SYN_BACKOFF_THRESHOLD 3
-#define SHARE_SYN_BACKOFF_NS        (60 * NS_PER_S)
-#define SHARE_SYN_BACKOFF_MAX_NS    (64 * SHARE_SYN_BACKOFF_NS)
+#define LB_SYN_BACKOFF_THRESHOLD 3
+#define LB_SYN_BACKOFF_NS        (60 * NS_PER_S)
+#define LB_SYN_BACKOFF_MAX_NS    (64 * LB_SYN_BACKOFF_NS)
 
 /*
  * Updates the backoff. `unanswered_syns` is the number of SYNs since the last answered SYN. Returns
  * whether a backoff period begins.
  */
-bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered_syns,
-                              struct monotime now);
+bool lb_syn_backoff_update(struct lb_syn_backoff *backoff, uint64_t unanswered_syns,
+                           struct monotime now);
 
-const char *share_state_name(enum share_state state);
+const char *lb_node_state_name(enum lb_node_state state);
 
 #endif

@@ -19,8 +19,8 @@
  * must know the store_id to reject offers that were sent before the loss. bundle_order_test loses
  * disks at random and shows that the weaker rules are unsafe.
  */
-#ifndef SUPERVISORD_BUNDLE_ORDER_H
-#define SUPERVISORD_BUNDLE_ORDER_H
+#ifndef SUPERVISORD_POLICY_BUNDLE_CONSENSUS_H
+#define SUPERVISORD_POLICY_BUNDLE_CONSENSUS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,9 +28,9 @@
 
 #include "base/digest.h"
 
-#define BUNDLE_ORDER_NODES_MAX 32
+#define BUNDLE_CONSENSUS_NODES_MAX 32
 
-struct bundle_order_version {
+struct bundle_consensus_version {
     uint64_t generation; /* Counts from 1; 0 means none. */
     char digest[DIGEST_TEXT_BYTES];
 };
@@ -39,49 +39,49 @@ struct bundle_order_version {
  * State of a bundle's trial, the period in which a new bundle is verified and can be rolled back.
  * If nodes disagree, the higher value wins. The rules are in bundle_trial.h.
  */
-enum bundle_order_trial_state {
-    BUNDLE_ORDER_TRIAL_NONE, /* No trial is known; the bundle is not rolled back. */
+enum bundle_consensus_trial_state {
+    BUNDLE_CONSENSUS_TRIAL_NONE, /* No trial is known; the bundle is not rolled back. */
     /*
      * A new bundle with which no registry has served yet. If it fails, `other_version` is restored.
      */
-    BUNDLE_ORDER_TRIAL_NEW,
+    BUNDLE_CONSENSUS_TRIAL_NEW,
     /* The previous bundle was restored because `other_version` failed, but has not served yet. */
-    BUNDLE_ORDER_TRIAL_ROLLBACK,
-    BUNDLE_ORDER_TRIAL_ROLLED_BACK, /* Rolled back, and the restored bundle serves. */
+    BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK,
+    BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK, /* Rolled back, and the restored bundle serves. */
     /* The new bundle was restored, because the previous bundle (`other_version`) failed too. */
-    BUNDLE_ORDER_TRIAL_BOTH_FAILED,
+    BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED,
     /* A registry has served with the bundle, or an operator chose it. */
-    BUNDLE_ORDER_TRIAL_ACCEPTED,
-    BUNDLE_ORDER_TRIAL_STATE_COUNT,
+    BUNDLE_CONSENSUS_TRIAL_ACCEPTED,
+    BUNDLE_CONSENSUS_TRIAL_STATE_COUNT,
 };
 
-#define BUNDLE_ORDER_REASON_BYTES 192
+#define BUNDLE_CONSENSUS_REASON_BYTES 192
 
-struct bundle_order_trial {
+struct bundle_consensus_trial {
     /* The generation being verified. This struct is ignored unless that generation is current. */
     uint64_t generation;
     uint8_t state;
-    struct bundle_order_version other_version;
-    char reason[BUNDLE_ORDER_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
+    struct bundle_consensus_version other_version;
+    char reason[BUNDLE_CONSENSUS_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
 };
 
 /*
  * A node's report of its bundle consensus state. The local node's report reflects what is saved on
  * disk.
  */
-struct bundle_order_report {
+struct bundle_consensus_report {
     /* A report arrived recently. If false, the other fields are stale and do not count. */
     bool is_reachable;
-    bool lacks_vote_record;  /* The node has no record of its votes: it is new or lost its disk. */
-    bool knows_our_store_id; /* The node knows our current store_id. */
+    bool lacks_vote_record; /* The node has no record of its votes: it is new or lost its disk. */
+    bool has_our_vote_record_id; /* The node knows our current store_id. */
     /* The node is not a witness, so its configuration files count for "publish when-all-agree". */
-    bool has_files;
-    struct bundle_order_version acknowledged;
-    struct bundle_order_version current;
+    bool has_config_files;
+    struct bundle_consensus_version last_vote;
+    struct bundle_consensus_version current;
     /* Highest generation that the node has seen from any source. */
     uint64_t highest_seen_generation;
     /* Local node only: it does not vote for generations up to this number. */
-    uint64_t vote_floor;
+    uint64_t vote_generation_floor;
     /* Digest of the node's local configuration files; empty while unknown. */
     char files_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node's registry binary; empty while unknown. */
@@ -90,138 +90,148 @@ struct bundle_order_report {
      * Random ID of the node's on-disk vote record, regenerated if the record is lost; 0 if not
      * received yet.
      */
-    uint64_t store_id;
+    uint64_t vote_record_id;
     /*
      * Local node only: digest of the local files at the time another bundle became current. These
      * files are not published automatically.
      */
-    char replaced_files_digest[DIGEST_TEXT_BYTES];
-    struct bundle_order_trial trial; /* Verification (trial) state of the `current` version. */
+    char superseded_files_digest[DIGEST_TEXT_BYTES];
+    struct bundle_consensus_trial trial; /* Verification (trial) state of the `current` version. */
 };
 
-struct bundle_order {
+struct bundle_consensus {
     size_t node_count; /* Includes this node. */
     size_t self_index;
-    struct bundle_order_report reports[BUNDLE_ORDER_NODES_MAX];
+    struct bundle_consensus_report reports[BUNDLE_CONSENSUS_NODES_MAX];
 };
 
-size_t bundle_order_majority_size(size_t count);
-size_t bundle_order_count_reachable(const struct bundle_order *order); /* Includes this node. */
+size_t bundle_consensus_majority_size(size_t count);
+size_t bundle_consensus_count_reachable(
+    const struct bundle_consensus *consensus); /* Includes this node. */
 
 /* Whether the reachable nodes form a majority, not counting nodes that lost their saved votes. */
-bool bundle_order_has_majority(const struct bundle_order *order);
+bool bundle_consensus_has_majority(const struct bundle_consensus *consensus);
 
 /* Returns the highest generation in any report, including those of unreachable nodes. */
-uint64_t bundle_order_highest_seen(const struct bundle_order *order);
+uint64_t bundle_consensus_highest_generation(const struct bundle_consensus *consensus);
 
 /*
  * Whether this node, which lost its saved votes, may resume voting for generations above
  * bundle_order_highest_seen().
  */
-bool bundle_order_may_resume_voting(const struct bundle_order *order);
+bool bundle_consensus_may_resume_voting(const struct bundle_consensus *consensus);
 
 /* A node's response to an offered version. */
-enum bundle_order_vote {
-    BUNDLE_ORDER_VOTE_YES,
-    BUNDLE_ORDER_VOTE_DUPLICATE, /* The node has already acknowledged this version. */
-    BUNDLE_ORDER_VOTE_TOO_OLD,   /* The node has acknowledged a newer generation. */
-    BUNDLE_ORDER_VOTE_CONFLICT,  /* The node has acknowledged another digest in this generation. */
+enum bundle_consensus_vote {
+    BUNDLE_CONSENSUS_VOTE_YES,
+    BUNDLE_CONSENSUS_VOTE_DUPLICATE, /* The node has already acknowledged this version. */
+    BUNDLE_CONSENSUS_VOTE_TOO_OLD,   /* The node has acknowledged a newer generation. */
+    BUNDLE_CONSENSUS_VOTE_CONFLICT, /* The node has acknowledged another digest in this generation. */
     /* The node lost its saved votes and must first reach all other nodes. */
-    BUNDLE_ORDER_NO_VOTE_RECORD,
-    BUNDLE_ORDER_NODES_DIFFER, /* The sender has a different node list. */
+    BUNDLE_CONSENSUS_VOTE_NO_RECORD,
+    BUNDLE_CONSENSUS_VOTE_NODES_DIFFER, /* The sender has a different node list. */
     /* The offer appears to date from before the sender lost its state. */
-    BUNDLE_ORDER_STALE_SENDER,
-    BUNDLE_ORDER_VOTE_COUNT,
+    BUNDLE_CONSENSUS_VOTE_STALE_SENDER,
+    BUNDLE_CONSENSUS_VOTE_COUNT,
 };
 
-enum bundle_order_vote bundle_order_check_offer(const struct bundle_order *order,
-                                                const struct bundle_order_version *offered_version);
-const char *bundle_order_vote_name(enum bundle_order_vote vote); /* For example "nodes-differ". */
-const char *bundle_order_vote_text(enum bundle_order_vote vote);
+enum bundle_consensus_vote
+bundle_consensus_check_offer(const struct bundle_consensus *consensus,
+                             const struct bundle_consensus_version *offered_version);
+const char *
+bundle_consensus_vote_name(enum bundle_consensus_vote vote); /* For example "nodes-differ". */
+const char *bundle_consensus_vote_text(enum bundle_consensus_vote vote);
 
 /* Returns the highest version known to be current; generation 0 if there is none. */
-struct bundle_order_version bundle_order_current_version(const struct bundle_order *order);
+struct bundle_consensus_version
+bundle_consensus_current_version(const struct bundle_consensus *consensus);
 
 /*
  * Returns an undecided version: one that is newer than the current version and may have a majority,
  * if the unknown votes are counted. It must be offered again before any other version. Generation 0
  * means none.
  */
-struct bundle_order_version bundle_order_undecided_version(const struct bundle_order *order);
+struct bundle_consensus_version
+bundle_consensus_undecided_version(const struct bundle_consensus *consensus);
 
 /*
  * Returns the undecided version with the generation under which it must be offered again;
  * generation 0 means none. The generation is normally unchanged. Votes are never withdrawn, so a
  * new generation is used if a node has voted for a newer generation or a conflicting bundle.
  */
-struct bundle_order_version bundle_order_version_to_settle(const struct bundle_order *order);
+struct bundle_consensus_version
+bundle_consensus_version_to_reoffer(const struct bundle_consensus *consensus);
 
 /* Returns the generation to publish next. */
-uint64_t bundle_order_next_generation(const struct bundle_order *order);
+uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus);
 
 /*
  * Whether another node has a different current bundle in the same generation. This happens when
  * separate clusters are joined, and only a newer generation resolves it.
  */
-bool bundle_order_is_disputed(const struct bundle_order *order,
-                              const struct bundle_order_version *version);
+bool bundle_consensus_has_conflicting_current(const struct bundle_consensus *consensus,
+                                              const struct bundle_consensus_version *version);
 
 /*
  * Returns the digest of the local configuration files if all nodes have identical files that differ
  * from some node's current bundle. Returns NULL otherwise, or if a node is unreachable.
  */
-const char *bundle_order_common_files_digest(const struct bundle_order *order);
+const char *bundle_consensus_common_files_digest(const struct bundle_consensus *consensus);
 
 /*
  * Whether there is nothing to agree on: all nodes are reachable, they have the same votes, current
  * bundle and files, and no files await publishing.
  */
-bool bundle_order_is_idle(const struct bundle_order *order);
+bool bundle_consensus_is_idle(const struct bundle_consensus *consensus);
 
 /*
  * Whether this node publishes automatically when all nodes have the same new files. That is the
  * task of the first node that is not a witness.
  */
-bool bundle_order_is_publisher(const struct bundle_order *order);
+bool bundle_consensus_is_auto_publisher(const struct bundle_consensus *consensus);
 
 /* Which bundle a registry starts with. */
-enum bundle_order_start {
+enum bundle_consensus_start_decision {
     /* Do not start yet: no majority is reachable, or a vote is still undecided. */
-    BUNDLE_ORDER_START_WAIT,
-    BUNDLE_ORDER_START_WITH_CURRENT,     /* The current bundle, confirmed by a majority. */
-    BUNDLE_ORDER_START_WITH_UNCONFIRMED, /* The last bundle that this node knew to be current. */
-    BUNDLE_ORDER_START_WITH_LOCAL_FILES, /* This node's local files, because nothing was ever published. */
+    BUNDLE_CONSENSUS_START_WAIT,
+    BUNDLE_CONSENSUS_START_WITH_CURRENT,     /* The current bundle, confirmed by a majority. */
+    BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED, /* The last bundle that this node knew to be current. */
+    BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES, /* This node's local files, because nothing was ever published. */
 };
 
 /*
  * Decides which bundle the registry starts with. `wait_expired` is true once the "bundle_wait"
  * timeout has elapsed.
  */
-enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool wait_expired);
+enum bundle_consensus_start_decision
+bundle_consensus_start_decision(const struct bundle_consensus *consensus,
+                                bool majority_wait_expired);
 
 /* The votes on one attempt to make a version current. */
-struct bundle_order_ballot {
-    struct bundle_order_version version;
+struct bundle_consensus_ballot {
+    struct bundle_consensus_version version;
     size_t node_count;
-    bool is_acknowledged[BUNDLE_ORDER_NODES_MAX];
-    bool is_refused[BUNDLE_ORDER_NODES_MAX]; /* The node refused or is unreachable. */
+    bool is_acknowledged[BUNDLE_CONSENSUS_NODES_MAX];
+    bool is_refused[BUNDLE_CONSENSUS_NODES_MAX]; /* The node refused or is unreachable. */
 };
 
-enum bundle_order_outcome {
-    BUNDLE_ORDER_BALLOT_PENDING,
-    BUNDLE_ORDER_BALLOT_WON,  /* The version is now current. */
-    BUNDLE_ORDER_BALLOT_LOST, /* Too few nodes remain to reach a majority. */
+enum bundle_consensus_ballot_outcome {
+    BUNDLE_CONSENSUS_BALLOT_PENDING,
+    BUNDLE_CONSENSUS_BALLOT_WON,  /* The version is now current. */
+    BUNDLE_CONSENSUS_BALLOT_LOST, /* Too few nodes remain to reach a majority. */
 };
 
-void bundle_order_begin_ballot(struct bundle_order_ballot *ballot, size_t count,
-                               const struct bundle_order_version *version);
-void bundle_order_record_vote(struct bundle_order_ballot *ballot, size_t node, bool acknowledged);
-enum bundle_order_outcome bundle_order_outcome(const struct bundle_order_ballot *ballot);
+void bundle_consensus_begin_ballot(struct bundle_consensus_ballot *ballot, size_t count,
+                                   const struct bundle_consensus_version *version);
+void bundle_consensus_record_vote(struct bundle_consensus_ballot *ballot, size_t node,
+                                  bool acknowledged);
+enum bundle_consensus_ballot_outcome
+bundle_consensus_ballot_outcome(const struct bundle_consensus_ballot *ballot);
 
 /* Returns how many of `count` nodes may fail without losing the majority, for example 1 of 4. */
-size_t bundle_order_tolerated_failures(size_t count);
+size_t bundle_consensus_tolerated_failures(size_t count);
 
-bool bundle_order_is_same_version(const struct bundle_order_version *a,
-                                  const struct bundle_order_version *b);
+bool bundle_consensus_is_same_version(const struct bundle_consensus_version *a,
+                                      const struct bundle_consensus_version *b);
 
 #endif

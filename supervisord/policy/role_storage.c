@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/policy/role_storage.h"
+
+/*
+ * Polling interval while a storage peer is unresponsive or being cut off. No event signals the end
+ * of that state.
+ */
+#define RECHECK_INTERVAL_NS NS_PER_S
+
+bool role_storage_is_local_fault(const struct role_required_probe *requirement,
+                                 bool is_storage_unstable)
+{
+    if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
+        return false;
+    /* The registry fails even requests that need no storage, so the storage is not the cause. */
+    if (requirement->fault == PROBE_ORIGIN_REGISTRY_SERVER)
+        return true;
+    return !requirement->reads_storage ||
+           (!requirement->is_storage_suspected && !is_storage_unstable);
+}
+
+bool role_storage_is_unstable(const struct role_inputs *inputs, struct role_history *memory,
+                              struct monotime now, struct monotime *ret_next_check)
+{
+    const struct monotime stable_at =
+        monotime_add(memory->storage_unstable_at, ROLE_STORAGE_RECOVERY_NS);
+
+    if (inputs->is_storage_unstable) {
+        memory->storage_unstable_at = now;
+        return true;
+    }
+    if (memory->storage_unstable_at.ns == 0 || monotime_reached(stable_at, now))
+        return false;
+    *ret_next_check = monotime_min(*ret_next_check, stable_at);
+    return true;
+}
+
+bool role_storage_may_explain_failure(const struct role_storage_read_state *read_state,
+                                      struct monotime failing_since, int64_t recovery_ns,
+                                      struct monotime now)
+{
+    if (read_state->health != PROBE_UP || read_state->success_started_at.ns < failing_since.ns)
+        return true;
+    const struct monotime recovered_at =
+        monotime_max(read_state->changed_at, read_state->last_failure_at);
+    /*
+     * Allow time to recover: after a storage outage, a probe may succeed once and then report an
+     * older attempt that failed.
+     */
+    return !monotime_reached(monotime_add(recovered_at, recovery_ns), now);
+}
+
+bool role_storage_is_peer_success_newer(struct monotime success_started_at,
+                                        struct monotime failing_since)
+{
+    return failing_since.ns != 0 &&
+           success_started_at.ns > monotime_add(failing_since, ROLE_PEER_STATUS_DELAY_MAX_NS).ns;
+}
+
+struct monotime role_storage_probe_state_since(const struct role_cluster_probe_state *probe_state)
+{
+    const bool is_failing = probe_state->health == PROBE_DOWN && probe_state->failing_since.ns != 0;
+
+    return is_failing ? probe_state->failing_since : probe_state->changed_at;
+}
+
+bool role_storage_fails_only_locally(const struct role_cluster_probe_state *probe_state,
+                                     bool is_storage_unstable, struct monotime now,
+                                     struct monotime *ret_next_check)
+{
+    const int64_t probe_cycle_ns = probe_state->interval_ns + probe_state->timeout_ns;
+    const bool use_short_wait =
+        probe_state->was_connection_refused && probe_cycle_ns > ROLE_STORAGE_REFUSAL_GRACE_NS;
+    /* A storage that failed on all nodes does not recover on all of them at the same moment. */
+    const struct monotime due_at =
+        monotime_add(probe_state->peer_succeeded_since,
+                     use_short_wait ? ROLE_STORAGE_REFUSAL_GRACE_NS : probe_cycle_ns);
+
+    if (probe_state->health != PROBE_DOWN || probe_state->failing_since.ns == 0 ||
+        probe_state->peer_succeeded_since.ns == 0)
+        return false;
+    /*
+     * A timeout is inconclusive now, because every storage server waits for the unresponsive peer
+     * until its own connections time out.
+     */
+    if (is_storage_unstable && probe_state->has_timed_out)
+        return false;
+    if (monotime_reached(due_at, now))
+        return !is_storage_unstable || probe_state->failed_attempt_start.ns >= due_at.ns;
+    *ret_next_check = monotime_min(*ret_next_check, due_at);
+    return false;
+}
+
+int role_storage_find_local_failure(const struct role_inputs *inputs, struct monotime now,
+                                    struct monotime *ret_next_check)
+{
+    for (size_t i = 0; i < inputs->storage_probe_count; i++)
+        if (role_storage_fails_only_locally(&inputs->storage_probes[i].cluster_state,
+                                            inputs->is_storage_unstable, now, ret_next_check))
+            return (int)i;
+    for (size_t i = 0; i < inputs->required_probe_count; i++)
+        if (inputs->required_probes[i].scope == PROBE_SCOPE_SHARED &&
+            role_storage_fails_only_locally(&inputs->required_probes[i].cluster_state,
+                                            inputs->is_storage_unstable, now, ret_next_check))
+            return (int)(inputs->storage_probe_count + i);
+    return -1;
+}
+
+/*
+ * If all read (or all write) probes of the storage are disabled, returns when the last of them was
+ * disabled. Otherwise returns 0.
+ */
+static struct monotime all_probes_disabled_since(const struct role_inputs *inputs,
+                                                 enum role_storage_operation operation)
+{
+    struct monotime last_disabled_at = {0};
+
+    for (size_t i = 0; i < inputs->storage_probe_count; i++) {
+        const struct role_storage_probe *storage_probe = &inputs->storage_probes[i];
+
+        if (!(storage_probe->operation_mask & operation))
+            continue;
+        if (storage_probe->cluster_state.health != PROBE_NOT_APPLICABLE)
+            return (struct monotime){0};
+        last_disabled_at = monotime_max(storage_probe->cluster_state.changed_at, last_disabled_at);
+    }
+    return last_disabled_at;
+}
+
+/*
+ * Health of the storage for either reads or writes, combined from all probes of that operation.
+ * DOWN takes precedence over UP.
+ */
+struct operation_health {
+    bool is_up, is_down;
+    /* When the failure began if is_down, or when the probes came UP if is_up. */
+    struct monotime state_since;
+};
+
+static struct operation_health combine_probe_health(const struct role_inputs *inputs,
+                                                    enum role_storage_operation operation)
+{
+    struct operation_health operation_health = {.state_since =
+                                                    all_probes_disabled_since(inputs, operation)};
+
+    /* If all probes are disabled, assume that the storage works. */
+    operation_health.is_up = operation_health.state_since.ns != 0;
+    for (size_t i = 0; i < inputs->storage_probe_count; i++) {
+        const struct role_storage_probe *storage_probe = &inputs->storage_probes[i];
+        const bool is_down = storage_probe->cluster_state.health == PROBE_DOWN;
+
+        if (!(storage_probe->operation_mask & operation) ||
+            (!is_down && storage_probe->cluster_state.health != PROBE_UP))
+            continue;
+        const struct monotime since = role_storage_probe_state_since(&storage_probe->cluster_state);
+        if (is_down && !operation_health.is_down)
+            operation_health = (struct operation_health){.is_down = true, .state_since = since};
+        else if (!is_down && !operation_health.is_down &&
+                 (!operation_health.is_up || since.ns > operation_health.state_since.ns))
+            operation_health = (struct operation_health){.is_up = true, .state_since = since};
+    }
+    return operation_health;
+}
+
+/* Whether the policy's "readonly_hold" delay has elapsed since `since`. */
+static bool has_readonly_delay_elapsed(const struct role_inputs *inputs, struct monotime since,
+                                       struct monotime now, struct monotime *ret_next_check)
+{
+    const struct monotime due_at = monotime_add(since, inputs->policy.readonly_delay_ns);
+
+    if (monotime_reached(due_at, now))
+        return true;
+    *ret_next_check = monotime_min(*ret_next_check, due_at);
+    return false;
+}
+
+/*
+ * Handles reads failing on all nodes: stops the registries if the policy requires it. A read-only
+ * registry stays read-only.
+ */
+static void handle_read_outage(const struct role_inputs *inputs, struct role_history *memory,
+                               const struct operation_health *read_health, struct monotime now,
+                               struct monotime *ret_next_check)
+{
+    if (inputs->policy.on_storage_down == ROLE_ON_STORAGE_FAILURE_STOP)
+        memory->is_stopped_for_storage |=
+            has_readonly_delay_elapsed(inputs, read_health->state_since, now, ret_next_check);
+}
+
+/*
+ * Whether a registry's reads are waiting for a storage that has just lost a peer. A restart of the
+ * registry would interrupt its clients, and their retries would have to wait for the lost peer
+ * again.
+ */
+static bool are_reads_stalled(const struct role_inputs *inputs)
+{
+    for (size_t i = 0; i < inputs->required_probe_count; i++) {
+        const struct role_required_probe *requirement = &inputs->required_probes[i];
+
+        if (inputs->is_storage_unstable && requirement->registry_index != ROLE_NO_REGISTRY &&
+            requirement->reads_storage && requirement->health == PROBE_DOWN &&
+            inputs->registries[requirement->registry_index].state == REGISTRY_RUNNING)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Handles a storage whose reads work but whose writes have failed since `since`. Reacts only after
+ * the "readonly_hold" delay, because after a full outage reads may recover slightly before writes.
+ */
+static void handle_write_outage(const struct role_inputs *inputs, struct role_history *memory,
+                                struct monotime since, struct monotime now,
+                                struct monotime *ret_next_check)
+{
+    const enum role_storage_failure_action policy = inputs->policy.on_storage_readonly;
+
+    /*
+     * Undo a state that the current policy does not prescribe. It may stem from an earlier policy
+     * or a past read outage.
+     */
+    memory->is_readonly &= policy == ROLE_ON_STORAGE_FAILURE_READONLY;
+    memory->is_stopped_for_storage &= policy == ROLE_ON_STORAGE_FAILURE_STOP;
+    if (policy == ROLE_ON_STORAGE_FAILURE_KEEP ||
+        !has_readonly_delay_elapsed(inputs, since, now, ret_next_check))
+        return;
+    if (are_reads_stalled(inputs)) {
+        *ret_next_check = monotime_min(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
+        return;
+    }
+    memory->is_readonly = policy == ROLE_ON_STORAGE_FAILURE_READONLY;
+    memory->is_stopped_for_storage = policy == ROLE_ON_STORAGE_FAILURE_STOP;
+}
+
+void role_storage_evaluate(const struct role_inputs *inputs, struct role_history *memory,
+                           struct monotime now, struct monotime *ret_next_check)
+{
+    const struct operation_health read_health =
+        combine_probe_health(inputs, ROLE_STORAGE_OPERATION_READ);
+    const struct operation_health write_health =
+        combine_probe_health(inputs, ROLE_STORAGE_OPERATION_WRITE);
+
+    if (read_health.is_down) {
+        handle_read_outage(inputs, memory, &read_health, now, ret_next_check);
+        return;
+    }
+    if (write_health.is_down) {
+        handle_write_outage(inputs, memory,
+                            monotime_max(write_health.state_since, read_health.state_since), now,
+                            ret_next_check);
+        return;
+    }
+    /* An UNKNOWN result changes nothing: registries stay read-only until a write probe succeeds. */
+    if (read_health.is_up || write_health.is_up)
+        memory->is_stopped_for_storage = false;
+    if (!write_health.is_up || !memory->is_readonly ||
+        !has_readonly_delay_elapsed(inputs, write_health.state_since, now, ret_next_check))
+        return;
+    /*
+     * Stay read-only for now: a storage peer has just become unresponsive, and the last write probe
+     * ran before that.
+     */
+    if (inputs->is_storage_unstable)
+        *ret_next_check = monotime_min(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
+    else
+        memory->is_readonly = false;
+}
