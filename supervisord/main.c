@@ -211,7 +211,7 @@ static void handle_settings_change(void *owner)
     const struct settings *settings = daemon->core.world.settings;
     struct err err;
 
-    if (control_apply_socket_path(daemon->control, settings->control.socket, &err) < 0)
+    if (control_apply_socket_path(daemon->control, settings->control.socket_path, &err) < 0)
         log_err("the control socket stays where it was", "reason=\"%s\"", err.text);
     open_metrics_listener(daemon);
 }
@@ -226,7 +226,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
     daemon->command_context.core = &daemon->core;
     const struct control_params params = {
         .context = &daemon->command_context,
-        .path = daemon->core.world.settings->control.socket,
+        .path = daemon->core.world.settings->control.socket_path,
     };
     r = remote_executor_new(&daemon->command_context, &daemon->remote_commands, err);
     if (r == 0)
@@ -290,7 +290,7 @@ static int run_daemon(const struct options *options)
 
 static int print_allowlist(const char *path)
 {
-    struct settings_host host_lookups;
+    struct settings_host_ops host_lookups;
     struct settings *settings;
     struct host *host;
     struct err err;
@@ -299,14 +299,14 @@ static int print_allowlist(const char *path)
         fprintf(stderr, "reghad: %s\n", err.text);
         return EXIT_FAILURE;
     }
-    host_lookups = host_settings(host);
+    host_lookups = host_get_callbacks(host);
     /* A broken registry configuration must not prevent the programs from starting. */
-    host_lookups.find_facts = host_no_facts;
+    host_lookups.get_registry_info = host_skip_registry_info;
     const int r = settings_read(path, &host_lookups, stderr, stderr, &settings);
     host_free(host);
     if (r < 0)
         return EXIT_CONFIG;
-    settings_write_policy(settings, stdout);
+    settings_write_allowlist(settings, stdout);
     settings_free(settings);
     return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -341,7 +341,7 @@ int main(int argc, char **argv)
     case MODE_PRINT_ALLOWLIST:
         return print_allowlist(options.path);
     case MODE_DESCRIBE_CONFIG_KEYS:
-        settings_describe(stdout);
+        settings_write_key_reference(stdout);
         return EXIT_SUCCESS;
     case MODE_IMPORT_KEEPALIVED:
         return import_keepalived_files(&options);

@@ -13,7 +13,7 @@
 #include "supervisord/bundle/store.h"
 #include "supervisord/cluster/request_transport.h"
 #include "supervisord/policy/bundle_step.h"
-#include "supervisord/settings/facts.h"
+#include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/journal.h"
 
 /* The state of polling one peer for its reports on the configuration bundles. */
@@ -30,7 +30,7 @@ struct bundles {
     struct loop *loop;
     struct world *world;
     struct request_transport *requests;
-    struct facts *registry_cache;
+    struct registry_cache *registry_cache;
     const char *dir;
     /* How long all nodes must have the same new files before they are published automatically. */
     int64_t auto_publish_delay_ns;

@@ -352,18 +352,18 @@ static bool bundle_has_file(const struct bundle *bundle, const char *path)
 static bool lacks_referenced_file(const struct agreement *agreement)
 {
     const struct settings_registry *settings = &agreement->registry->settings;
-    const struct facts_entry *entry =
-        facts_find(agreement->bundles->registry_cache, settings->params.config_path);
+    const struct registry_cache_entry *entry =
+        registry_cache_find(agreement->bundles->registry_cache, settings->params.config_path);
     const struct blob *files = agreement->local_bundle;
     struct bundle bundle;
 
     if (!entry || !files || bundle_decode(files->bytes, files->length_bytes, &bundle) < 0)
         return false;
-    for (size_t i = 0; i < entry->facts.referenced_files_bytes;
-         i += strlen(entry->facts.referenced_files + i) + 1)
-        if (!bundle_has_file(&bundle, entry->facts.referenced_files + i) &&
+    for (size_t i = 0; i < entry->local_info.referenced_files_bytes;
+         i += strlen(entry->local_info.referenced_files + i) + 1)
+        if (!bundle_has_file(&bundle, entry->local_info.referenced_files + i) &&
             !string_list_contains(settings->local_files, settings->local_files_bytes,
-                                  entry->facts.referenced_files + i))
+                                  entry->local_info.referenced_files + i))
             return true;
     return false;
 }
@@ -377,11 +377,11 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
 
     return (struct bundle_step_inputs){
         .majority_wait_expired = monotime_reached(
-            monotime_add(bundles->world->started_at, settings->bundle_wait_ns), now),
+            monotime_add(bundles->world->started_at, settings->bundle_quorum_wait_ns), now),
         .is_standalone = bundles->blocked_reason != NULL,
         .is_voted_bundle_stored =
             agreement_find_bundle(agreement, agreement->state.own_report.last_vote.digest) != NULL,
-        .auto_publish = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
+        .auto_publish = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
@@ -494,10 +494,10 @@ static bool update_running_config(const struct agreement *agreement, const char 
                      : world_has_bad_config(registry));
 
     return !bundle_step_is_restart_pending(state, running_digest) &&
-           facts_set_running(agreement->bundles->registry_cache,
-                             registry->settings.params.config_path, state->active_version.digest,
-                             use_active_bundle ? blob->bytes : NULL,
-                             use_active_bundle ? blob->length_bytes : 0);
+           registry_cache_set_active_bundle(
+               agreement->bundles->registry_cache, registry->settings.params.config_path,
+               state->active_version.digest, use_active_bundle ? blob->bytes : NULL,
+               use_active_bundle ? blob->length_bytes : 0);
 }
 
 /*
@@ -670,9 +670,9 @@ static void reset_peer_reports(struct agreement *agreement, size_t self_index, s
 void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struct monotime now)
 {
     const struct world *world = bundles->world;
-    const bool is_cluster_member = world->settings->self != SETTINGS_NO_NODE,
+    const bool is_cluster_member = world->settings->self_index != SETTINGS_NO_NODE,
                nodes_changed = update_node_digests(bundles);
-    const size_t self_index = is_cluster_member ? (size_t)world->settings->self : 0;
+    const size_t self_index = is_cluster_member ? (size_t)world->settings->self_index : 0;
 
     bundles->blocked_reason = world->node_count > 1 && !has_cluster_key
                                   ? "without a cluster key nodes agree on nothing"
@@ -689,7 +689,7 @@ void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struc
         if (nodes_changed || order->node_count == 0 || order->self_index != self_index)
             reset_peer_reports(agreement, self_index, now);
         for (size_t node = 0; node < order->node_count; node++)
-            order->reports[node].has_config_files = !world->nodes[node]->settings.witness;
+            order->reports[node].has_config_files = !world->nodes[node]->settings.is_witness;
         agreement->state.own_report.has_config_files = order->reports[self_index].has_config_files;
         agreement->is_dirty = true;
     }
@@ -698,7 +698,8 @@ void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struc
 }
 
 struct bundles *bundles_new(struct loop *loop, struct world *world,
-                            struct request_transport *requests, struct facts *registry_cache)
+                            struct request_transport *requests,
+                            struct registry_cache *registry_cache)
 {
     struct bundles *bundles = calloc(1, sizeof(*bundles));
 

@@ -41,7 +41,7 @@
 
 #include "base/ipc/channel.h"
 #include "supervisord/cluster/request_transport.h"
-#include "supervisord/settings/facts.h"
+#include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/world.h"
 
 struct bundles;
@@ -51,7 +51,8 @@ struct bundles;
  * bundle_server_handle_request().
  */
 struct bundles *bundles_new(struct loop *loop, struct world *world,
-                            struct request_transport *requests, struct facts *registry_cache);
+                            struct request_transport *requests,
+                            struct registry_cache *registry_cache);
 /* Accepts NULL. Agreements are freed with their registries. */
 void bundles_free(struct bundles *bundles);
 

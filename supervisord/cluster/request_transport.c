@@ -50,9 +50,9 @@ static void fill_context_from_settings(const struct settings *settings, const ui
         context->nodes[i] = settings->nodes[i].address;
     request_crypto_wipe(&context->keys,
                         sizeof(context->keys)); /* Also wipes a key that is no longer in use. */
-    if (settings->self == SETTINGS_NO_NODE || settings->node_count < 2)
+    if (settings->self_index == SETTINGS_NO_NODE || settings->node_count < 2)
         return;
-    context->self_index = (size_t)settings->self;
+    context->self_index = (size_t)settings->self_index;
     for (size_t i = 0; i < key_count && i < REQUEST_LINK_KEYS_MAX; i++)
         context->keys.keys[context->keys.count++] = request_crypto_derive_subkey(keys[i]);
 }

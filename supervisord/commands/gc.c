@@ -142,7 +142,7 @@ int command_gc_run(struct command_call *call)
                          .readonly = options.readonly,
                          .remove_dangling_tags = options.remove_dangling_tags};
     if (options.untagged_min_age_ns > 0)
-        job.settings.untagged_ns = options.untagged_min_age_ns;
+        job.settings.untagged_retention_ns = options.untagged_min_age_ns;
     if (options.should_stop && !registry->gc.is_running)
         return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET,
                                "no collection runs on this node", NULL);

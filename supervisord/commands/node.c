@@ -234,7 +234,7 @@ static int wait_until_drained(struct command_call *call)
         longest_drain_ns = MAX(registry_drain_ns, longest_drain_ns);
     }
     if (world->share_count > 0)
-        longest_drain_ns += world->settings->policy.share_drain_ns;
+        longest_drain_ns += world->settings->policy.lb_drain_timeout_ns;
     return command_call_set_pending(
         call, poll_drain_progress, longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS, "it is handed over");
 }

@@ -46,14 +46,14 @@ static void write_cluster_key_summary(const struct settings *settings, FILE *out
 
 static void write_success_summary(const char *path, const struct settings *settings, FILE *out)
 {
-    if (settings->self == SETTINGS_NO_NODE)
+    if (settings->self_index == SETTINGS_NO_NODE)
         fprintf(out, "%s: configuration is valid\n", path);
     else
         fprintf(out, "%s: configuration is valid, this node is %s\n", path,
-                settings->nodes[settings->self].name);
+                settings->nodes[settings->self_index].name);
     write_cluster_key_summary(settings, out);
     fputs("ports to open:\n", out);
-    settings_write_ports(settings, out);
+    settings_write_firewall_ports(settings, out);
 }
 
 /*
@@ -80,7 +80,7 @@ static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *
 static bool is_any_peer_listening(const struct settings *settings)
 {
     for (int i = 0; i < (int)settings->node_count; i++)
-        if (i != settings->self &&
+        if (i != settings->self_index &&
             setup_reach_check(&settings->nodes[i].address, (uint16_t)settings->cluster.port) ==
                 SETUP_REACH_LISTENS)
             return true;
@@ -88,14 +88,14 @@ static bool is_any_peer_listening(const struct settings *settings)
 }
 
 /* Whether another host answers on a virtual address that this host does not have. */
-static bool is_address_in_use(const struct settings *settings, const struct settings_host *host,
+static bool is_address_in_use(const struct settings *settings, const struct settings_host_ops *host,
                               const struct address *address)
 {
     char interface[IFNAMSIZ];
 
     return !address_is_link_local(address) &&
-           host->find_address(host->owner, address, interface) < 0 &&
-           host->find_prefix(host->owner, address, interface) == 0 &&
+           host->find_interface_by_address(host->owner, address, interface) < 0 &&
+           host->find_interface_by_prefix(host->owner, address, interface) == 0 &&
            setup_reach_check(address, (uint16_t)settings->cluster.port) != SETUP_REACH_NO_RESPONSE;
 }
 
@@ -103,8 +103,8 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
  * Warns if another host already uses a virtual address. There is no warning if another node runs
  * regha, because that node may be Active.
  */
-static void warn_if_vip_in_use(const struct settings *settings, const struct settings_host *host,
-                               FILE *err)
+static void warn_if_vip_in_use(const struct settings *settings,
+                               const struct settings_host_ops *host, FILE *err)
 {
     const struct address *address = NULL;
     char text[ADDRESS_TEXT_BYTES];
@@ -125,16 +125,16 @@ static void warn_if_vip_in_use(const struct settings *settings, const struct set
  * nothing if this host is not one of the configured nodes.
  */
 static void warn_about_host_problems(const struct settings *settings,
-                                     const struct settings_host *host, FILE *err)
+                                     const struct settings_host_ops *host, FILE *err)
 {
-    if (settings->self == SETTINGS_NO_NODE)
+    if (settings->self_index == SETTINGS_NO_NODE)
         return;
     configtest_storage_check(settings, host, err);
     warn_if_vip_in_use(settings, host, err);
     drain_order_warn_if_missing(err);
 }
 
-static int validate_config(const char *path, const struct settings_host *host, bool should_dump,
+static int validate_config(const char *path, const struct settings_host_ops *host, bool should_dump,
                            FILE *streams[2])
 {
     struct settings *settings;
@@ -167,7 +167,7 @@ int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err)
         fprintf(err, "%s\n", error.text);
         return CONFIGTEST_EXIT_INVALID;
     }
-    const struct settings_host host_callbacks = host_settings(host);
+    const struct settings_host_ops host_callbacks = host_get_callbacks(host);
     FILE *streams[2] = {out, err};
     const int status = validate_config(path, &host_callbacks, should_dump, streams);
     host_free(host);

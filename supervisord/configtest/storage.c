@@ -59,7 +59,7 @@ static void warn_if_bucket_unreadable(const struct settings *settings,
     struct registry_storage storage;
     struct err ignored_error;
 
-    if (host_resolve_registry(&registry->params, NULL, NULL, &storage, &ignored_error) != 0 ||
+    if (host_parse_registry_config(&registry->params, NULL, NULL, &storage, &ignored_error) != 0 ||
         storage.inaccessible_reason[0] != '\0')
         return;
     for (size_t i = 0; i < settings->probe_count; i++) {
@@ -78,16 +78,16 @@ static void warn_if_bucket_unreadable(const struct settings *settings,
  */
 static void check_local_s3_storage(const struct settings *settings,
                                    const struct settings_registry *registry,
-                                   const struct settings_host *host, FILE *err)
+                                   const struct settings_host_ops *host, FILE *err)
 {
-    const struct registry_facts *registry_info;
+    const struct registry_info *registry_info;
     char interface[IFNAMSIZ];
     struct address address;
     struct url url;
 
-    if (host->find_facts(host->owner, &registry->params, &registry_info) < 0 ||
+    if (host->get_registry_info(host->owner, &registry->params, &registry_info) < 0 ||
         url_parse(registry_info->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
-        host->find_address(host->owner, &address, interface) < 0)
+        host->find_interface_by_address(host->owner, &address, interface) < 0)
         return;
     if (setup_reach_check(&address, url.port) == SETUP_REACH_LISTENS)
         warn_if_bucket_unreadable(settings, registry, err);
@@ -96,7 +96,7 @@ static void check_local_s3_storage(const struct settings *settings,
                 registry_info->s3_url, registry->params.config_path);
 }
 
-void configtest_storage_check(const struct settings *settings, const struct settings_host *host,
+void configtest_storage_check(const struct settings *settings, const struct settings_host_ops *host,
                               FILE *err)
 {
     for (size_t i = 0; i < settings->registry_count; i++)

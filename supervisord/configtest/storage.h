@@ -12,7 +12,7 @@
 
 #include "supervisord/settings/settings.h"
 
-void configtest_storage_check(const struct settings *settings, const struct settings_host *host,
+void configtest_storage_check(const struct settings *settings, const struct settings_host_ops *host,
                               FILE *err);
 
 #endif

@@ -119,7 +119,7 @@ int metrics_write(const struct metrics_input *input, bool use_openmetrics, FILE 
     if (field_iterator_start(&iterator, &ctx) < 0)
         return -ENOMEM;
     for (size_t i = 0; (writer.table = fields_get_table(i)) != NULL; i++) {
-        if (writer.table->is_keepalived_compat && !input->world->settings->metrics.compat)
+        if (writer.table->is_keepalived_compat && !input->world->settings->metrics.compat_mode)
             continue;
         for (writer.field = writer.table->fields; writer.field->help; writer.field++)
             if (writer.field->metric.name)

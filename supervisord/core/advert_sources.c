@@ -69,7 +69,7 @@ void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_
     for (size_t i = 0; should_add_sources && i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->is_local && !node->settings.witness)
+        if (!node->is_local && !node->settings.is_witness)
             are_all_sources_known &=
                 allow_node_source_addresses(params, &node->status) && node->reachable;
     }

@@ -221,16 +221,16 @@ static void apply_router_settings(const struct settings *settings, struct world 
     }
 }
 
-static void apply_registry_settings(const struct facts *registry_cache,
+static void apply_registry_settings(const struct registry_cache *registry_cache,
                                     const struct settings *settings, struct world *next_world)
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
         struct world_registry *registry = next_world->registries[i];
-        const struct facts_entry *entry =
-            facts_find(registry_cache, settings->registries[i].params.config_path);
+        const struct registry_cache_entry *entry =
+            registry_cache_find(registry_cache, settings->registries[i].params.config_path);
 
         registry->settings = settings->registries[i];
-        registry->is_config_read = entry && entry->is_captured;
+        registry->is_config_read = entry && entry->has_local_info;
         memset(registry->config_error, 0, sizeof(registry->config_error));
         if (entry)
             memcpy(registry->config_error, entry->error, sizeof(registry->config_error));
@@ -243,7 +243,7 @@ static void apply_node_settings(const struct settings *settings, struct world *n
         struct world_node *node = next_world->nodes[i];
 
         node->settings = settings->nodes[i];
-        node->is_local = (int)i == settings->self;
+        node->is_local = (int)i == settings->self_index;
         node->reachable = node->is_local || node->reachable;
     }
 }
@@ -256,9 +256,10 @@ static void apply_node_settings(const struct settings *settings, struct world *n
 static bool is_local_node_removed(const struct settings *previous_settings,
                                   const struct settings *settings)
 {
-    if (!previous_settings || previous_settings->self == SETTINGS_NO_NODE)
+    if (!previous_settings || previous_settings->self_index == SETTINGS_NO_NODE)
         return false;
-    const struct settings_node *local_node = &previous_settings->nodes[previous_settings->self];
+    const struct settings_node *local_node =
+        &previous_settings->nodes[previous_settings->self_index];
     for (size_t i = 0; i < settings->node_count; i++)
         if (strcmp(settings->nodes[i].name, local_node->name) == 0 ||
             address_is_same(&settings->nodes[i].address, &local_node->address))
@@ -297,13 +298,13 @@ int assemble_state_from_settings(struct core *core, struct settings *settings, s
     apply_router_settings(settings, &next_world, !has_same_nodes(world, &next_world));
     apply_node_settings(settings, &next_world);
     core->is_removed_from_cluster =
-        settings->self == SETTINGS_NO_NODE &&
+        settings->self_index == SETTINGS_NO_NODE &&
         (core->is_removed_from_cluster || is_local_node_removed(world->settings, settings));
     if (core->is_removed_from_cluster)
         reset_router_states(&next_world);
     free_unused_objects(world, &next_world);
     settings_free(world->settings);
-    facts_prune(&core->registry_cache, settings);
+    registry_cache_prune(&core->registry_cache, settings);
     world->settings = settings;
     world->routers = next_world.routers;
     world->router_count = next_world.router_count;
@@ -311,8 +312,9 @@ int assemble_state_from_settings(struct core *core, struct settings *settings, s
     world->registry_count = next_world.registry_count;
     world->nodes = next_world.nodes;
     world->node_count = next_world.node_count;
-    world->waiting_for_address = settings->self == SETTINGS_NO_NODE;
-    log_set_node(settings->self == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self].name);
+    world->waiting_for_address = settings->self_index == SETTINGS_NO_NODE;
+    log_set_node(
+        settings->self_index == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self_index].name);
     return 0;
 }
 

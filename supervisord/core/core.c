@@ -65,10 +65,10 @@ static int read_settings(struct core *core, uint32_t expected_hash, FILE *errors
 
     if (!open_memory_stream(&warnings))
         return -ENOMEM;
-    int r = facts_read_settings(&core->registry_cache, core->world.settings_path, errors,
-                                warnings.out, ret_settings);
+    int r = registry_cache_read_settings(&core->registry_cache, core->world.settings_path, errors,
+                                         warnings.out, ret_settings);
     fclose(warnings.out);
-    if (r == 0 && expected_hash != 0 && (*ret_settings)->text_hash != expected_hash) {
+    if (r == 0 && expected_hash != 0 && (*ret_settings)->config_text_hash != expected_hash) {
         settings_free(*ret_settings);
         r = -ESTALE;
     }
@@ -155,8 +155,8 @@ int core_reload(struct core *core, struct monotime now, struct err *err)
 int core_check_config(struct core *core, FILE *out)
 {
     struct settings *settings;
-    const int r =
-        facts_read_settings(&core->registry_cache, core->world.settings_path, out, out, &settings);
+    const int r = registry_cache_read_settings(&core->registry_cache, core->world.settings_path,
+                                               out, out, &settings);
 
     if (r < 0)
         return r;
@@ -196,7 +196,8 @@ void core_recompute_default_settings(struct core *core, struct monotime now)
     core->are_settings_stale = false;
     if (!open_memory_stream(&errors))
         return;
-    const int r = read_settings(core, core->world.settings->text_hash, errors.out, &settings);
+    const int r =
+        read_settings(core, core->world.settings->config_text_hash, errors.out, &settings);
     fclose(errors.out);
     if (r == -ESTALE) {
         log_postponed_settings_update(
@@ -231,11 +232,11 @@ static void poll_starting_registries(struct loop_timer *timer, struct monotime n
         const struct monotime start_deadline = {registry->status.started_ns +
                                                 registry->settings.start_timeout_ns};
 
-        if (registry->status.pid == 0 || registry->settings.ready[0] == '\0' ||
+        if (registry->status.pid == 0 || registry->settings.readiness_probe[0] == '\0' ||
             core->world.registries[i]->ready_pid == registry->status.pid ||
             monotime_reached(start_deadline, now))
             continue;
-        probe_set_run_now(core->world.probes, registry->settings.ready, now);
+        probe_set_run_now(core->world.probes, registry->settings.readiness_probe, now);
         is_any_registry_starting = true;
     }
     if (is_any_registry_starting)

@@ -50,7 +50,8 @@ static void append_virtual_addresses(const struct vrrp_params *params, char *tex
 
 static const char *local_node_name(const struct settings *settings)
 {
-    return settings->self == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self].name;
+    return settings->self_index == SETTINGS_NO_NODE ? ""
+                                                    : settings->nodes[settings->self_index].name;
 }
 
 /*
@@ -98,10 +99,8 @@ static bool build_router_hook_goal(const struct core *core, const struct world_r
     memset(ret_goal, 0, sizeof(*ret_goal));
     fill_router_fields(&core->world, router, ret_goal);
     set_hook_state(ret_goal, &router->hooks.state);
-    append_hook_programs(ret_goal, router->settings.on_transition,
-                         router->settings.on_transition_bytes);
-    append_hook_programs(ret_goal, settings->hooks.on_transition,
-                         settings->hooks.on_transition_bytes);
+    append_hook_programs(ret_goal, router->settings.hook_paths, router->settings.hook_paths_bytes);
+    append_hook_programs(ret_goal, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", router->settings.params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
              vrrp_message_reason_name(router->last_reason));
@@ -120,7 +119,7 @@ static bool build_registry_hook_goal(const struct world *world,
         fill_router_fields(world, router, ret_goal);
     ret_goal->is_registry = true;
     set_hook_state(ret_goal, &registry->hooks.state);
-    append_hook_programs(ret_goal, settings->on_transition, settings->on_transition_bytes);
+    append_hook_programs(ret_goal, settings->hook_paths, settings->hook_paths_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", settings->params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
              registry_message_cause_name(registry->status.cause));

@@ -13,7 +13,7 @@ static bool have_networks_changed(const struct settings *settings)
     if (networks_new(&networks, &err) < 0)
         return false; /* The scan is retried at the next network change or periodic tick. */
     const bool is_different = networks_exclude_vips(networks, settings) == 0 &&
-                              networks_hash(networks) != settings->host_hash;
+                              networks_hash(networks) != settings->networks_hash;
     networks_free(networks);
     return is_different;
 }

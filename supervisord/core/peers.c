@@ -30,7 +30,7 @@ _Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX, "so is each virtua
 /* The raw cluster keys, kept only while subkeys are derived. */
 struct cluster_keys {
     size_t count;
-    uint8_t keys[REQUEST_CLUSTER_KEYS_MAX][HOST_KEY_BYTES];
+    uint8_t keys[REQUEST_CLUSTER_KEYS_MAX][HOST_CLUSTER_KEY_BYTES];
 };
 
 static void load_cluster_key_file(struct core *core, const char *path, bool already_logged,
@@ -38,7 +38,7 @@ static void load_cluster_key_file(struct core *core, const char *path, bool alre
 {
     const struct journal_entry entry = {WORLD_EVENT_RELOAD, LOG_LEVEL_WARNING, path, "", ""};
 
-    if (host_read_key(path, keys->keys[keys->count]) == 0) {
+    if (host_read_cluster_key(path, keys->keys[keys->count]) == 0) {
         keys->count++;
         return;
     }
@@ -76,7 +76,8 @@ void peers_read_cluster_key(struct core *core)
     derive_heartbeat_keys(core, &keys);
     if (core->requests)
         request_transport_apply_settings(core->requests, core->world.settings,
-                                         (const uint8_t(*)[HOST_KEY_BYTES])keys.keys, keys.count);
+                                         (const uint8_t(*)[HOST_CLUSTER_KEY_BYTES])keys.keys,
+                                         keys.count);
     sodium_memzero(&keys, sizeof(keys));
 }
 
@@ -98,7 +99,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
         registry->last_failure_age_ns = compute_age_ns(core->world.registries[i]->failed_at, now);
-        if (world->registries[i]->settings.ready[0] != '\0'
+        if (world->registries[i]->settings.readiness_probe[0] != '\0'
                 ? local_status->pid != 0 &&
                       core->world.registries[i]->ready_pid == local_status->pid
                 : local_status->state == REGISTRY_RUNNING)
@@ -165,7 +166,7 @@ static void add_routers_to_status(const struct world *world, struct peer_status 
         if (handover->is_forced && entry->handover_target_hash != 0)
             entry->flags |= PEER_STATUS_HANDOVER_FORCED;
         if (handover->phase == HANDOVER_REVERTING && handover->requests_failback)
-            entry->handover_target_hash = hash_node_name(world, world->settings->self);
+            entry->handover_target_hash = hash_node_name(world, world->settings->self_index);
     }
 }
 
@@ -176,7 +177,7 @@ static void add_lb_ports_to_status(const struct core *core, struct peer_status *
     status->lb_ports_not_ready = !core->has_sent_lb_goals;
     for (size_t i = 0; i < world->share_count; i++) {
         const struct peer_status_lb_port *report =
-            &world->shares[i].nodes[world->settings->self].report;
+            &world->shares[i].nodes[world->settings->self_index].report;
 
         if (report->address.family != 0)
             status->lb_ports[status->lb_port_count++] = *report;
@@ -193,7 +194,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     memset(status, 0, sizeof(*status));
     snprintf(status->version, sizeof(status->version), "%s", REGHA_VERSION);
     status->mode = (uint8_t)core->world.operator.mode;
-    status->settings_hash = core->world.settings->text_hash;
+    status->settings_hash = core->world.settings->config_text_hash;
     status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
     status->is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns);
     add_registries_to_status(core, status, now);
@@ -320,13 +321,13 @@ bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret
 {
     const struct settings *settings = core->world.settings;
 
-    if (core->heartbeat_key_count == 0 || settings->self == SETTINGS_NO_NODE)
+    if (core->heartbeat_key_count == 0 || settings->self_index == SETTINGS_NO_NODE)
         return false;
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(ret_goal, 0, sizeof(*ret_goal));
-    ret_goal->self = (uint8_t)settings->self;
+    ret_goal->self = (uint8_t)settings->self_index;
     ret_goal->port = (uint16_t)settings->cluster.port;
-    ret_goal->heartbeat_ns = settings->cluster.heartbeat_ns;
+    ret_goal->heartbeat_ns = settings->cluster.heartbeat_interval_ns;
     ret_goal->key_count = (uint8_t)core->heartbeat_key_count;
     memcpy(ret_goal->keys, core->heartbeat_keys, sizeof(ret_goal->keys));
     for (size_t i = 0; i < settings->node_count && i < VRRP_CLUSTER_NODES; i++) {

@@ -38,7 +38,7 @@ static struct vrrp_goal build_router_goal(const struct core *core,
         .candidate = verdict->may_become_active,
         .yield = verdict->should_hand_over,
         .successor = verdict->is_successor,
-        .orphan_grace_ns = core->world.settings->policy.orphan_grace_ns,
+        .orphan_grace_ns = core->world.settings->policy.supervisor_loss_grace_ns,
     };
 
     goal.params.preempt = goal.params.preempt && core_preempt_uses_vrrp_election(core, router);
@@ -401,7 +401,8 @@ static void describe_run_reason(const struct core *core, struct world_registry *
                                 enum run_decision_reason reason)
 {
     const struct world_router *router = registry->tracked_router->leader;
-    const char *name = registry->settings.params.name, *router_name = registry->settings.follows;
+    const char *name = registry->settings.params.name,
+               *router_name = registry->settings.router_name;
     char *text = registry->reason;
     const size_t size_bytes = sizeof(registry->reason);
 
@@ -506,7 +507,7 @@ static void restart_if_cache_setting_differs(struct core *core, struct world_reg
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
 
-    if (!registry->is_reported || !registry->should_run || !registry->settings.facts_known ||
+    if (!registry->is_reported || !registry->should_run || !registry->settings.is_config_parsed ||
         status->state != REGISTRY_RUNNING ||
         status->no_descriptor_cache == registry->settings.is_cache_disabled ||
         status->pid == registry->cache_restart_pid ||
@@ -590,9 +591,9 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         probe_set_start_grace_period(
             probes, registry->settings.vip_probe,
             monotime_add(core->world.started_at, registry->settings.start_timeout_ns));
-        if (registry->settings.ready[0] == '\0')
+        if (registry->settings.readiness_probe[0] == '\0')
             continue;
-        probe_set_start_grace_period(core->world.probes, registry->settings.ready,
+        probe_set_start_grace_period(core->world.probes, registry->settings.readiness_probe,
                                      monotime_add((struct monotime){registry->status.started_ns},
                                                   registry->settings.start_timeout_ns));
         /* Without a readiness probe, a registry counts as ready once it is in the running state. */
@@ -612,7 +613,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 static bool may_send_goals(const struct core *core, struct monotime now)
 {
     const struct monotime deadline =
-        monotime_add(core->probes_started_at, core->world.settings->policy.startup_hold_ns);
+        monotime_add(core->probes_started_at, core->world.settings->policy.startup_wait_ns);
 
     return (channel_client_is_ready(core->ipc_clients[WORLD_PROCESS_VRRP]) &&
             channel_client_is_ready(core->ipc_clients[WORLD_PROCESS_LAUNCHER])) ||

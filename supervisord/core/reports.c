@@ -371,8 +371,8 @@ static void handle_registry_config_files(struct core *core,
 
     if (!registry || strcmp(config_files->path, registry->settings.params.config_path) != 0)
         return;
-    const int update_result = facts_update(&core->registry_cache, config_files->path, fd,
-                                           config_files->bundle_bytes, &err);
+    const int update_result = registry_cache_update(&core->registry_cache, config_files->path, fd,
+                                                    config_files->bundle_bytes, &err);
     /*
      * Reevaluate in any case, because an invalid registry configuration also affects the role
      * decision.
@@ -435,7 +435,7 @@ static void finish_failover_timing(struct core *core, const char *name, struct m
 static void record_first_readiness(struct core *core, struct world_registry *registry,
                                    const struct probe_state *state)
 {
-    if (strcmp(registry->settings.ready, state->params.name) != 0 ||
+    if (strcmp(registry->settings.readiness_probe, state->params.name) != 0 ||
         state->outcome != PROBE_OUTCOME_SUCCESS || registry->status.pid == 0 ||
         state->started_at.ns < registry->status.started_ns)
         return;
@@ -450,7 +450,7 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
     registry->ready_pid = registry->status.pid;
     if (is_measurable)
         histogram_add(&registry->time_to_ready, state->ended_at.ns - registry->status.started_ns);
-    finish_failover_timing(core, registry->settings.follows, state->ended_at, is_measurable);
+    finish_failover_timing(core, registry->settings.router_name, state->ended_at, is_measurable);
 }
 
 /*

@@ -13,18 +13,18 @@ enum {
 };
 
 static const struct wire_field job_fields[] = {
-    WIRE_BOUNDED_INT(gc_job, settings.untagged_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(gc_job, settings.grace_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(gc_job, settings.closed_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_BOUNDED_INT(gc_job, settings.settle_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_INT(gc_job, settings.rate),
+    WIRE_BOUNDED_INT(gc_job, settings.untagged_retention_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(gc_job, settings.min_blob_age_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(gc_job, settings.registry_pause_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT(gc_job, settings.unanswered_request_wait_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_INT(gc_job, settings.max_requests_per_s),
     WIRE_BOOL(gc_job, dry_run),
     WIRE_BOOL(gc_job, readonly),
     WIRE_BOOL(gc_job, has_peers),
     WIRE_BOUNDED_INT(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT(gc_job, node_name),
     WIRE_TEXT(gc_job, cluster_digest),
-    WIRE_BOOL(gc_job, settings.consistent_listing),
+    WIRE_BOOL(gc_job, settings.has_consistent_listing),
     WIRE_BOOL(gc_job, remove_dangling_tags),
     WIRE_END_EXTENSIBLE,
 };

@@ -115,7 +115,7 @@ static void propagate_needed(struct gc_blob *blobs)
 static bool is_in_grace_period(const struct gc_blob *blob, const struct settings_gc *settings,
                                int64_t now_ns)
 {
-    return blob->is_recent || now_ns - blob->written_ns < settings->grace_ns;
+    return blob->is_recent || now_ns - blob->written_ns < settings->min_blob_age_ns;
 }
 
 /*
@@ -129,8 +129,9 @@ static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *set
         return false;
     if (!is_parsed_manifest(blob) || !blob->is_stored || is_in_grace_period(blob, settings, now_ns))
         return true;
-    return blob->is_manifest && (settings->untagged_ns == 0 || blob->untagged_since_ns == 0 ||
-                                 now_ns - blob->untagged_since_ns < settings->untagged_ns);
+    return blob->is_manifest &&
+           (settings->untagged_retention_ns == 0 || blob->untagged_since_ns == 0 ||
+            now_ns - blob->untagged_since_ns < settings->untagged_retention_ns);
 }
 
 /*
@@ -181,7 +182,8 @@ void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settin
         adjust_reference_counts(blob, 1);
     }
     for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
-        if (tag->is_signature && (tag->is_recent || now_ns - tag->written_ns < settings->grace_ns))
+        if (tag->is_signature &&
+            (tag->is_recent || now_ns - tag->written_ns < settings->min_blob_age_ns))
             tag->subject->is_needed = true;
     propagate_needed(graph->blobs);
     report->stored = report->garbage = report->deleted;

@@ -186,7 +186,7 @@ static int set_timeout_error(const struct run *run)
     return err_set(
         run->err, EAGAIN,
         "the manifests could not be listed within a close of %lld ms; raise gc.closed, or use --readonly",
-        (long long)(run->job->settings.closed_ns / NS_PER_MS));
+        (long long)(run->job->settings.registry_pause_ns / NS_PER_MS));
 }
 
 static struct monotime get_kill_time(struct monotime end)
@@ -197,8 +197,9 @@ static struct monotime get_kill_time(struct monotime end)
 static int send_extend_request(struct run *run, struct monotime end)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), get_kill_time(end));
-    const int r = send_request(run, GC_REQUEST_EXTEND_PAUSE,
-                               remaining_ns + run->job->settings.settle_ns, run->err);
+    const int r =
+        send_request(run, GC_REQUEST_EXTEND_PAUSE,
+                     remaining_ns + run->job->settings.unanswered_request_wait_ns, run->err);
 
     run->is_pause_confirmed = r == 0;
     return r;
@@ -472,7 +473,8 @@ static int delete_garbage(struct run *run)
 static int pause_registries(struct run *run)
 {
     const struct gc_job *job = run->job;
-    const int64_t duration_ns = job->readonly ? job->restart_timeout_ns : job->settings.closed_ns;
+    const int64_t duration_ns =
+        job->readonly ? job->restart_timeout_ns : job->settings.registry_pause_ns;
 
     randombytes_buf(&run->pause_id, sizeof(run->pause_id));
     run->pause_id |= 1;
@@ -486,7 +488,7 @@ static int pause_registries(struct run *run)
      * storage is still executing.
      */
     r = renew_lock_and_pause(run, monotime_now());
-    return r < 0 ? r : sleep_with_renewals(run, job->settings.settle_ns);
+    return r < 0 ? r : sleep_with_renewals(run, job->settings.unanswered_request_wait_ns);
 }
 
 /*
@@ -531,7 +533,7 @@ static void resume_registries(struct run *run)
     run->pause_id = 0;
     run->store->deadline = MONOTIME_NEVER;
     run->store->time_limit_ns = 0;
-    run->store->rate_limit = run->job->settings.rate;
+    run->store->rate_limit = run->job->settings.max_requests_per_s;
 }
 
 /*
@@ -585,7 +587,7 @@ static int rescan_while_running(struct run *run)
 static int sweep(struct run *run)
 {
     const int64_t gap_ns =
-        run->job->readonly ? 0 : run->job->settings.closed_ns * RUN_TO_PAUSE_RATIO;
+        run->job->readonly ? 0 : run->job->settings.registry_pause_ns * RUN_TO_PAUSE_RATIO;
     int unproductive_pauses = 0, r = rescan_while_running(run);
 
     while (r == 0 && has_garbage_left(run)) {
@@ -610,15 +612,15 @@ static int acquire_lock(struct run *run)
     struct gc_store *store = run->store;
     char holder[GC_MESSAGE_NODE_NAME_BYTES + 32];
 
-    if (!store->has_consistent_listings && !job->settings.consistent_listing)
+    if (!store->has_consistent_listings && !job->settings.has_consistent_listing)
         return err_set(
             run->err, ENOTSUP,
             "the store is not MinIO, Silo or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->cluster_digest);
-    const int r = store->driver->acquire_lock(store, holder,
-                                              job->settings.closed_ns +
-                                                  READONLY_PAUSE_EXTENSION_NS + RESPONSE_GRACE_NS +
-                                                  KILL_DELAY_NS + job->settings.settle_ns);
+    const int r = store->driver->acquire_lock(
+        store, holder,
+        job->settings.registry_pause_ns + READONLY_PAUSE_EXTENSION_NS + RESPONSE_GRACE_NS +
+            KILL_DELAY_NS + job->settings.unanswered_request_wait_ns);
     run->is_locked = r == 0;
     return r < 0 ? r : store->driver->check_listing_consistency(store);
 }
@@ -679,7 +681,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         return err_set_from_errno(store->err, "cannot create a timer");
     store->on_progress = run_periodic_tasks;
     store->owner = &run;
-    store->rate_limit = job->settings.rate;
+    store->rate_limit = job->settings.max_requests_per_s;
     report->phase = GC_PHASE_MARKING;
     const int r = collect_garbage(&run);
     store->owner = NULL;

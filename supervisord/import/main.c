@@ -34,7 +34,7 @@ static void validate_config(void *owner, const char *text, FILE *out)
         fprintf(out, "%s\n", err.text);
         return;
     }
-    const struct settings_host host_queries = host_settings(host);
+    const struct settings_host_ops host_queries = host_get_callbacks(host);
     settings_validate_text(text, &host_queries, out);
     host_free(host);
 }

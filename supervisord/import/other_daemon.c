@@ -193,7 +193,8 @@ bool import_other_daemon_uses_vrid(const struct import_other_daemon *daemon_stat
         return false;
     for (size_t i = 0; i < daemon_state->vrids.count; i++) {
         const struct import_vrid *const entry = &daemon_state->vrids.list[i];
-        if (entry->vrid == params->vrid && router_family_count(params, entry->family) > 0 &&
+        if (entry->vrid == params->vrid &&
+            router_family_count_addresses(params, entry->family) > 0 &&
             (entry->interface[0] == '\0' || params->interface[0] == '\0' ||
              strcmp(entry->interface, params->interface) == 0))
             return true;

@@ -6,7 +6,7 @@
 
 #include "base/file.h"
 
-#define POLICY_BYTES (64 * 1024)
+#define ALLOWLIST_BYTES_MAX (64 * 1024)
 
 static bool has_line(const char *text, const char *line)
 {
@@ -21,14 +21,14 @@ static bool has_line(const char *text, const char *line)
     return false;
 }
 
-static bool check_lines(char *required_lines, const char *policy, FILE *out)
+static bool check_required_lines(char *required_lines, const char *allowlist, FILE *out)
 {
     char *rest = NULL;
     bool is_allowed = true;
 
     for (char *line = strtok_r(required_lines, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
-        if (has_line(policy, line))
+        if (has_line(allowlist, line))
             continue;
         fprintf(out, "only root may allow \"%s\": systemctl reload reghad, or HUP to regha-init\n",
                 line);
@@ -39,21 +39,21 @@ static bool check_lines(char *required_lines, const char *policy, FILE *out)
 
 bool allowlist_check(const struct settings *settings, const char *path, FILE *out)
 {
-    struct file policy;
+    struct file allowlist;
     struct err err;
     char *required_lines = NULL;
     size_t required_bytes;
 
-    if (file_read(path, POLICY_BYTES, &policy, &err) < 0)
+    if (file_read(path, ALLOWLIST_BYTES_MAX, &allowlist, &err) < 0)
         return true;
     FILE *const text = open_memstream(&required_lines, &required_bytes);
     if (text != NULL) {
-        settings_write_policy(settings, text);
+        settings_write_allowlist(settings, text);
         fclose(text);
     }
     const bool is_allowed =
-        required_lines == NULL || check_lines(required_lines, policy.bytes, out);
+        required_lines == NULL || check_required_lines(required_lines, allowlist.bytes, out);
     free(required_lines);
-    file_free(&policy);
+    file_free(&allowlist);
     return is_allowed;
 }

@@ -6,42 +6,43 @@
 #include "supervisord/settings/keys.h"
 #include "supervisord/settings/syntax/origin.h"
 
-#define INDENT 4
+#define INDENT_WIDTH 4
 
-struct dump {
+struct dump_writer {
     const struct settings *settings;
     FILE *out;
     int depth;
 };
 
-static void indent(const struct dump *dump)
+static void write_indent(const struct dump_writer *dump)
 {
-    fprintf(dump->out, "%*s", dump->depth * INDENT, "");
+    fprintf(dump->out, "%*s", dump->depth * INDENT_WIDTH, "");
 }
 
-static void write_origin(const struct dump *dump, const struct origin *origin)
+static void write_origin(const struct dump_writer *dump, const struct value_origin *origin)
 {
     switch (origin->source) {
-    case ORIGIN_FILE:
+    case ORIGIN_CONFIG_FILE:
         fprintf(dump->out, " # %s:%u\n", origin->file, origin->line);
         break;
-    case ORIGIN_DEFAULT:
+    case ORIGIN_FIXED_DEFAULT:
         fputs(" # default\n", dump->out);
         break;
-    case ORIGIN_DERIVED:
+    case ORIGIN_COMPUTED_DEFAULT:
         fprintf(dump->out, " # derived from %s\n", origin->derived_from);
         break;
     }
 }
 
-static void write_list(const struct dump *dump, const struct key *key, const void *base)
+static void write_list(const struct dump_writer *dump, const struct config_key *key,
+                       const void *base)
 {
-    const size_t count = key_count(key, base);
+    const size_t count = key_list_length(key, base);
 
     fputs("(", dump->out);
     for (size_t i = 0; i < count; i++) {
         fputs(i > 0 ? ", " : " ", dump->out);
-        key_write_value(key, key_element(key, i, base), dump->out);
+        key_write_value(key, key_list_element(key, i, base), dump->out);
     }
     fputs(count > 0 ? " )" : ")", dump->out);
 }
@@ -50,22 +51,24 @@ static void write_list(const struct dump *dump, const struct key *key, const voi
  * Writes one configuration key with its value and origin. For an unset key, writes a comment that
  * describes its default.
  */
-static void write_value(const struct dump *dump, const struct key *key, const void *base)
+static void write_value(const struct dump_writer *dump, const struct config_key *key,
+                        const void *base)
 {
     const void *field = (const char *)base + key->offset;
-    const struct origin *origin = origin_find(dump->settings->origins, field, ORIGIN_VALUE);
+    const struct value_origin *origin =
+        origin_find(dump->settings->origins, field, ORIGIN_KIND_VALUE);
 
     if (!origin && key->omit_if_unset)
         return;
-    indent(dump);
+    write_indent(dump);
     if (!origin) {
         fprintf(dump->out, "# %s is not set: %s\n", key->name,
-                key->default_rule ? key->default_rule : "unknown here");
+                key->default_description ? key->default_description : "unknown here");
         return;
     }
     /* A masked secret is commented out, because the mask would be read back as a wrong value. */
-    fprintf(dump->out, "%s%s = ", key->secret ? "# " : "", key->name);
-    if (key->arity == KEY_ARITY_ONE)
+    fprintf(dump->out, "%s%s = ", key->is_secret ? "# " : "", key->name);
+    if (key->arity == KEY_ARITY_SINGLE_VALUE)
         key_write_value(key, field, dump->out);
     else
         write_list(dump, key, base);
@@ -73,96 +76,100 @@ static void write_value(const struct dump *dump, const struct key *key, const vo
     write_origin(dump, origin);
 }
 
-static void write_group(struct dump *dump, const struct key *keys, const void *base);
+static void write_group(struct dump_writer *dump, const struct config_key *keys, const void *base);
 
 /*
  * Writes the environment variables that regha derives for the registry. They are written as
  * comments, because no configuration key holds them. The secret is masked.
  */
-static void write_derived_environment(struct dump *dump, const struct settings_registry *registry)
+static void write_generated_environment(struct dump_writer *dump,
+                                        const struct settings_registry *registry)
 {
-    if (registry->secret_derived) {
-        indent(dump);
+    if (registry->has_generated_secret) {
+        write_indent(dump);
         fputs("# REGISTRY_HTTP_SECRET: (derived from the cluster key)\n", dump->out);
     }
     if (registry->redirects_disabled) {
-        indent(dump);
+        write_indent(dump);
         fputs("# REGISTRY_STORAGE_REDIRECT_DISABLE=true: (no client can follow to its storage)\n",
               dump->out);
     }
 }
 
-static void write_groups(struct dump *dump, const struct key *key, const void *base)
+static void write_group_list(struct dump_writer *dump, const struct config_key *key,
+                             const void *base)
 {
-    const size_t count = key_count(key, base);
+    const size_t count = key_list_length(key, base);
 
     fprintf(dump->out, "%s = (\n", key->name);
     dump->depth++;
     for (size_t i = 0; i < count; i++) {
-        const void *element = key_element(key, i, base);
-        const struct origin *origin = origin_find(dump->settings->origins, element, ORIGIN_GROUP);
-        indent(dump);
+        const void *element = key_list_element(key, i, base);
+        const struct value_origin *origin =
+            origin_find(dump->settings->origins, element, ORIGIN_KIND_GROUP);
+        write_indent(dump);
         fputs("{", dump->out);
-        if (origin && origin->source == ORIGIN_DERIVED)
+        if (origin && origin->source == ORIGIN_COMPUTED_DEFAULT)
             write_origin(dump, origin);
         else
             fputs("\n", dump->out);
         dump->depth++;
         write_group(dump, key->members, element);
         if (strcmp(key->name, "registries") == 0)
-            write_derived_environment(dump, element);
+            write_generated_environment(dump, element);
         dump->depth--;
-        indent(dump);
+        write_indent(dump);
         fputs(i + 1 < count ? "},\n" : "}\n", dump->out);
     }
     dump->depth--;
-    indent(dump);
+    write_indent(dump);
     fputs(");\n", dump->out);
 }
 
-static void write_member(struct dump *dump, const struct key *key, const void *base)
+static void write_group_member(struct dump_writer *dump, const struct config_key *key,
+                               const void *base)
 {
-    if (key->kind == KEY_KIND_GROUPS && key->omit_if_unset && key_count(key, base) == 0)
+    if (key->kind == KEY_KIND_GROUP_LIST && key->omit_if_unset && key_list_length(key, base) == 0)
         return;
-    if (key->kind == KEY_KIND_GROUPS) {
-        indent(dump);
-        write_groups(dump, key, base);
+    if (key->kind == KEY_KIND_GROUP_LIST) {
+        write_indent(dump);
+        write_group_list(dump, key, base);
     } else if (key->kind == KEY_KIND_GROUP) {
-        indent(dump);
+        write_indent(dump);
         fprintf(dump->out, "%s = {\n", key->name);
         dump->depth++;
         write_group(dump, key->members, (const char *)base + key->offset);
         dump->depth--;
-        indent(dump);
+        write_indent(dump);
         fputs("};\n", dump->out);
     } else {
         write_value(dump, key, base);
     }
 }
 
-static void write_group(struct dump *dump, const struct key *keys, const void *base)
+static void write_group(struct dump_writer *dump, const struct config_key *keys, const void *base)
 {
-    for (const struct key *key = keys; key->name; key++)
-        write_member(dump, key, base);
+    for (const struct config_key *key = keys; key->name; key++)
+        write_group_member(dump, key, base);
 }
 
 static void write_header(const struct settings *settings, FILE *out)
 {
-    if (settings->self == SETTINGS_NO_NODE)
+    if (settings->self_index == SETTINGS_NO_NODE)
         fputs("# The effective configuration; this host is none of its nodes.\n", out);
     else
         fprintf(out, "# The effective configuration on %s.\n",
-                settings->nodes[settings->self].name);
+                settings->nodes[settings->self_index].name);
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (!settings->registries[i].facts_known)
+        if (!settings->registries[i].is_config_parsed)
             fprintf(out, "# %s has not been read: what is derived from it is missing.\n",
                     settings->registries[i].params.config_path);
 }
 
 void dump_write(const struct settings *settings, FILE *out)
 {
-    struct dump dump = {.settings = settings, .out = out};
+    struct dump_writer dump = {.settings = settings, .out = out};
 
     write_header(settings, out);
-    write_group(&dump, settings_keys_root(), settings);
+    write_group(&dump, settings_keys_get_root_table(), settings);
 }

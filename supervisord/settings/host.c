@@ -27,21 +27,21 @@
  * Mode bits that a secret file must not have. A systemd credential may have an ACL for the
  * service's user, and the ACL's mask then appears in the group bits.
  */
-#define FORBIDDEN_FILE_MODE       (S_IRWXG | S_IRWXO)
-#define FORBIDDEN_CREDENTIAL_MODE (S_IWGRP | S_IRWXO)
+#define SECRET_FILE_FORBIDDEN_MODE (S_IRWXG | S_IRWXO)
+#define FORBIDDEN_CREDENTIAL_MODE  (S_IWGRP | S_IRWXO)
 
-struct host_facts {
+struct registry_info_entry {
     char path[REGISTRY_PATH_BYTES];
     int result;
-    struct registry_info facts;
+    struct registry_info info;
     struct err err;
 };
 
 struct host {
     struct networks *networks;
-    void *owner;
-    size_t fact_count;
-    struct host_facts facts[SETTINGS_REGISTRIES_MAX];
+    void *user_data;
+    size_t registry_entry_count;
+    struct registry_info_entry registry_entries[SETTINGS_REGISTRIES_MAX];
 };
 
 int host_new(struct host **ret_host, struct err *err)
@@ -67,31 +67,33 @@ void host_free(struct host *host)
     free(host);
 }
 
-void host_set_owner(struct host *host, void *owner)
+void host_set_user_data(struct host *host, void *owner)
 {
-    host->owner = owner;
+    host->user_data = owner;
 }
 
-void *host_owner(const struct host *host)
+void *host_get_user_data(const struct host *host)
 {
-    return host->owner;
+    return host->user_data;
 }
 
-static int find_address(void *owner, const struct address *address, char interface[IFNAMSIZ])
-{
-    const struct host *host = owner;
-
-    return networks_find_address(host->networks, address, interface);
-}
-
-static int find_prefix(void *owner, const struct address *address, char interface[IFNAMSIZ])
+static int find_interface_by_address(void *owner, const struct address *address,
+                                     char interface[IFNAMSIZ])
 {
     const struct host *host = owner;
 
-    return networks_find_prefix(host->networks, address, interface);
+    return networks_find_interface_by_address(host->networks, address, interface);
 }
 
-static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ])
+static int find_interface_by_prefix(void *owner, const struct address *address,
+                                    char interface[IFNAMSIZ])
+{
+    const struct host *host = owner;
+
+    return networks_find_interface_by_prefix(host->networks, address, interface);
+}
+
+static int resolve_interface_name(void *owner, const char *name, char ret_name[IFNAMSIZ])
 {
     const struct host *host = owner;
     char primary_name[IF_NAMESIZE];
@@ -122,9 +124,9 @@ static uint32_t exclude_vips(void *owner, const struct settings *settings)
  * unreadable, a rejected config.yml yields -EACCES instead of -EINVAL, because that file may supply
  * the missing settings.
  */
-static int resolve_with_environment(const struct registry_params *params, const struct file *config,
-                                    struct registry_info *facts, struct registry_storage *storage,
-                                    struct err *err)
+static int parse_config_with_environment(const struct registry_params *params,
+                                         const struct file *config, struct registry_info *info,
+                                         struct registry_storage *storage, struct err *err)
 {
     char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     struct registry_environment environment;
@@ -136,7 +138,7 @@ static int resolve_with_environment(const struct registry_params *params, const 
         REGISTRY_PARAMS_ENVIRONMENT(params), lines, &environment, &environment_err);
     const bool is_invalid = environment_result == -EINVAL || environment_result == -EFBIG;
     const int r = is_invalid ? err_set(err, EINVAL, "%s", environment_err.text)
-                             : registry_yaml_resolve(&source, facts, storage, err);
+                             : registry_yaml_resolve(&source, info, storage, err);
 
     explicit_bzero(lines, sizeof(lines));
     if (environment_result == 0 || is_invalid)
@@ -144,16 +146,16 @@ static int resolve_with_environment(const struct registry_params *params, const 
     const unsigned version = source.major_version == 2   ? REGISTRY_2
                              : source.major_version == 3 ? REGISTRY_3
                                                          : 0;
-    if (r < 0 || (facts && (facts->rejecting_versions & version) != 0))
+    if (r < 0 || (info && (info->rejecting_versions & version) != 0))
         return err_set(err, EACCES, "depends on its environment_file (%.180s)",
                        environment_err.text);
     *err = environment_err;
-    return HOST_WITHOUT_ENVIRONMENT_FILE;
+    return HOST_ENVIRONMENT_FILE_UNREADABLE;
 }
 
-int host_resolve_registry(const struct registry_params *params, const char *yaml,
-                          struct registry_info *ret_facts, struct registry_storage *ret_storage,
-                          struct err *err)
+int host_parse_registry_config(const struct registry_params *params, const char *yaml,
+                               struct registry_info *ret_info, struct registry_storage *ret_storage,
+                               struct err *err)
 {
     CLEANUP(file_free)
     struct file file = {.bytes = yaml ? strdup(yaml) : NULL,
@@ -162,66 +164,67 @@ int host_resolve_registry(const struct registry_params *params, const char *yaml
     if (yaml && !file.bytes)
         return err_set(err, ENOMEM, "no memory");
     const int r = yaml ? 0 : file_read(params->config_path, REGISTRY_YAML_BYTES_MAX, &file, err);
-    return r < 0 ? r : resolve_with_environment(params, &file, ret_facts, ret_storage, err);
+    return r < 0 ? r : parse_config_with_environment(params, &file, ret_info, ret_storage, err);
 }
 
-static int read_facts(struct host_facts *entry, const struct registry_params *params)
+static int read_registry_info(struct registry_info_entry *entry,
+                              const struct registry_params *params)
 {
-    struct registry_info *facts = &entry->facts;
+    struct registry_info *info = &entry->info;
     char warning[ERR_TEXT_BYTES + 48];
-    const int r = host_resolve_registry(params, NULL, facts, NULL, &entry->err);
+    const int r = host_parse_registry_config(params, NULL, info, NULL, &entry->err);
 
-    if (r != HOST_WITHOUT_ENVIRONMENT_FILE)
+    if (r != HOST_ENVIRONMENT_FILE_UNREADABLE)
         return r == -EAGAIN ? -EIO : r;
     snprintf(warning, sizeof(warning), "checked without its environment_file: %s", entry->err.text);
-    (void)string_list_add(facts->warnings, &facts->warnings_bytes, sizeof(facts->warnings),
-                          warning);
+    (void)string_list_add(info->warnings, &info->warnings_bytes, sizeof(info->warnings), warning);
     return 0;
 }
 
-static struct host_facts *find_entry(struct host *host, const char *path)
+static struct registry_info_entry *find_entry(struct host *host, const char *path)
 {
-    for (size_t i = 0; i < host->fact_count; i++)
-        if (strcmp(host->facts[i].path, path) == 0)
-            return &host->facts[i];
+    for (size_t i = 0; i < host->registry_entry_count; i++)
+        if (strcmp(host->registry_entries[i].path, path) == 0)
+            return &host->registry_entries[i];
     return NULL;
 }
 
-static int find_facts(void *owner, const struct registry_params *params,
-                      const struct registry_info **ret_facts)
+static int get_registry_info(void *owner, const struct registry_params *params,
+                             const struct registry_info **ret_info)
 {
     struct host *host = owner;
-    struct host_facts *entry = find_entry(host, params->config_path);
+    struct registry_info_entry *entry = find_entry(host, params->config_path);
 
-    if (!entry && host->fact_count == SETTINGS_REGISTRIES_MAX)
+    if (!entry && host->registry_entry_count == SETTINGS_REGISTRIES_MAX)
         return -ENOMEM;
     if (!entry) {
-        entry = &host->facts[host->fact_count++];
+        entry = &host->registry_entries[host->registry_entry_count++];
         snprintf(entry->path, sizeof(entry->path), "%s", params->config_path);
-        entry->result = read_facts(entry, params);
+        entry->result = read_registry_info(entry, params);
     }
     if (entry->result == 0)
-        *ret_facts = &entry->facts;
+        *ret_info = &entry->info;
     return entry->result;
 }
 
-int host_no_facts(void *owner, const struct registry_params *params,
-                  const struct registry_info **ret_facts)
+int host_skip_registry_info(void *owner, const struct registry_params *params,
+                            const struct registry_info **ret_info)
 {
     (void)owner;
     (void)params;
-    (void)ret_facts;
+    (void)ret_info;
     return -EAGAIN;
 }
 
-static const char *facts_error(void *owner, const char *path)
+static const char *get_registry_error(void *owner, const char *path)
 {
-    const struct host_facts *entry = find_entry(owner, path);
+    const struct registry_info_entry *entry = find_entry(owner, path);
 
     return entry && entry->result < 0 ? entry->err.text : NULL;
 }
 
-static int decode_key(const struct file *file, mode_t forbidden_mode, uint8_t key[HOST_KEY_BYTES])
+static int decode_cluster_key(const struct file *file, mode_t forbidden_mode,
+                              uint8_t key[HOST_CLUSTER_KEY_BYTES])
 {
     const char *end;
     size_t decoded_bytes;
@@ -234,14 +237,15 @@ static int decode_key(const struct file *file, mode_t forbidden_mode, uint8_t ke
         return -ENOENT;
     if (file->stat.st_mode & forbidden_mode)
         return -EPERM;
-    if (sodium_hex2bin(key, HOST_KEY_BYTES, file->bytes, file->length_bytes, NULL, &decoded_bytes,
-                       &end) < 0 ||
-        decoded_bytes != HOST_KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
+    if (sodium_hex2bin(key, HOST_CLUSTER_KEY_BYTES, file->bytes, file->length_bytes, NULL,
+                       &decoded_bytes, &end) < 0 ||
+        decoded_bytes != HOST_CLUSTER_KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
         return -EINVAL;
     return 0;
 }
 
-static int read_key_file(const char *path, mode_t forbidden_mode, uint8_t key[HOST_KEY_BYTES])
+static int read_key_file(const char *path, mode_t forbidden_mode,
+                         uint8_t key[HOST_CLUSTER_KEY_BYTES])
 {
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
@@ -251,13 +255,13 @@ static int read_key_file(const char *path, mode_t forbidden_mode, uint8_t key[HO
     if (result == -EFBIG || result == -EISDIR)
         return -EINVAL;
     if (result == 0) {
-        result = decode_key(&file, forbidden_mode, key);
+        result = decode_cluster_key(&file, forbidden_mode, key);
         sodium_memzero(file.bytes, file.length_bytes);
     }
     return result;
 }
 
-int host_read_key(const char *path, uint8_t key[HOST_KEY_BYTES])
+int host_read_cluster_key(const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES])
 {
     const char *credentials = getenv("CREDENTIALS_DIRECTORY");
     const char *name = strrchr(path, '/');
@@ -270,16 +274,16 @@ int host_read_key(const char *path, uint8_t key[HOST_KEY_BYTES])
             access(credential_path, F_OK) == 0)
             return read_key_file(credential_path, FORBIDDEN_CREDENTIAL_MODE, key);
     }
-    return read_key_file(path, FORBIDDEN_FILE_MODE, key);
+    return read_key_file(path, SECRET_FILE_FORBIDDEN_MODE, key);
 }
 
-static int read_key(void *owner, const char *path, uint8_t key[HOST_KEY_BYTES])
+static int read_cluster_key(void *owner, const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES])
 {
     (void)owner;
-    return host_read_key(path, key);
+    return host_read_cluster_key(path, key);
 }
 
-static int find_user(void *owner, const char *name)
+static int check_user(void *owner, const char *name)
 {
     const struct passwd *user = getpwnam(name);
 
@@ -289,7 +293,7 @@ static int find_user(void *owner, const char *name)
     return user->pw_uid == 0 ? -EPERM : 0;
 }
 
-static int find_binary(void *owner, const char *path)
+static int check_executable(void *owner, const char *path)
 {
     struct stat status;
 
@@ -306,7 +310,7 @@ static int check_file_as_user(void *owner, const char *user, const char *path,
     return host_file_check_as_user(user, path, ret_remaining_s);
 }
 
-static int find_release(void *owner, const char *path)
+static int detect_registry_version(void *owner, const char *path)
 {
     (void)owner;
     return registry_release_detect_major_version(path);
@@ -327,7 +331,7 @@ static bool has_permission(const struct stat *status, const struct passwd *user,
     return status->st_mode & permission;
 }
 
-static bool may_run(void *owner, const char *name, const char *path)
+static bool can_user_execute(void *owner, const char *name, const char *path)
 {
     const struct passwd *user = getpwnam(name);
     char dir[PATH_MAX];
@@ -344,13 +348,13 @@ static bool may_run(void *owner, const char *name, const char *path)
     return stat(path, &status) == 0 && has_permission(&status, user, S_IXOTH);
 }
 
-static bool has_driver(void *owner, const char *path, const char *driver)
+static bool has_storage_driver(void *owner, const char *path, const char *driver)
 {
     (void)owner;
     return registry_release_has_storage_driver(path, driver);
 }
 
-static int find_sysctl(void *owner, const char *name)
+static int read_sysctl(void *owner, const char *name)
 {
     char path[PATH_MAX];
     int value;
@@ -366,13 +370,13 @@ static int find_sysctl(void *owner, const char *name)
     return value;
 }
 
-static int find_credential(void *owner, const char *name, struct err *err)
+static int check_credential_file(void *owner, const char *name, struct err *err)
 {
     (void)owner;
     return probe_credential_check(name, err);
 }
 
-static int find_file(void *owner, const char *path, struct err *err)
+static int check_file_readable(void *owner, const char *path, struct err *err)
 {
     (void)owner;
     return access(path, R_OK) == 0 ? 0 : err_set_from_errno(err, "%s cannot be read", path);
@@ -382,7 +386,7 @@ static int find_file(void *owner, const char *path, struct err *err)
  * Only printable ASCII is allowed, so that the password can be compared with those in other
  * configurations.
  */
-static bool is_password(const char *text, size_t length)
+static bool is_valid_password(const char *text, size_t length)
 {
     for (size_t i = 0; i < length; i++)
         if (text[i] < ' ' || text[i] > '~')
@@ -401,37 +405,37 @@ static int read_password(void *owner, const char *path,
     if (r < 0)
         return r;
     const size_t length = strcspn(file.bytes, "\r\n");
-    const bool is_exposed = (file.stat.st_mode & FORBIDDEN_FILE_MODE) != 0;
-    const bool is_usable = !is_exposed && is_password(file.bytes, length);
+    const bool is_open_to_others = (file.stat.st_mode & SECRET_FILE_FORBIDDEN_MODE) != 0;
+    const bool is_usable = !is_open_to_others && is_valid_password(file.bytes, length);
     memset(password, 0, VRRP_PARAMS_PASSWORD_BYTES + 1);
     if (is_usable)
         memcpy(password, file.bytes, length);
     sodium_memzero(file.bytes, file.length_bytes);
-    if (is_exposed)
+    if (is_open_to_others)
         return err_set(err, EPERM, "%s can be read by others than its owner, must have mode 0600",
                        path);
     return is_usable ? 0
                      : err_set(err, EINVAL, "%s must hold 1 to 8 printable ASCII characters", path);
 }
 
-struct settings_host host_settings(struct host *host)
+struct settings_host_ops host_get_callbacks(struct host *host)
 {
-    return (struct settings_host){.owner = host,
-                                  .find_address = find_address,
-                                  .find_prefix = find_prefix,
-                                  .find_interface = find_interface,
-                                  .exclude_vips = exclude_vips,
-                                  .find_facts = find_facts,
-                                  .facts_error = facts_error,
-                                  .read_key = read_key,
-                                  .find_credential = find_credential,
-                                  .find_file = find_file,
-                                  .read_password = read_password,
-                                  .find_user = find_user,
-                                  .find_binary = find_binary,
-                                  .may_run = may_run,
-                                  .find_release = find_release,
-                                  .has_driver = has_driver,
-                                  .check_file_as_user = check_file_as_user,
-                                  .find_sysctl = find_sysctl};
+    return (struct settings_host_ops){.owner = host,
+                                      .find_interface_by_address = find_interface_by_address,
+                                      .find_interface_by_prefix = find_interface_by_prefix,
+                                      .resolve_interface_name = resolve_interface_name,
+                                      .exclude_vips = exclude_vips,
+                                      .get_registry_info = get_registry_info,
+                                      .get_registry_error = get_registry_error,
+                                      .read_cluster_key = read_cluster_key,
+                                      .check_credential_file = check_credential_file,
+                                      .check_file_readable = check_file_readable,
+                                      .read_password = read_password,
+                                      .check_user = check_user,
+                                      .check_executable = check_executable,
+                                      .can_user_execute = can_user_execute,
+                                      .detect_registry_version = detect_registry_version,
+                                      .has_storage_driver = has_storage_driver,
+                                      .check_file_as_user = check_file_as_user,
+                                      .read_sysctl = read_sysctl};
 }

@@ -13,7 +13,7 @@
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/settings.h"
 
-#define HOST_KEY_BYTES 32
+#define HOST_CLUSTER_KEY_BYTES 32
 
 struct host;
 
@@ -26,14 +26,14 @@ void host_free(struct host *host); /* Accepts NULL. */
  * A caller may replace find_facts and facts_error. The replacements receive `host` as `owner` and
  * can get their own data from host_owner().
  */
-struct settings_host host_settings(struct host *host);
+struct settings_host_ops host_get_callbacks(struct host *host);
 
 /*
  * A find_facts callback that always returns -EAGAIN, for callers that do not need the registries'
  * config.yml.
  */
-int host_no_facts(void *owner, const struct registry_params *params,
-                  const struct registry_info **ret_facts);
+int host_skip_registry_info(void *owner, const struct registry_params *params,
+                            const struct registry_info **ret_info);
 
 /*
  * host_resolve_registry() parses a registry's config.yml together with its environment. A non-NULL
@@ -41,20 +41,20 @@ int host_no_facts(void *owner, const struct registry_params *params,
  * Returns 0, a negative errno, or HOST_WITHOUT_ENVIRONMENT_FILE if the environment file is
  * unreadable. In the last case `err` has the reason, and the results omit that file's variables.
  */
-#define HOST_WITHOUT_ENVIRONMENT_FILE 1
-int host_resolve_registry(const struct registry_params *params, const char *yaml,
-                          struct registry_info *ret_facts, struct registry_storage *ret_storage,
-                          struct err *err);
+#define HOST_ENVIRONMENT_FILE_UNREADABLE 1
+int host_parse_registry_config(const struct registry_params *params, const char *yaml,
+                               struct registry_info *ret_info, struct registry_storage *ret_storage,
+                               struct err *err);
 
 /* Stores user data for a caller-supplied find_facts callback. */
-void host_set_owner(struct host *host, void *owner);
-void *host_owner(const struct host *host);
+void host_set_user_data(struct host *host, void *owner);
+void *host_get_user_data(const struct host *host);
 
 /*
  * Reads the cluster key from `path`: 64 hexadecimal digits in a file that only its owner can read.
  * A systemd credential with the same file name takes precedence. Returns 0, -ENOENT, -EACCES,
  * -EPERM for a wrong mode, or -EINVAL for invalid content.
  */
-int host_read_key(const char *path, uint8_t key[HOST_KEY_BYTES]);
+int host_read_cluster_key(const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES]);
 
 #endif

@@ -14,9 +14,9 @@
 
 #define FILE_BYTES_MAX ((size_t)1024 * 1024)
 
-struct reply {
+struct file_check_reply {
     int result;
-    int64_t remaining_s;
+    int64_t cert_validity_s;
 };
 
 struct check_request {
@@ -28,7 +28,7 @@ struct check_request {
 static int check_request(void *argument)
 {
     const struct check_request *request = argument;
-    struct reply reply = {-ENOSYS, INT64_MAX};
+    struct file_check_reply reply = {-ENOSYS, INT64_MAX};
     struct file file;
     struct err err;
 
@@ -39,17 +39,17 @@ static int check_request(void *argument)
     const int64_t expiry_s =
         reply.result == 0 ? certificate_read_expiry(file.bytes, file.length_bytes) : 0;
     if (expiry_s != 0)
-        reply.remaining_s = expiry_s - (int64_t)time(NULL);
+        reply.cert_validity_s = expiry_s - (int64_t)time(NULL);
     return write(request->reply_fd, &reply, sizeof(reply)) !=
            sizeof(reply); /* The child exits now, which frees the file's buffer. */
 }
 
-int host_file_check_as_user(const char *user, const char *path, int64_t *ret_remaining_s)
+int host_file_check_as_user(const char *user, const char *path, int64_t *ret_cert_validity_s)
 {
-    struct reply reply = {-ENOSYS, INT64_MAX};
+    struct file_check_reply reply = {-ENOSYS, INT64_MAX};
     int fds[2];
 
-    *ret_remaining_s = INT64_MAX;
+    *ret_cert_validity_s = INT64_MAX;
     struct check_request request = {geteuid() == 0 ? getpwnam(user) : NULL, path, -1};
     if (!request.user || pipe(fds) < 0)
         return -ENOSYS;
@@ -62,6 +62,6 @@ int host_file_check_as_user(const char *user, const char *path, int64_t *ret_rem
     if (child < 0 || process_child_reap(child) != 0 ||
         read(read_fd, &reply, sizeof(reply)) != sizeof(reply))
         return -ENOSYS;
-    *ret_remaining_s = reply.remaining_s;
+    *ret_cert_validity_s = reply.cert_validity_s;
     return reply.result;
 }

@@ -9,7 +9,7 @@
 #include "supervisord/settings/syntax/key.h"
 
 /* Returns the table for struct settings. Every table ends with a key whose name is NULL. */
-const struct key *settings_keys_root(void);
-extern const struct key settings_keys_probe[]; /* Table for struct probe_params. */
+const struct config_key *settings_keys_get_root_table(void);
+extern const struct config_key settings_keys_probe_table[]; /* Table for struct probe_params. */
 
 #endif

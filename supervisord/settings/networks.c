@@ -15,11 +15,11 @@
 struct local_address {
     char interface[IFNAMSIZ];
     struct address address; /* Includes the prefix length. */
-    bool is_virtual;        /* A virtual address that regha added. */
+    bool is_vip;            /* A virtual address that regha added. */
 };
 
 struct networks {
-    struct ifaddrs *list;
+    struct ifaddrs *ifaddrs;
     size_t address_count;
     struct local_address *addresses;
 };
@@ -33,8 +33,8 @@ static int compare_addresses(const void *a, const void *b)
                              : memcmp(left->bytes, right->bytes, address_size_bytes(left));
 }
 
-static bool address_from_sockaddr(const struct sockaddr *socket_address,
-                                  struct address *ret_address)
+static bool parse_interface_address(const struct sockaddr *socket_address,
+                                    struct address *ret_address)
 {
     if (socket_address && socket_address->sa_family == AF_INET)
         *ret_address = address_from_bytes(
@@ -50,9 +50,9 @@ static bool address_from_sockaddr(const struct sockaddr *socket_address,
 /* Matches the name of a virtual router's macvlan, such as "rg4-51-2". */
 static bool is_regha_macvlan(const char *name)
 {
-    unsigned family, vrid, parent;
+    unsigned family, vrid, parent_ifindex;
 
-    return sscanf(name, KERNEL_DEVICE_NAME_FORMAT, &family, &vrid, &parent) == 3;
+    return sscanf(name, KERNEL_DEVICE_NAME_FORMAT, &family, &vrid, &parent_ifindex) == 3;
 }
 
 /* Strips an address label: "eth0:1" becomes "eth0". */
@@ -69,11 +69,11 @@ static void add_local_address(struct networks *networks, const struct ifaddrs *e
 
     /* Zero the padding too, because the struct is hashed as bytes. */
     memset(&local_address, 0, sizeof(local_address));
-    if (!address_from_sockaddr(entry->ifa_addr, &local_address.address))
+    if (!parse_interface_address(entry->ifa_addr, &local_address.address))
         return;
-    local_address.is_virtual = is_regha_macvlan(entry->ifa_name);
+    local_address.is_vip = is_regha_macvlan(entry->ifa_name);
     local_address.address.prefix_bits = 0;
-    if (address_from_sockaddr(entry->ifa_netmask, &mask))
+    if (parse_interface_address(entry->ifa_netmask, &mask))
         for (size_t i = 0; i < address_size_bytes(&mask); i++)
             local_address.address.prefix_bits += (uint8_t)__builtin_popcount(mask.bytes[i]);
     copy_interface_name(entry->ifa_name, local_address.interface);
@@ -87,19 +87,19 @@ int networks_new(struct networks **ret_networks, struct err *err)
 
     if (!networks)
         return err_set(err, ENOMEM, "no memory");
-    if (getifaddrs(&networks->list) < 0) {
+    if (getifaddrs(&networks->ifaddrs) < 0) {
         const int r = err_set_from_errno(err, "cannot list this host's addresses");
         networks_free(networks);
         return r;
     }
-    for (const struct ifaddrs *entry = networks->list; entry; entry = entry->ifa_next)
+    for (const struct ifaddrs *entry = networks->ifaddrs; entry; entry = entry->ifa_next)
         count++;
     networks->addresses = calloc(count, sizeof(*networks->addresses));
     if (!networks->addresses) {
         networks_free(networks);
         return err_set(err, ENOMEM, "no memory");
     }
-    for (const struct ifaddrs *entry = networks->list; entry; entry = entry->ifa_next)
+    for (const struct ifaddrs *entry = networks->ifaddrs; entry; entry = entry->ifa_next)
         add_local_address(networks, entry);
     *ret_networks = networks;
     return 0;
@@ -109,7 +109,7 @@ void networks_free(struct networks *networks)
 {
     if (!networks)
         return;
-    freeifaddrs(networks->list);
+    freeifaddrs(networks->ifaddrs);
     free(networks->addresses);
     free(networks);
 }
@@ -129,14 +129,14 @@ int networks_exclude_vips(struct networks *networks, const struct settings *sett
             vips[count++] = settings->routers[i].params.addresses[j];
     qsort(vips, count, sizeof(*vips), compare_addresses);
     for (size_t i = 0; i < networks->address_count; i++)
-        networks->addresses[i].is_virtual |= bsearch(&networks->addresses[i].address, vips, count,
-                                                     sizeof(*vips), compare_addresses) != NULL;
+        networks->addresses[i].is_vip |= bsearch(&networks->addresses[i].address, vips, count,
+                                                 sizeof(*vips), compare_addresses) != NULL;
     free(vips);
     return 0;
 }
 
-int networks_find_address(const struct networks *networks, const struct address *address,
-                          char interface[IFNAMSIZ])
+int networks_find_interface_by_address(const struct networks *networks,
+                                       const struct address *address, char interface[IFNAMSIZ])
 {
     for (size_t i = 0; i < networks->address_count; i++) {
         if (!address_is_same(&networks->addresses[i].address, address))
@@ -147,15 +147,15 @@ int networks_find_address(const struct networks *networks, const struct address 
     return -ENOENT;
 }
 
-int networks_find_prefix(const struct networks *networks, const struct address *address,
-                         char interface[IFNAMSIZ])
+int networks_find_interface_by_prefix(const struct networks *networks,
+                                      const struct address *address, char interface[IFNAMSIZ])
 {
     int best_prefix_bits = -1;
 
     for (size_t i = 0; i < networks->address_count; i++) {
         const struct local_address *local_address = &networks->addresses[i];
         /* A host prefix (/32 or /128) is not a network. */
-        if (local_address->is_virtual ||
+        if (local_address->is_vip ||
             local_address->address.prefix_bits ==
                 address_size_bytes(&local_address->address) * BITS_PER_BYTE ||
             local_address->address.prefix_bits <= best_prefix_bits ||
@@ -170,7 +170,7 @@ int networks_find_prefix(const struct networks *networks, const struct address *
 bool networks_has_interface(const struct networks *networks, const char *name)
 {
     /* getifaddrs(3) also lists interfaces without an IP address, through their AF_PACKET entry. */
-    for (const struct ifaddrs *entry = networks->list; entry; entry = entry->ifa_next)
+    for (const struct ifaddrs *entry = networks->ifaddrs; entry; entry = entry->ifa_next)
         if (strcmp(entry->ifa_name, name) == 0)
             return true;
     return false;
@@ -182,13 +182,13 @@ bool networks_has_interface(const struct networks *networks, const char *name)
  */
 uint32_t networks_hash(const struct networks *networks)
 {
-    uint32_t sum = 1;
+    uint32_t hash_sum = 1;
 
     for (size_t i = 0; i < networks->address_count; i++) {
         const struct local_address *local_address = &networks->addresses[i];
 
-        if (!local_address->is_virtual && !address_is_link_local(&local_address->address))
-            sum += fnv32_add(FNV32_INIT, local_address, sizeof(*local_address));
+        if (!local_address->is_vip && !address_is_link_local(&local_address->address))
+            hash_sum += fnv32_add(FNV32_INIT, local_address, sizeof(*local_address));
     }
-    return sum != 0 ? sum : 1;
+    return hash_sum != 0 ? hash_sum : 1;
 }

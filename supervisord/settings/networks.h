@@ -27,10 +27,10 @@ int networks_exclude_vips(struct networks *networks, const struct settings *sett
  * These find the interface that has exactly this address, or the one with the longest prefix that
  * contains it. They return 0 or -ENOENT.
  */
-int networks_find_address(const struct networks *networks, const struct address *address,
-                          char interface[IFNAMSIZ]);
-int networks_find_prefix(const struct networks *networks, const struct address *address,
-                         char interface[IFNAMSIZ]);
+int networks_find_interface_by_address(const struct networks *networks,
+                                       const struct address *address, char interface[IFNAMSIZ]);
+int networks_find_interface_by_prefix(const struct networks *networks,
+                                      const struct address *address, char interface[IFNAMSIZ]);
 
 bool networks_has_interface(const struct networks *networks, const char *name);
 

@@ -15,38 +15,38 @@
 #include "supervisord/settings/syntax/parse.h"
 
 /* State while one configuration file is loaded. */
-struct loader {
+struct settings_loader {
     const char *path;
-    const struct settings_host *host;
+    const struct settings_host_ops *host;
     struct arena *arena;
     struct settings *settings;
     struct diagnostics errors;
     struct diagnostics warnings;
 };
 
-static int derive_and_validate(struct loader *loader)
+static int fill_defaults_and_validate(struct settings_loader *loader)
 {
-    struct derive derive = {.settings = loader->settings,
-                            .host = loader->host,
-                            .reporter = {.settings = loader->settings,
-                                         .main_path = loader->path,
-                                         .errors = &loader->errors,
-                                         .warnings = &loader->warnings}};
+    struct derive_context derive = {.settings = loader->settings,
+                                    .host = loader->host,
+                                    .reporter = {.settings = loader->settings,
+                                                 .main_path = loader->path,
+                                                 .errors = &loader->errors,
+                                                 .warnings = &loader->warnings}};
 
-    derive_all_complete(&derive);
+    derive_all_defaults(&derive);
     if (settings_report_all(&derive.reporter) < 0 ||
-        origin_is_incomplete(loader->settings->origins))
+        origin_table_is_incomplete(loader->settings->origins))
         return -ENOMEM;
     return loader->errors.count > 0 ? -EINVAL : 0;
 }
 
-static int read_file(struct loader *loader)
+static int load_settings_file(struct settings_loader *loader)
 {
-    struct settings_parse parse = {.arena = loader->arena, .errors = &loader->errors};
+    struct settings_parser parse = {.arena = loader->arena, .errors = &loader->errors};
     struct settings_text text;
 
     loader->settings = arena_allocate(loader->arena, 1, sizeof(*loader->settings));
-    parse.origins = origin_new(loader->arena);
+    parse.origins = origin_table_new(loader->arena);
     if (!loader->settings || !parse.origins)
         return -ENOMEM;
     loader->settings->arena = loader->arena;
@@ -54,19 +54,19 @@ static int read_file(struct loader *loader)
     int result = settings_text_read(loader->path, loader->arena, &loader->errors, &text);
     if (result < 0)
         return result;
-    loader->settings->text_hash = settings_text_hash(&text);
-    result = settings_parse_text(&parse, &text, settings_keys_root(), loader->settings);
-    return result < 0 ? result : derive_and_validate(loader);
+    loader->settings->config_text_hash = settings_text_hash(&text);
+    result = settings_parse_text(&parse, &text, settings_keys_get_root_table(), loader->settings);
+    return result < 0 ? result : fill_defaults_and_validate(loader);
 }
 
-static int read_all(struct loader *loader, FILE *errors, FILE *warnings)
+static int load_and_report(struct settings_loader *loader, FILE *errors, FILE *warnings)
 {
     int result = diagnostic_init(&loader->errors);
 
     if (result == 0)
         result = diagnostic_init(&loader->warnings);
     if (result == 0)
-        result = read_file(loader);
+        result = load_settings_file(loader);
     if (result == -ENOMEM)
         fprintf(errors, "%s: cannot be read: no memory\n", loader->path);
     else if (result < 0)
@@ -76,14 +76,14 @@ static int read_all(struct loader *loader, FILE *errors, FILE *warnings)
     return result;
 }
 
-int settings_read(const char *path, const struct settings_host *host, FILE *errors, FILE *warnings,
-                  struct settings **ret_settings)
+int settings_read(const char *path, const struct settings_host_ops *host, FILE *errors,
+                  FILE *warnings, struct settings **ret_settings)
 {
-    struct loader loader = {.path = path, .host = host, .arena = arena_new()};
+    struct settings_loader loader = {.path = path, .host = host, .arena = arena_new()};
     int result = -ENOMEM;
 
     if (loader.arena)
-        result = read_all(&loader, errors, warnings);
+        result = load_and_report(&loader, errors, warnings);
     diagnostic_fini(&loader.errors);
     diagnostic_fini(&loader.warnings);
     if (result < 0) {
@@ -98,7 +98,7 @@ int settings_read(const char *path, const struct settings_host *host, FILE *erro
  * Rewrites "PATH:LINE: ..." as "line LINE: ...", and strips "PATH: ", because the path of the memfd
  * is meaningless.
  */
-static void write_errors(char *text, const char *path, FILE *out)
+static void write_errors_without_path(char *text, const char *path, FILE *out)
 {
     const size_t path_length = strlen(path);
 
@@ -112,7 +112,7 @@ static void write_errors(char *text, const char *path, FILE *out)
     }
 }
 
-void settings_validate_text(const char *text, const struct settings_host *host, FILE *out)
+void settings_validate_text(const char *text, const struct settings_host_ops *host, FILE *out)
 {
     struct settings *settings = NULL;
     char *errors = NULL, path[64];
@@ -131,7 +131,7 @@ void settings_validate_text(const char *text, const struct settings_host *host, 
     if (file)
         (void)fclose(file); /* The memfd has already been read, so a close error does not matter. */
     if (error_stream && fclose(error_stream) == 0)
-        write_errors(errors, path, out);
+        write_errors_without_path(errors, path, out);
     free(errors);
 }
 
@@ -156,66 +156,66 @@ void settings_dump(const struct settings *settings, FILE *out)
     dump_write(settings, out);
 }
 
-void settings_describe(FILE *out)
+void settings_write_key_reference(FILE *out)
 {
-    key_describe(settings_keys_root(), "", out);
+    key_write_reference(settings_keys_get_root_table(), "", out);
 }
 
 /*
  * The launcher's program allowlist while it is being written. The text so far is searched to avoid
  * duplicate lines.
  */
-struct policy {
+struct allowlist_writer {
     const char *user;
     char *text;
     size_t text_bytes;
     FILE *out;
 };
 
-static void allow_program(struct policy *policy, const char *kind, const char *path)
+static void allow_program(struct allowlist_writer *writer, const char *kind, const char *path)
 {
     char line[SETTINGS_PATH_BYTES + SETTINGS_NAME_BYTES + 16];
 
-    snprintf(line, sizeof(line), "\n@%s %s %s\n", kind, policy->user, path);
-    if (fflush(policy->out) == 0 && !strstr(policy->text, line))
-        fputs(line + 1, policy->out);
+    snprintf(line, sizeof(line), "\n@%s %s %s\n", kind, writer->user, path);
+    if (fflush(writer->out) == 0 && !strstr(writer->text, line))
+        fputs(line + 1, writer->out);
 }
 
-static void allow_hooks(struct policy *policy, const char *paths, size_t paths_bytes)
+static void allow_hooks(struct allowlist_writer *writer, const char *paths, size_t paths_bytes)
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        allow_program(policy, "hook", paths + i);
+        allow_program(writer, "hook", paths + i);
 }
 
-static void write_policy(const struct settings *settings, struct policy *policy)
+static void write_allowlist_entries(const struct settings *settings,
+                                    struct allowlist_writer *writer)
 {
-    fputs("# name user binary\n", policy->out);
+    fputs("# name user binary\n", writer->out);
     for (size_t i = 0; i < settings->registry_count; i++)
-        fprintf(policy->out, "%s %s %s\n", settings->registries[i].params.name,
+        fprintf(writer->out, "%s %s %s\n", settings->registries[i].params.name,
                 settings->registries[i].user, settings->registries[i].params.argv);
     for (size_t i = 0; i < settings->router_count; i++)
-        allow_hooks(policy, settings->routers[i].on_transition,
-                    settings->routers[i].on_transition_bytes);
+        allow_hooks(writer, settings->routers[i].hook_paths, settings->routers[i].hook_paths_bytes);
     for (size_t i = 0; i < settings->registry_count; i++)
-        allow_hooks(policy, settings->registries[i].on_transition,
-                    settings->registries[i].on_transition_bytes);
-    allow_hooks(policy, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+        allow_hooks(writer, settings->registries[i].hook_paths,
+                    settings->registries[i].hook_paths_bytes);
+    allow_hooks(writer, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (settings->probes[i].type == PROBE_TYPE_EXEC)
-            allow_program(policy, "exec", probe_target_url_program(&settings->probes[i]));
+            allow_program(writer, "exec", probe_target_url_program(&settings->probes[i]));
 }
 
-void settings_write_policy(const struct settings *settings, FILE *out)
+void settings_write_allowlist(const struct settings *settings, FILE *out)
 {
-    struct policy policy = {.user = settings->hooks.user};
+    struct allowlist_writer writer = {.user = settings->hooks.user};
 
-    policy.out = open_memstream(&policy.text, &policy.text_bytes);
-    if (!policy.out)
+    writer.out = open_memstream(&writer.text, &writer.text_bytes);
+    if (!writer.out)
         return;
-    write_policy(settings, &policy);
-    if (fclose(policy.out) == 0)
-        fputs(policy.text, out);
-    free(policy.text);
+    write_allowlist_entries(settings, &writer);
+    if (fclose(writer.out) == 0)
+        fputs(writer.text, out);
+    free(writer.text);
 }
 
 static void write_registry_port(const struct settings *settings,
@@ -232,22 +232,22 @@ static void write_registry_port(const struct settings *settings,
         return;
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
-        if (strcmp(params->name, registry->follows) == 0)
+        if (strcmp(params->name, registry->router_name) == 0)
             fprintf(out, "TCP %-6s clients to %s: registry %s\n", colon + 1,
                     address_format_host(vrrp_params_client_address(params), text),
                     registry->params.name);
     }
 }
 
-void settings_write_ports(const struct settings *settings, FILE *out)
+void settings_write_firewall_ports(const struct settings *settings, FILE *out)
 {
     bool has_ipv4_multicast = false, has_ipv6_multicast = false;
 
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
         const bool uses_multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
-        has_ipv4_multicast |= uses_multicast && router_family_count(params, AF_INET) > 0;
-        has_ipv6_multicast |= uses_multicast && router_family_count(params, AF_INET6) > 0;
+        has_ipv4_multicast |= uses_multicast && router_family_count_addresses(params, AF_INET) > 0;
+        has_ipv6_multicast |= uses_multicast && router_family_count_addresses(params, AF_INET6) > 0;
     }
     fprintf(out, "IP protocol 112 between the nodes%s%s: VRRP\n",
             has_ipv4_multicast ? " and to 224.0.0.18" : "",
@@ -259,8 +259,8 @@ void settings_write_ports(const struct settings *settings, FILE *out)
     fprintf(out, "TCP %-6d between the nodes: what they ask each other\n", settings->cluster.port);
     for (size_t i = 0; i < settings->registry_count; i++)
         write_registry_port(settings, &settings->registries[i], out);
-    for (size_t i = 0; i < settings->share_count; i++)
+    for (size_t i = 0; i < settings->lb_port_count; i++)
         fprintf(out, "TCP %-6u clients to the IPv%d addresses of %s, on every node: shared out\n",
-                settings->shares[i].port, settings->shares[i].family == AF_INET6 ? 6 : 4,
-                settings->shares[i].router);
+                settings->lb_ports[i].port, settings->lb_ports[i].family == AF_INET6 ? 6 : 4,
+                settings->lb_ports[i].router);
 }

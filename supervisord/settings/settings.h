@@ -24,12 +24,12 @@
  * Returns 0, or -EINVAL after writing all errors to `errors`, one per line. After a syntax error no
  * further errors are reported. Nothing stays allocated on failure.
  */
-int settings_read(const char *path, const struct settings_host *host, FILE *errors, FILE *warnings,
-                  struct settings **ret_settings);
+int settings_read(const char *path, const struct settings_host_ops *host, FILE *errors,
+                  FILE *warnings, struct settings **ret_settings);
 void settings_free(struct settings *settings); /* Accepts NULL. */
 
 /* Validates a configuration given as a string, and writes each error as "line N: KEY: MESSAGE". */
-void settings_validate_text(const char *text, const struct settings_host *host, FILE *out);
+void settings_validate_text(const char *text, const struct settings_host_ops *host, FILE *out);
 
 /* Writes the effective configuration as a configuration file, with the origin of each value. */
 void settings_dump(const struct settings *settings, FILE *out);
@@ -37,18 +37,18 @@ void settings_dump(const struct settings *settings, FILE *out);
 /*
  * Writes every key with its purpose, allowed values and default. This is the table in the manual.
  */
-void settings_describe(FILE *out);
+void settings_write_key_reference(FILE *out);
 
 /*
  * Writes the launcher's allowlist of programs (the content of REGISTRY_ALLOWLIST_PATH) as lines of
  * "NAME USER BINARY".
  */
-void settings_write_policy(const struct settings *settings, FILE *out);
+void settings_write_allowlist(const struct settings *settings, FILE *out);
 
 /*
  * Writes the ports that a firewall must open between the nodes and for the metrics scraper, one per
  * line.
  */
-void settings_write_ports(const struct settings *settings, FILE *out);
+void settings_write_firewall_ports(const struct settings *settings, FILE *out);
 
 #endif

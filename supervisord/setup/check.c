@@ -15,7 +15,8 @@ static bool is_local_address(const struct setup_machine *machine, const char *te
     struct address address;
 
     return address_parse(text, &address) == 0 &&
-           machine->host_ops.find_address(machine->host_ops.owner, &address, interface) == 0;
+           machine->host_ops.find_interface_by_address(machine->host_ops.owner, &address,
+                                                       interface) == 0;
 }
 
 size_t setup_check_find_local_node(const struct setup_machine *machine,
@@ -81,7 +82,8 @@ int setup_check_address(const struct setup_machine *machine, struct setup_answer
                 "%s is node %s's own address: the one that clients use must be free, for "
                 "it moves from node to node",
                 answers->address, answers->nodes[i].name);
-    if (machine->host_ops.find_prefix(machine->host_ops.owner, &address, interface) < 0)
+    if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) <
+        0)
         return err_set(
             err, ENETUNREACH,
             "%s is in no network of this machine, whose address is %s: nobody would find "

@@ -116,10 +116,10 @@ static void read_registry_config(struct setup_machine *machine)
     struct file file = {.bytes = NULL};
 
     if (file_read(SETUP_CONFIG_REGISTRY_PATH, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
-        host_resolve_registry(params, file.bytes, &facts, NULL, &unused) >= 0)
+        host_parse_registry_config(params, file.bytes, &facts, NULL, &unused) >= 0)
         machine->has_local_images = strcmp(facts.storage_driver, "filesystem") == 0;
     const char *const yaml = given_text ? given_text : file.bytes;
-    if (!yaml || host_resolve_registry(params, yaml, &facts, &storage, &unused) < 0)
+    if (!yaml || host_parse_registry_config(params, yaml, &facts, &storage, &unused) < 0)
         return;
     machine->has_tls = facts.uses_tls;
     if (storage.driver != REGISTRY_STORAGE_S3)
@@ -197,8 +197,8 @@ int setup_machine_inspect(struct setup_machine *machine, const struct setup_part
     const int r = host_new(&machine->host, err);
     if (r < 0)
         return r;
-    machine->host_ops = host_settings(machine->host);
-    machine->host_ops.find_facts = host_no_facts;
+    machine->host_ops = host_get_callbacks(machine->host);
+    machine->host_ops.get_registry_info = host_skip_registry_info;
     read_regha_config(machine);
     read_registry_config(machine);
     read_minio_config(&machine->guessed_values);

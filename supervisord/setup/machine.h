@@ -16,7 +16,7 @@ struct setup_machine {
      * Callbacks through which the settings parser queries `host`. They do not read the registry's
      * config.yml.
      */
-    struct settings_host host_ops;
+    struct settings_host_ops host_ops;
     /*
      * Values found in the existing regha.conf and config.yml, or in the files from another node if
      * --join was used.

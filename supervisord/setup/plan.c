@@ -25,7 +25,7 @@ static int validate_registry(const struct setup_machine *machine, const char *ya
      * A config.yml from another node may depend on an environment file that is not on this machine
      * yet.
      */
-    const int r = host_resolve_registry(&machine->registry, yaml, &facts, NULL, err);
+    const int r = host_parse_registry_config(&machine->registry, yaml, &facts, NULL, err);
     return r < 0 && r != -EACCES ? r : 0;
 }
 

@@ -41,7 +41,7 @@ const char *world_candidate_blocked_reason(const struct world *world,
 {
     const uint8_t router_id = world_leader_router_id(leader);
 
-    if (node->settings.witness)
+    if (node->settings.is_witness)
         return "it is a witness, which holds nothing";
     if (!node->reachable)
         return "it is not heard";

@@ -22,7 +22,7 @@ void world_leader_assign(struct world *world)
     }
     for (size_t i = 0; i < world->registry_count; i++)
         world->registries[i]->tracked_router =
-            world_find_router(world, world->registries[i]->settings.follows, AF_UNSPEC);
+            world_find_router(world, world->registries[i]->settings.router_name, AF_UNSPEC);
 }
 
 bool world_leader_has_registry(const struct world_router *leader,

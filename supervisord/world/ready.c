@@ -18,7 +18,8 @@ bool world_ready_should_run_probe(const struct world *world, const char *probe)
     bool is_unrelated_to_registries = true, has_running_registry = false;
 
     for (size_t i = 0; i < world->registry_count; i++) {
-        const bool is_ready_probe = strcmp(world->registries[i]->settings.ready, probe) == 0;
+        const bool is_ready_probe =
+            strcmp(world->registries[i]->settings.readiness_probe, probe) == 0;
 
         is_unrelated_to_registries &= !is_ready_probe;
         has_running_registry |= is_ready_probe && world_ready_is_alive(world->registries[i]);
@@ -53,7 +54,7 @@ const char *world_ready_health_name(const struct world *world, const struct prob
 const struct probe_state *world_ready_probe(const struct world *world,
                                             const struct world_registry *registry)
 {
-    const char *name = registry->settings.ready;
+    const char *name = registry->settings.readiness_probe;
 
     return world->probes && name[0] != '\0' && !operator_probe_override(&world->operator, name)
                ? probe_set_find(world->probes, name)

@@ -28,7 +28,7 @@ struct world_share_node {
 };
 
 struct world_share {
-    struct settings_share settings;
+    struct settings_lb_port settings;
     uint32_t id;
     struct world_router *router;
     /* The registry behind the port; NULL if a probe decides whether this node serves. */

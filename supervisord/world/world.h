@@ -288,7 +288,7 @@ struct world {
     size_t node_count;
     struct world_node **nodes;
     size_t share_count;
-    struct world_share shares[SETTINGS_SHARES_MAX];
+    struct world_share shares[SETTINGS_LB_PORTS_MAX];
     struct probe_set *probes;
     struct breaker_view breakers;
     struct world_gc_pause gc_pause;

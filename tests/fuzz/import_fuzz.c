@@ -69,7 +69,7 @@ static int find_address(void *owner, const char *interface, struct address *ret_
 static void check_syntax(const char *text)
 {
     struct host_fixture owner = {.dir = "."};
-    const struct settings_host host = host_fixture_settings(&owner);
+    const struct settings_host_ops host = host_fixture_settings(&owner);
     struct settings *settings = NULL;
     char *errors = NULL;
     size_t errors_bytes = 0;

@@ -63,7 +63,7 @@ static void capture_end(struct capture *capture)
 static struct settings *load_settings(const void *bytes, size_t size, struct capture *errors)
 {
     struct host_fixture fixture = {.dir = "."};
-    struct settings_host host = host_fixture_settings(&fixture);
+    struct settings_host_ops host = host_fixture_settings(&fixture);
     struct settings *settings = NULL;
     char path[64];
     const int fd = memfd_create("settings", MFD_CLOEXEC);
@@ -71,8 +71,8 @@ static struct settings *load_settings(const void *bytes, size_t size, struct cap
     assert(fd >= 0);
     assert(write(fd, bytes, size) == (ssize_t)size);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    host.find_facts = find_facts;
-    host.facts_error = NULL;
+    host.get_registry_info = find_facts;
+    host.get_registry_error = NULL;
     const int result = settings_read(path, &host, errors->out, NULL, &settings);
     assert((result == 0) == (settings != NULL));
     close(fd);
@@ -105,7 +105,7 @@ static void strip_origins(char *text)
 static bool has_all_facts(const struct settings *settings)
 {
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (!settings->registries[i].facts_known)
+        if (!settings->registries[i].is_config_parsed)
             return false;
     return true;
 }

@@ -193,21 +193,21 @@ static int find_sysctl(void *owner, const char *name)
     return strstr(name, "ip_unprivileged_port_start") ? 1024 : 0;
 }
 
-struct settings_host host_fixture_settings(struct host_fixture *fixture)
+struct settings_host_ops host_fixture_settings(struct host_fixture *fixture)
 {
-    return (struct settings_host){.owner = fixture,
-                                  .find_address = find_address,
-                                  .find_prefix = find_prefix,
-                                  .find_interface = find_interface,
-                                  .find_facts = find_facts,
-                                  .facts_error = facts_error,
-                                  .read_key = read_key,
-                                  .read_password = read_password,
-                                  .find_file = find_file,
-                                  .check_file_as_user = inspect_file,
-                                  .find_user = find_user,
-                                  .find_binary = find_binary,
-                                  .find_release = find_release,
-                                  .may_run = may_run,
-                                  .find_sysctl = find_sysctl};
+    return (struct settings_host_ops){.owner = fixture,
+                                      .find_interface_by_address = find_address,
+                                      .find_interface_by_prefix = find_prefix,
+                                      .resolve_interface_name = find_interface,
+                                      .get_registry_info = find_facts,
+                                      .get_registry_error = facts_error,
+                                      .read_cluster_key = read_key,
+                                      .read_password = read_password,
+                                      .check_file_readable = find_file,
+                                      .check_file_as_user = inspect_file,
+                                      .check_user = find_user,
+                                      .check_executable = find_binary,
+                                      .detect_registry_version = find_release,
+                                      .can_user_execute = may_run,
+                                      .read_sysctl = find_sysctl};
 }

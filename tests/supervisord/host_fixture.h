@@ -23,6 +23,6 @@ struct host_fixture {
     char error[ERR_TEXT_BYTES];
 };
 
-struct settings_host host_fixture_settings(struct host_fixture *fixture);
+struct settings_host_ops host_fixture_settings(struct host_fixture *fixture);
 
 #endif

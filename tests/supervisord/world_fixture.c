@@ -66,7 +66,7 @@ static void init_settings(struct world_fixture *fixture)
     struct settings *settings = &fixture->settings;
 
     SET_TEXT(settings->cluster.name, "registry-prod");
-    settings->self = 1;
+    settings->self_index = 1;
     settings->node_count = 4;
     settings->nodes = fixture->nodes;
     settings->cluster.port = 9652;
@@ -151,8 +151,8 @@ static void init_routers(struct world_fixture *fixture)
     active->counters.adverts_late = 2;
     active->counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 3;
     SET_TEXT(active->settings.params.group, "edge");
-    active->settings.require_count = 1;
-    SET_TEXT(active->settings.requires[0], "registry-read");
+    active->settings.required_probe_count = 1;
+    SET_TEXT(active->settings.required_probes[0], "registry-read");
     active->kernel_status.announcements = 8;
     active->kernel_status.restored_count = 1;
     histogram_add(&active->failover_times, 372 * NS_PER_MS);
@@ -236,8 +236,8 @@ static void init_registry(struct world_fixture *fixture)
     SET_TEXT(registry->settings.params.name, "registry");
     SET_TEXT(registry->settings.params.config_path, "/etc/docker/registry/config.yml");
     SET_TEXT(registry->settings.params.listen_address, ":5000");
-    SET_TEXT(registry->settings.follows, "registry");
-    SET_TEXT(registry->settings.ready, "registry-read");
+    SET_TEXT(registry->settings.router_name, "registry");
+    SET_TEXT(registry->settings.readiness_probe, "registry-read");
     SET_TEXT(registry->settings.user, "docker-registry");
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_timeout_ns = 30 * NS_PER_S;
@@ -286,11 +286,11 @@ static void init_share(struct world_fixture *fixture)
 {
     struct world_share *share = &fixture->world.shares[fixture->world.share_count++];
 
-    share->settings = (struct settings_share){"registry", AF_INET, 9000, "", "minio-here"};
+    share->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
     share->router = &fixture->routers[0];
     share->status.state = KERNEL_SHARE_INSTALLED;
     for (size_t i = 0; i < fixture->world.node_count; i++) {
-        fixture->peers[i].settings.weight = 10;
+        fixture->peers[i].settings.lb_weight = 10;
         share->nodes[share->node_count++] = (struct world_share_node){
             .node = &fixture->peers[i],
             .report = {.connections = 400 + i,

@@ -11,7 +11,7 @@ static void visit_lb_port_nodes(struct field_iterator *iterator)
 
     for (size_t port_index = 0; port_index < world->share_count; port_index++)
         for (size_t i = 0; i < world->shares[port_index].node_count; i++)
-            if (!world->shares[port_index].nodes[i].node->settings.witness)
+            if (!world->shares[port_index].nodes[i].node->settings.is_witness)
                 field_visit(iterator, &world->shares[port_index], i);
 }
 
@@ -72,7 +72,7 @@ static const struct field lb_port_fields[] = {
      .help = "Part of the node in a shared port, as this node sees it."},
     {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, world_share_node, since),
      .get_container = get_lb_node_state, .help = "Time since that state began."},
-    {"weight", "WEIGHT", FIELD_MEMBER(NUMBER, world_node, settings.weight),
+    {"weight", "WEIGHT", FIELD_MEMBER(NUMBER, world_node, settings.lb_weight),
      .get_container = get_node, .help = "Weight by which the node gets new connections."},
     {"connections", "CONNECTIONS",
      PER_NODE_COUNTER(NUMBER, connections, "regha_share_connections_total"),

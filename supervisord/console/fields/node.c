@@ -75,7 +75,7 @@ static const struct field node_fields[] = {
      .help = "Address of the node."},
     {"self", "SELF", FIELD_MEMBER(FLAG, world_node, is_local),
      .help = "Whether this is the node that answers."},
-    {"witness", "WITNESS", FIELD_MEMBER(FLAG, world_node, settings.witness),
+    {"witness", "WITNESS", FIELD_MEMBER(FLAG, world_node, settings.is_witness),
      .help = "Whether the node is a witness, which never holds an address."},
     {"reachable", "REACHED", FIELD_FROM_GETTER(FLAG, is_reachable),
      .help = "Whether frames of the node arrive."},

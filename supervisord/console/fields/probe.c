@@ -107,8 +107,8 @@ static void write_routers_requiring_probe(const struct field_context *ctx, FILE 
     for (size_t i = 0; i < ctx->world->router_count; i++) {
         const struct settings_router *router = &ctx->world->routers[i]->settings;
 
-        for (size_t j = 0; j < router->require_count; j++) {
-            if (strcmp(router->requires[j], probe -> params.name) != 0)
+        for (size_t j = 0; j < router->required_probe_count; j++) {
+            if (strcmp(router->required_probes[j], probe->params.name) != 0)
                 continue;
             fprintf(out, "%s%s", separator, router->params.name);
             separator = " ";

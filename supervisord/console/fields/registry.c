@@ -102,7 +102,7 @@ static void write_client_reachability_sample(const struct metric *metric,
 static const struct field registry_fields[] = {
     {"name", "NAME", REGISTRY_MEMBER(STRING, settings.params.name),
      .help = "Name of the registry."},
-    {"follows", "FOLLOWS", REGISTRY_MEMBER(STRING, settings.follows),
+    {"follows", "FOLLOWS", REGISTRY_MEMBER(STRING, settings.router_name),
      .help = "Virtual router that the registry follows."},
     {"mode", NULL, FIELD_ENUM_MEMBER(world_registry, settings.mode, mode_name),
      .help = "active-active if it runs everywhere, active-standby if with the Active only."},

@@ -49,9 +49,9 @@ static int64_t get_worst_case_takeover_ns(const struct settings *settings,
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
         const int64_t node_skew_ns =
-            node->witness
+            node->is_witness
                 ? 0
-                : get_skew_time_ns(router, *router_family_priority(&router->settings, node));
+                : get_skew_time_ns(router, *router_family_node_priority(&router->settings, node));
 
         max_skew_ns = MAX(node_skew_ns, max_skew_ns);
     }
@@ -120,11 +120,11 @@ static void add_probe_timers(struct field_iterator *iterator, const struct probe
 static void add_breaker_timers(struct field_iterator *iterator,
                                const struct settings_breaker *breaker)
 {
-    if (breaker->watched_peer_count == 0 || breaker->max_open == 0)
+    if (breaker->monitored_peer_count == 0 || breaker->max_blocked_peers == 0)
         return;
     add_timer_row(iterator, "breaker-connect", "", breaker->connect_timeout_ns,
                   "without a connection until a peer is in doubt");
-    add_timer_row(iterator, "breaker-silence", "", breaker->silence_ns,
+    add_timer_row(iterator, "breaker-silence", "", breaker->min_host_silence_ns,
                   "nothing heard of its host until that is silent");
     add_timer_row(
         iterator, "breaker-answer", "", breaker->answer_timeout_ns,

@@ -178,7 +178,7 @@ static void check_peer_config_matches(struct health_report *report, const struct
 {
     const uint32_t peer_hash = node->status.settings_hash;
 
-    if (peer_hash != 0 && peer_hash != report->world->settings->text_hash)
+    if (peer_hash != 0 && peer_hash != report->world->settings->config_text_hash)
         health_report_add(
             report, HEALTH_DEGRADED, "reghad -t --dump and reghactl show info on both",
             "node %s runs with another regha.conf than this one", node->settings.name);

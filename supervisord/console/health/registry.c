@@ -25,7 +25,7 @@ static bool does_probe_fail_on_all_nodes(struct health_report *report, const cha
                                                    : NULL;
 
         if (node->is_local || (!node->reachable && node->last_seen.ns != 0) ||
-            (node->settings.witness && !peer_probe))
+            (node->settings.is_witness && !peer_probe))
             continue;
         if (peer_probe && peer_probe->health == PROBE_UP)
             return false;

@@ -55,7 +55,7 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
 /* During a failover, both nodes may appear Active for this long. */
 static int64_t split_brain_grace_ns(const struct world *world)
 {
-    return HEALTH_MISMATCH_GRACE_NS + 3 * world->settings->cluster.heartbeat_ns;
+    return HEALTH_MISMATCH_GRACE_NS + 3 * world->settings->cluster.heartbeat_interval_ns;
 }
 
 /*
@@ -337,7 +337,7 @@ static void check_lb_peer(const struct health_report *report, const struct world
 {
     const struct world_node *peer = node->node;
 
-    if (peer->is_local || peer->settings.witness || !peer->reachable ||
+    if (peer->is_local || peer->settings.is_witness || !peer->reachable ||
         monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_GRACE_NS)
         return;
     if (node->state == LB_NODE_PATH_DOWN)

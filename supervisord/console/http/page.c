@@ -76,7 +76,8 @@ static const char *node_name(const struct world *world)
 {
     const struct settings *settings = world->settings;
 
-    return settings->self == SETTINGS_NO_NODE ? "this node" : settings->nodes[settings->self].name;
+    return settings->self_index == SETTINGS_NO_NODE ? "this node"
+                                                    : settings->nodes[settings->self_index].name;
 }
 
 static void write_state_badge(const char *state, FILE *out)

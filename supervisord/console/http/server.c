@@ -356,9 +356,9 @@ static size_t get_listen_addresses(const struct settings *settings,
     if (settings->metrics.port == 0)
         return 0;
     desired_addresses[count++] = address_from_ipv4(loopback);
-    if (settings->self == SETTINGS_NO_NODE)
+    if (settings->self_index == SETTINGS_NO_NODE)
         return count;
-    desired_addresses[count] = settings->nodes[settings->self].address;
+    desired_addresses[count] = settings->nodes[settings->self_index].address;
     return count + !address_is_same(&desired_addresses[0], &desired_addresses[1]);
 }
 

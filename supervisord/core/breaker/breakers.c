@@ -168,7 +168,7 @@ struct breakers {
     unsigned read_quorum; /* The read quorum that MinIO last reported. */
 };
 
-_Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS &&
+_Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
                    (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
                "all peers of the settings are watched and can be cut off");
 _Static_assert(BREAKER_KERNEL_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
@@ -249,8 +249,8 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
         .suspect_probe_interval_ns = SUSPECT_PROBE_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
         .answer_timeout_ns = settings->answer_timeout_ns,
-        .host_silence_timeout_ns = settings->silence_ns,
-        .max_open_breakers = (unsigned)settings->max_open,
+        .host_silence_timeout_ns = settings->min_host_silence_ns,
+        .max_open_breakers = (unsigned)settings->max_blocked_peers,
         .drives_per_node = (unsigned)settings->drives_per_node,
         .drives_per_set = (unsigned)settings->drives_per_set,
         .read_quorum = update_read_quorum(breakers),
@@ -494,11 +494,11 @@ static void rebuild_peers(struct breakers *breakers, struct monitored_storage_pe
     size_t old_peer_indexes[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;
-    for (size_t i = 0; i < settings->watched_peer_count; i++) {
-        const size_t old_position = find_peer(old_peers, old_count, &settings->watched_peers[i]);
-        struct monitored_storage_peer *peer = old_position < BREAKER_PEERS_MAX
-                                                  ? old_peers[old_position]
-                                                  : peer_new(breakers, &settings->watched_peers[i]);
+    for (size_t i = 0; i < settings->monitored_peer_count; i++) {
+        const size_t old_position = find_peer(old_peers, old_count, &settings->monitored_peers[i]);
+        struct monitored_storage_peer *peer =
+            old_position < BREAKER_PEERS_MAX ? old_peers[old_position]
+                                             : peer_new(breakers, &settings->monitored_peers[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */
@@ -547,7 +547,7 @@ static void rebuild_displayed_status(struct breakers *breakers)
             reset_host_reachability(breakers->peers[i]);
     }
     display_status->is_disabled =
-        core->heartbeat_key_count == 0 || core->world.settings->breaker.max_open == 0;
+        core->heartbeat_key_count == 0 || core->world.settings->breaker.max_blocked_peers == 0;
     snprintf(display_status->disabled_reason, sizeof(display_status->disabled_reason), "%s",
              core->heartbeat_key_count == 0
                  ? "without a cluster key nodes do not hear of each other"
@@ -583,7 +583,8 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
         const struct monotime previous_missed_at = peer->heartbeat_missed_at;
         const enum breaker_host_reachability previous_reachability = peer->host_reachability;
 
-        if (strcmp(display_status->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
+        if (strcmp(display_status->node, state->name) != 0 ||
+            settings->self_index == SETTINGS_NO_NODE)
             continue;
         peer->host_reachability = state->silent && !state->leaving ? BREAKER_HOST_SILENT
                                   : state->seen_ns != 0 || state->missed_ns != 0

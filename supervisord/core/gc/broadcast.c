@@ -104,7 +104,7 @@ void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
 
         memcpy(broadcast->node_names[i], node->settings.name, sizeof(broadcast->node_names[i]));
         self_index = node->is_local ? i : self_index;
-        if (node->is_local || node->settings.witness)
+        if (node->is_local || node->settings.is_witness)
             continue;
         broadcast->pending_replies++;
         send_to_node(broadcast, core->requests, i, request, now);

@@ -223,7 +223,8 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     job.restart_timeout_ns =
         registry->settings.params.drain_timeout_ns + registry->settings.start_timeout_ns;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
-             settings->self == SETTINGS_NO_NODE ? "a node" : settings->nodes[settings->self].name);
+             settings->self_index == SETTINGS_NO_NODE ? "a node"
+                                                      : settings->nodes[settings->self_index].name);
     memcpy(job.cluster_digest, request.cluster_digest, sizeof(job.cluster_digest));
     r = launch_collector(coordinator, &job, err);
     if (r < 0)
@@ -255,9 +256,10 @@ void gc_coordinator_abort_collection(struct core *core)
  */
 static int64_t next_collection_time_ns(const struct settings_gc *settings, int64_t wall_ns)
 {
-    if (settings->every_ns == 0)
+    if (settings->interval_ns == 0)
         return 0;
-    return wall_ns - (wall_ns - settings->offset_ns) % settings->every_ns + settings->every_ns;
+    return wall_ns - (wall_ns - settings->schedule_offset_ns) % settings->interval_ns +
+           settings->interval_ns;
 }
 
 /*
@@ -272,7 +274,7 @@ static void start_collection_if_due(struct core *core, struct world_registry *re
     const struct gc_job job = {.settings = registry->settings.gc};
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
                                         registry->settings.params.name, "", "postponed"};
-    const bool is_due = job.settings.every_ns > 0 && gc->next_run_wall_ns != 0 &&
+    const bool is_due = job.settings.interval_ns > 0 && gc->next_run_wall_ns != 0 &&
                         world->wall_ns >= gc->next_run_wall_ns && !gc->is_running &&
                         registry->tracked_router &&
                         registry->tracked_router->leader->status.state == VRRP_ACTIVE;

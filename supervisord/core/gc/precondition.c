@@ -17,7 +17,7 @@ static void compute_node_list_digest(const struct world *world, char ret_digest[
     size_t count = 0, used_bytes = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
-        if (!world->nodes[i]->settings.witness)
+        if (!world->nodes[i]->settings.is_witness)
             address_format_host(&world->nodes[i]->settings.address, addresses[count++]);
     qsort(addresses, count, sizeof(addresses[0]), compare_strings);
     text[0] = '\0';
@@ -49,7 +49,7 @@ static int check_cluster_is_stable(const struct world *world, struct err *err)
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->is_local && !node->settings.witness && !node->reachable)
+        if (!node->is_local && !node->settings.is_witness && !node->reachable)
             return err_set(err, EAGAIN, "node %s is not heard, and its registry might write",
                            node->settings.name);
     }
@@ -93,15 +93,15 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
  * Returns the values read from the registry's configuration, such as its bucket and root directory;
  * NULL if they are unknown.
  */
-static const struct registry_facts *find_registry_info(const struct core *core,
-                                                       const struct world_registry *registry)
+static const struct registry_info *find_registry_info(const struct core *core,
+                                                      const struct world_registry *registry)
 {
-    const struct facts_entry *entry =
-        facts_find(&core->registry_cache, registry->settings.params.config_path);
+    const struct registry_cache_entry *entry =
+        registry_cache_find(&core->registry_cache, registry->settings.params.config_path);
 
-    if (entry && entry->has_running_facts)
-        return &entry->running_facts;
-    return entry && entry->is_captured ? &entry->facts : NULL;
+    if (entry && entry->has_bundle_info)
+        return &entry->bundle_info;
+    return entry && entry->has_local_info ? &entry->local_info : NULL;
 }
 
 /* Compares two paths, ignoring slashes. */
@@ -118,11 +118,11 @@ static bool is_same_path(const char *a, const char *b)
 static int check_storage_is_not_shared(const struct core *core,
                                        const struct world_registry *registry, struct err *err)
 {
-    const struct registry_facts *own_info = find_registry_info(core, registry);
+    const struct registry_info *own_info = find_registry_info(core, registry);
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *other_registry = core->world.registries[i];
-        const struct registry_facts *other_info = find_registry_info(core, other_registry);
+        const struct registry_info *other_info = find_registry_info(core, other_registry);
 
         /*
          * S3 endpoints are not compared, because one storage may be reachable through several

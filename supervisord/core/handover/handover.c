@@ -64,7 +64,7 @@ static struct handover_peer collect_peer_inputs(const struct world *world,
 
     return (struct handover_peer){
         .node = (int)i,
-        .priority = *router_family_priority(&router->settings, &node->settings),
+        .priority = *router_family_node_priority(&router->settings, &node->settings),
         .can_take_over = !blocked_reason,
         .is_available = !world_candidate_blocked_reason(world, router, node, true, now),
         .is_ready = world_candidate_is_ready(world, router, node),
@@ -88,7 +88,7 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
 
     inputs.vip_probe_result = vip_probe_get_result(router, &inputs.vip_probe_text);
     for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
-        if (!world->nodes[i]->is_local && !world->nodes[i]->settings.witness)
+        if (!world->nodes[i]->is_local && !world->nodes[i]->settings.is_witness)
             inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
     return inputs;
 }
@@ -226,7 +226,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
      */
     if (handover->phase == HANDOVER_PREPARING)
         handover->syn_hold_ns = !handover->is_forced && syn_hold_is_needed(core, router)
-                                    ? core->world.settings->policy.handover_hold_ns
+                                    ? core->world.settings->policy.handover_syn_hold_ns
                                     : 0;
     if (handover_step(handover, &inputs, now)) {
         log_phase_change(core, router, previous_handover.phase, previous_handover.phase_started_at,
@@ -273,7 +273,7 @@ static enum role_handover_part find_role_in_remote_handover(const struct world *
                                                             struct monotime now,
                                                             bool *ret_is_forced)
 {
-    const int self_index = world->settings->self;
+    const int self_index = world->settings->self_index;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
@@ -311,7 +311,8 @@ static void update_forced_handover_pin(struct core *core, struct world_router *r
     struct world_router *group_leader = router;
 
     if (gathered_inputs->inputs.handover == ROLE_HANDOVER_INCOMING && is_forced)
-        group_leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
+        group_leader->pinned_until =
+            monotime_add(now, core->world.settings->policy.failure_lifetime_ns);
     else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
         group_leader->pinned_until = (struct monotime){0};
     gathered_inputs->inputs.is_forced_active = !monotime_reached(group_leader->pinned_until, now);

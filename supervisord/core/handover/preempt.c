@@ -63,7 +63,7 @@ static bool may_start_preemption_handover(const struct core *core,
     const struct world *world = &core->world;
     const struct handover *handover = &router->handover;
     const struct monotime failure_expiry =
-        monotime_add(handover->phase_started_at, world->settings->policy.forget_ns);
+        monotime_add(handover->phase_started_at, world->settings->policy.failure_lifetime_ns);
 
     return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
            world->operator.mode ==
@@ -87,8 +87,8 @@ static int find_higher_priority_node(const struct core *core, const struct world
 
     return node >= 0 &&
                    core->world.nodes[node]->status.settings_hash ==
-                       core->world.settings->text_hash &&
-                   *router_family_priority(settings, &core->world.nodes[node]->settings) >
+                       core->world.settings->config_text_hash &&
+                   *router_family_node_priority(settings, &core->world.nodes[node]->settings) >
                        settings->params.priority
                ? node
                : -1;

@@ -24,7 +24,7 @@ static uint16_t parse_listen_port(const struct settings_registry *registry)
 static bool registry_tracks_router(const struct world_registry *registry,
                                    const struct world_router *router)
 {
-    return strcmp(registry->settings.follows, router->settings.params.name) == 0;
+    return strcmp(registry->settings.router_name, router->settings.params.name) == 0;
 }
 
 /*

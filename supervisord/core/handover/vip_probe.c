@@ -30,7 +30,7 @@ static const struct vrrp_params *find_tracked_router(const struct world *world,
 {
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_params *params = &world->routers[i]->settings.params;
-        if (params->address_count > 0 && strcmp(registry->follows, params->name) == 0)
+        if (params->address_count > 0 && strcmp(registry->router_name, params->name) == 0)
             return params;
     }
     return NULL;
@@ -52,8 +52,8 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
 
         if (world_leader_has_registry(router, world->registries[i]) && tracked_router &&
             ready_probe && count < ROLE_REGISTRIES_MAX &&
-            probe_retarget_to(&ready_probe->params, vrrp_params_client_address(tracked_router),
-                              &params[count]))
+            probe_retarget_to_address(&ready_probe->params,
+                                      vrrp_params_client_address(tracked_router), &params[count]))
             count++;
     }
     return count;

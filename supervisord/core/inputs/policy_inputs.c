@@ -23,7 +23,7 @@
 #define GATEWAY_PROBE_NAME "gateway"
 
 _Static_assert(ROLE_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
-_Static_assert(ROLE_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRES_MAX,
+_Static_assert(ROLE_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRED_PROBES_MAX,
                "of a group all are judged");
 _Static_assert(ROLE_PEERS_MAX >= SETTINGS_NODES_MAX, "all may be peers");
 _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_MODE_DRAINED &&
@@ -148,7 +148,7 @@ static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs,
 {
     for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
         const struct world_registry *registry = gathered_inputs->registries[i];
-        if (strcmp(registry->settings.ready, probe) == 0)
+        if (strcmp(registry->settings.readiness_probe, probe) == 0)
             return (int)i;
     }
     return ROLE_NO_REGISTRY;
@@ -206,8 +206,8 @@ static void gather_required_probes(const struct core *core, const struct world_r
 {
     struct role_inputs *inputs = &gathered_inputs->inputs;
 
-    for (size_t i = 0; i < router->settings.require_count; i++) {
-        const char *name = router->settings.requires[i];
+    for (size_t i = 0; i < router->settings.required_probe_count; i++) {
+        const char *name = router->settings.required_probes[i];
         const struct probe_state *state = probe_set_find(core->world.probes, name);
 
         if (!state || inputs->required_probe_count == ROLE_REQUIRED_PROBES_MAX ||
@@ -317,7 +317,7 @@ static void gather_peer_status(const struct core *core,
 
         if (peer_registry && peer_registry->last_failure_age_ns >= 0 &&
             peer_registry->last_failure_age_ns + status_age_ns <
-                core->world.settings->policy.forget_ns)
+                core->world.settings->policy.failure_lifetime_ns)
             peer->failed_registry_mask |= UINT32_C(1) << i;
         if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_STOPPED)
             peer->stopped_registry_mask |= UINT32_C(1) << i;
@@ -337,7 +337,7 @@ static bool is_any_storage_node_unresponsive(const struct world *world, struct m
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        is_any_unresponsive |= !node->is_local && !node->settings.witness && !node->reachable &&
+        is_any_unresponsive |= !node->is_local && !node->settings.is_witness && !node->reachable &&
                                !node->is_shutting_down && node->last_seen.ns != 0 &&
                                monotime_since(node->last_seen, now) < STORAGE_STALL_WINDOW_NS;
     }
@@ -372,7 +372,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         const bool is_unresponsive =
             !node->reachable && !node->is_shutting_down && node->last_seen.ns != 0;
         unresponsive_count += is_unresponsive;
-        if (node->settings.witness || inputs->peer_count == ROLE_PEERS_MAX)
+        if (node->settings.is_witness || inputs->peer_count == ROLE_PEERS_MAX)
             continue;
         struct role_peer *peer = &inputs->peers[inputs->peer_count++];
         const bool is_active = is_node_active(router, node);
@@ -395,19 +395,20 @@ static size_t count_higher_priority_nodes(const struct settings *settings,
     size_t count = 0;
 
     for (size_t i = 0; i < settings->node_count; i++)
-        count += !settings->nodes[i].witness &&
-                 *router_family_priority(router, &settings->nodes[i]) > router->params.priority;
+        count +=
+            !settings->nodes[i].is_witness &&
+            *router_family_node_priority(router, &settings->nodes[i]) > router->params.priority;
     return count;
 }
 
 static struct role_failover_policy convert_policy_settings(const struct settings_policy *policy)
 {
     return (struct role_failover_policy){
-        .startup_wait_ns = policy->startup_hold_ns,
-        .failure_lifetime_ns = policy->forget_ns,
-        .readonly_delay_ns = policy->readonly_hold_ns,
-        .on_storage_readonly = policy->on_store_readonly,
-        .on_storage_down = policy->on_store_down == SETTINGS_ON_DOWN_STOP
+        .startup_wait_ns = policy->startup_wait_ns,
+        .failure_lifetime_ns = policy->failure_lifetime_ns,
+        .readonly_delay_ns = policy->readonly_delay_ns,
+        .on_storage_readonly = policy->on_storage_readonly,
+        .on_storage_down = policy->on_storage_down == SETTINGS_STORAGE_DOWN_STOP_REGISTRY
                                ? ROLE_ON_STORAGE_FAILURE_STOP
                                : ROLE_ON_STORAGE_FAILURE_KEEP,
         .on_isolated = policy->on_isolated,
@@ -446,9 +447,9 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .state = router->status.state,
                 .priority = router->settings.params.priority,
                 .higher_priority_count = count_higher_priority_nodes(settings, &router->settings),
-                .is_witness =
-                    settings->self != SETTINGS_NO_NODE && settings->nodes[settings->self].witness,
-                .is_interface_guessed = router->settings.interface_guessed,
+                .is_witness = settings->self_index != SETTINGS_NO_NODE &&
+                              settings->nodes[settings->self_index].is_witness,
+                .is_interface_guessed = router->settings.is_interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active.family != 0,
                 .gateway_health = gateway_probe ? gateway_probe->health : PROBE_UNKNOWN,

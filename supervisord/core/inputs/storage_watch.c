@@ -14,7 +14,7 @@ static bool is_shared_storage_probe(const struct probe_state *state)
 
 static int find_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3)
 {
-    return facts_get_s3(owner, config, ret_s3);
+    return registry_cache_get_s3_config(owner, config, ret_s3);
 }
 
 void storage_watch_init(struct core *core)

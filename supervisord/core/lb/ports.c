@@ -171,7 +171,7 @@ static bool has_reghad_been_down_long(const struct world *world, const struct wo
 {
     return !node->is_local && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
            monotime_since(node->status_at, now) >
-               PEER_REPORT_EXPIRY_NS + world->settings->policy.share_drain_ns;
+               PEER_REPORT_EXPIRY_NS + world->settings->policy.lb_drain_timeout_ns;
 }
 
 static bool has_regular_serving_node(const struct world_share *lb_port)
@@ -191,7 +191,7 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
     const bool is_self = node->node->is_local;
     const struct lb_node_inputs inputs = {
         .has_forwarding_address = node->report.address.family != 0,
-        .reports_ready = node->report.is_serving && node->node->settings.weight > 0,
+        .reports_ready = node->report.is_serving && node->node->settings.lb_weight > 0,
         .is_excluded =
             (node->report.is_fallback_only && has_regular_serving_node(lb_port)) ||
             node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
@@ -251,13 +251,14 @@ static bool is_startup_wait_over(const struct world *world, const struct world_s
                                  struct monotime now)
 {
     const int64_t age_ns = monotime_since(lb_port->created_at, now);
-    const bool heartbeat_wait_elapsed = world->processes[WORLD_PROCESS_VRRP].connected &&
-                                        age_ns >= 3 * world->settings->cluster.heartbeat_ns;
+    const bool heartbeat_wait_elapsed =
+        world->processes[WORLD_PROCESS_VRRP].connected &&
+        age_ns >= 3 * world->settings->cluster.heartbeat_interval_ns;
 
     for (size_t i = 0; i < lb_port->node_count && age_ns < STARTING_PEER_REPORT_WAIT_NS; i++) {
         const struct world_node *node = lb_port->nodes[i].node;
 
-        if (lb_port->nodes[i].report_at.ns == 0 && !node->settings.witness &&
+        if (lb_port->nodes[i].report_at.ns == 0 && !node->settings.is_witness &&
             (age_ns < PEER_REPORT_WAIT_NS ? node->reachable || !heartbeat_wait_elapsed
                                           : node->reachable && node->status.lb_ports_not_ready))
             return false;
@@ -319,7 +320,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_share *lb_p
  */
 #define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
-_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES_MAX &&
+_Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_SHARES_MAX &&
                    PEER_STATUS_LB_PORTS_MAX == KERNEL_SHARES_MAX,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
@@ -332,7 +333,7 @@ _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES_MAX, "and each ad
  * name, because a rename reaches the nodes at different times.
  */
 static uint32_t compute_lb_port_id(const struct world_router *router,
-                                   const struct settings_share *settings)
+                                   const struct settings_lb_port *settings)
 {
     return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
            (uint32_t)world_leader_router_id(router) << 16 | settings->port;
@@ -358,7 +359,7 @@ static struct world_share_node *find_node(struct world_share *lb_port, uint32_t 
  * Builds the state of a load-balanced port, keeping any previous state. A port added by a reload
  * skips the startup wait, because it has no kernel rules to preserve.
  */
-static void build_lb_port(struct core *core, const struct settings_share *settings,
+static void build_lb_port(struct core *core, const struct settings_lb_port *settings,
                           struct world_share *lb_port, struct monotime now)
 {
     struct world *world = &core->world;
@@ -394,14 +395,14 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
     const struct settings *settings = world->settings;
-    const bool is_participant = settings->self != SETTINGS_NO_NODE &&
+    const bool is_participant = settings->self_index != SETTINGS_NO_NODE &&
                                 core->heartbeat_key_count > 0 &&
-                                !settings->nodes[settings->self].witness;
-    struct world_share lb_ports[SETTINGS_SHARES_MAX];
+                                !settings->nodes[settings->self_index].is_witness;
+    struct world_share lb_ports[SETTINGS_LB_PORTS_MAX];
     size_t count = 0;
 
-    for (size_t i = 0; i < settings->share_count && is_participant; i++) {
-        build_lb_port(core, &settings->shares[i], &lb_ports[count], now);
+    for (size_t i = 0; i < settings->lb_port_count && is_participant; i++) {
+        build_lb_port(core, &settings->lb_ports[i], &lb_ports[count], now);
         count += lb_ports[count].router != NULL;
     }
     core->are_lb_goals_current &= count == world->share_count;
@@ -478,7 +479,7 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
             lb_port->leave.started_at = now;
             lb_port->is_finishing = true;
         }
-        lb_port->leave.timeout_ns = world->settings->policy.share_drain_ns;
+        lb_port->leave.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing &= lb_port->status.state <= KERNEL_SHARE_INSTALLED &&
                                  !world->operator_forced &&
                                  !monotime_reached(lb_drain_deadline(&lb_port->leave), now);
@@ -513,7 +514,7 @@ static void build_lb_port_goal(const struct world_share *lb_port, struct kernel_
         else
             goal->nodes[i].address = node->report.address;
         goal->nodes[i].id = node->id;
-        goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
+        goal->nodes[i].weight = (uint8_t)node->node->settings.lb_weight;
         goal->nodes[i].in_ring = lb_is_forwarding_target(node->state);
         goal->nodes[i].is_serving = node->state == LB_NODE_TAKING_CONNECTIONS;
     }
@@ -549,10 +550,11 @@ static bool are_all_listen_ports_known(const struct core *core, struct monotime 
     for (size_t i = 0; i < core->world.registry_count && !core->has_sent_lb_goals; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
-        if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
+        if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE &&
+            !registry->settings.is_config_parsed &&
             (!world_has_bad_config(registry) ||
              monotime_since(core->world.started_at, now) <
-                 registry->settings.bundle_wait_ns + BUNDLE_APPLY_DELAY_NS))
+                 registry->settings.bundle_quorum_wait_ns + BUNDLE_APPLY_DELAY_NS))
             return false;
     }
     return true;
@@ -567,7 +569,8 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
 
         evaluate_lb_port_nodes(&core->world, lb_port, now);
         if (lb_port->started_at.ns == 0)
-            schedule_recheck(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
+            schedule_recheck(
+                core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
         build_lb_port_goal(lb_port, &goal);
         core->are_lb_goals_current &= memcmp(&goal, &lb_port->last_goal, sizeof(goal)) == 0;
         memcpy(&lb_port->last_goal, &goal, sizeof(goal));

@@ -117,8 +117,9 @@ static bool build_local_minio_probe_params(struct maintenance_query *query,
         *ret_params = *minio_probe;
         return true;
     }
-    if (settings->self == SETTINGS_NO_NODE ||
-        !probe_retarget_to(minio_probe, &settings->nodes[settings->self].address, ret_params))
+    if (settings->self_index == SETTINGS_NO_NODE ||
+        !probe_retarget_to_address(minio_probe, &settings->nodes[settings->self_index].address,
+                                   ret_params))
         return false;
     /*
      * The TLS certificate may not cover this node's address. Skipping verification is safe, because

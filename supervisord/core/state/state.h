@@ -18,7 +18,7 @@
 #include "supervisord/core/state/maintenance_query.h"
 #include "supervisord/core/state/override_file.h"
 #include "supervisord/policy/role.h"
-#include "supervisord/settings/facts.h"
+#include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/world.h"
 #include "vrrp/kernel/message.h"
 
@@ -52,7 +52,7 @@ struct core {
     struct loop *loop;
     struct systemd_notifier service_manager;
     struct world world;
-    struct facts registry_cache;
+    struct registry_cache registry_cache;
     /* The allowlist file, in which root lists what regha-launcher may run. */
     const char *allowlist_path;
     /* Heartbeat encryption keys, derived from the cluster keys. */

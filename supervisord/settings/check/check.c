@@ -11,13 +11,13 @@
 
 /* VRRP version 2 (RFC 3768). */
 
-#define VERSION_2 2
+#define VRRP_PROTOCOL_VERSION_2 2
 
-static bool shares_family(const struct vrrp_params *a, const struct vrrp_params *b)
+static bool has_common_family(const struct vrrp_params *a, const struct vrrp_params *b)
 {
     for (size_t i = 0; i < ROUTER_FAMILY_COUNT; i++)
-        if (router_family_count(a, router_families[i]) > 0 &&
-            router_family_count(b, router_families[i]) > 0)
+        if (router_family_count_addresses(a, router_families[i]) > 0 &&
+            router_family_count_addresses(b, router_families[i]) > 0)
             return true;
     return false;
 }
@@ -26,7 +26,7 @@ static bool shares_family(const struct vrrp_params *a, const struct vrrp_params 
  * A VRID must be unique per network and address family (RFC 9568 section 1.2). On a host that is
  * not (yet) a node, the routers' networks are unknown and the check is skipped.
  */
-static void check_vrid(struct settings_check *check, size_t router_index)
+static void check_vrid(struct settings_check_state *check, size_t router_index)
 {
     const struct settings_router *routers = check->settings->routers;
     const struct vrrp_params *params = &routers[router_index].params;
@@ -35,7 +35,7 @@ static void check_vrid(struct settings_check *check, size_t router_index)
          earlier_index < router_index && params->vrid != 0 && params->interface[0]; earlier_index++)
         if (!routers[router_index].interface_missing && !routers[earlier_index].interface_missing &&
             routers[earlier_index].params.vrid == params->vrid &&
-            shares_family(&routers[earlier_index].params, params) &&
+            has_common_family(&routers[earlier_index].params, params) &&
             strcmp(routers[earlier_index].params.interface, params->interface) == 0) {
             settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, &params->vrid,
                                        &routers[earlier_index].params.vrid);
@@ -51,8 +51,8 @@ static bool is_node_name(const struct settings *settings, const char *name)
     return false;
 }
 
-static const struct settings_priority *find_earlier_entry(const struct settings_router *router,
-                                                          size_t end)
+static const struct settings_priority_override *
+find_earlier_priority_entry(const struct settings_router *router, size_t end)
 {
     const char *name = router->priorities[end].node;
 
@@ -62,11 +62,13 @@ static const struct settings_priority *find_earlier_entry(const struct settings_
     return NULL;
 }
 
-static void check_priorities(struct settings_check *check, const struct settings_router *router)
+static void check_priorities(struct settings_check_state *check,
+                             const struct settings_router *router)
 {
     for (size_t i = 0; i < router->priority_count; i++) {
-        const struct settings_priority *entry = &router->priorities[i];
-        const struct settings_priority *earlier_entry = find_earlier_entry(router, i);
+        const struct settings_priority_override *entry = &router->priorities[i];
+        const struct settings_priority_override *earlier_entry =
+            find_earlier_priority_entry(router, i);
 
         if (earlier_entry)
             settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, entry->node,
@@ -85,14 +87,15 @@ static void check_priorities(struct settings_check *check, const struct settings
  */
 static const int *find_equal_priority(const struct settings *settings,
                                       const struct settings_router *router,
-                                      const struct settings_priority *entry)
+                                      const struct settings_priority_override *entry)
 {
-    for (const struct settings_priority *other = router->priorities; other < entry; other++)
+    for (const struct settings_priority_override *other = router->priorities; other < entry;
+         other++)
         if (other->priority == entry->priority)
             return &other->priority;
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        if (router_family_priority(router, node) == &node->priority && !node->witness &&
+        if (router_family_node_priority(router, node) == &node->priority && !node->is_witness &&
             node->priority == entry->priority)
             return &node->priority;
     }
@@ -103,15 +106,15 @@ static const int *find_equal_priority(const struct settings *settings,
  * With equal priorities the higher address wins, which is rarely intended. One warning per router
  * is enough.
  */
-static void warn_equal_priorities(struct settings_check *check,
+static void warn_equal_priorities(struct settings_check_state *check,
                                   const struct settings_router *router)
 {
     for (size_t i = 0; i < router->priority_count; i++) {
-        const struct settings_priority *entry = &router->priorities[i];
+        const struct settings_priority_override *entry = &router->priorities[i];
         const int *equal_priority = find_equal_priority(check->settings, router, entry);
 
         if (equal_priority && entry->priority > VRRP_PRIORITY_MIN &&
-            !find_earlier_entry(router, i) && is_node_name(check->settings, entry->node)) {
+            !find_earlier_priority_entry(router, i) && is_node_name(check->settings, entry->node)) {
             settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority,
                                        equal_priority);
             return;
@@ -127,9 +130,9 @@ static const struct address *find_first_ipv6(const struct vrrp_params *params)
     return NULL;
 }
 
-static void check_version(struct settings_check *check, const struct vrrp_params *params)
+static void check_vrrp_version(struct settings_check_state *check, const struct vrrp_params *params)
 {
-    if (params->version != VERSION_2)
+    if (params->version != VRRP_PROTOCOL_VERSION_2)
         return;
     if (find_first_ipv6(params))
         settings_check_add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, find_first_ipv6(params),
@@ -143,11 +146,11 @@ static void check_version(struct settings_check *check, const struct vrrp_params
  * The first IPv6 address must be link-local. If none is configured, one is derived and needs a free
  * slot.
  */
-static void check_link_local(struct settings_check *check, const struct vrrp_params *params)
+static void check_link_local(struct settings_check_state *check, const struct vrrp_params *params)
 {
     const struct address *first = find_first_ipv6(params);
 
-    if (!first || params->version == VERSION_2 || address_is_link_local(first))
+    if (!first || params->version == VRRP_PROTOCOL_VERSION_2 || address_is_link_local(first))
         return;
     for (size_t i = 0; i < params->address_count; i++) {
         if (address_is_link_local(&params->addresses[i])) {
@@ -156,22 +159,23 @@ static void check_link_local(struct settings_check *check, const struct vrrp_par
             return;
         }
     }
-    if (router_family_count(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
+    if (router_family_count_addresses(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
         settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first, NULL);
 }
 
-static void check_password(struct settings_check *check, const struct settings_router *router)
+static void check_password(struct settings_check_state *check, const struct settings_router *router)
 {
-    const bool has_text = router->legacy_password[0] != '\0';
+    const bool has_inline_password = router->legacy_password[0] != '\0';
     const bool has_file = router->legacy_password_file[0] != '\0';
-    const void *field = has_text ? router->legacy_password : router->legacy_password_file;
+    const void *field =
+        has_inline_password ? router->legacy_password : router->legacy_password_file;
 
-    if (!has_text && !has_file)
+    if (!has_inline_password && !has_file)
         return;
-    if (has_text && has_file)
+    if (has_inline_password && has_file)
         settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PASSWORD,
                                    router->legacy_password_file, NULL);
-    else if (router->params.version == VERSION_2)
+    else if (router->params.version == VRRP_PROTOCOL_VERSION_2)
         settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
     else
         settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
@@ -194,7 +198,7 @@ static const struct vrrp_params *find_first_in_group(const struct settings *sett
 static bool is_required_earlier(const struct settings_router *router, size_t end, const char *probe)
 {
     for (size_t i = 0; i < end; i++)
-        if (strcmp(router->requires[i], probe) == 0)
+        if (strcmp(router->required_probes[i], probe) == 0)
             return true;
     return false;
 }
@@ -209,14 +213,14 @@ static size_t count_new_required_probes(const struct settings *settings, size_t 
     const struct settings_router *router = &settings->routers[router_index];
     size_t count = 0;
 
-    for (size_t j = 0; j < router->require_count; j++) {
-        bool is_known = is_required_earlier(router, j, router->requires[j]);
+    for (size_t j = 0; j < router->required_probe_count; j++) {
+        bool is_known = is_required_earlier(router, j, router->required_probes[j]);
 
         for (size_t earlier_index = 0; earlier_index < router_index && !is_known; earlier_index++)
             is_known = is_in_group(&settings->routers[earlier_index], group) &&
                        is_required_earlier(&settings->routers[earlier_index],
-                                           settings->routers[earlier_index].require_count,
-                                           router->requires[j]);
+                                           settings->routers[earlier_index].required_probe_count,
+                                           router->required_probes[j]);
         count += !is_known;
     }
     return count;
@@ -226,7 +230,7 @@ static size_t count_new_required_probes(const struct settings *settings, size_t 
  * Checks that a router group does not require too many probes in total. `first` is the group's
  * first virtual router.
  */
-static void check_group_required_probes(struct settings_check *check,
+static void check_group_required_probes(struct settings_check_state *check,
                                         const struct vrrp_params *first)
 {
     const struct settings *settings = check->settings;
@@ -235,12 +239,12 @@ static void check_group_required_probes(struct settings_check *check,
     for (size_t i = 0; i < settings->router_count; i++)
         if (is_in_group(&settings->routers[i], first->group))
             count += count_new_required_probes(settings, i, first->group);
-    if (count > SETTINGS_GROUP_REQUIRES_MAX)
+    if (count > SETTINGS_GROUP_REQUIRED_PROBES_MAX)
         settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
 }
 
 /* The routers of a group share one election, so they must have the same advert interval. */
-static void check_group(struct settings_check *check, const struct vrrp_params *params)
+static void check_sync_group(struct settings_check_state *check, const struct vrrp_params *params)
 {
     const struct vrrp_params *first =
         params->group[0] != '\0' ? find_first_in_group(check->settings, params->group) : NULL;
@@ -258,12 +262,12 @@ static void check_group(struct settings_check *check, const struct vrrp_params *
  * Returns true if an earlier multicast virtual router uses this address family. Nodes without such
  * an address were then already reported.
  */
-static bool was_reported_earlier(const struct settings *settings, const struct vrrp_params *params,
-                                 uint8_t family)
+static bool has_earlier_multicast_router(const struct settings *settings,
+                                         const struct vrrp_params *params, uint8_t family)
 {
     for (size_t i = 0; &settings->routers[i].params != params; i++)
         if (settings->routers[i].params.transport == VRRP_TRANSPORT_MULTICAST &&
-            router_family_count(&settings->routers[i].params, family) > 0)
+            router_family_count_addresses(&settings->routers[i].params, family) > 0)
             return true;
     return false;
 }
@@ -272,23 +276,23 @@ static bool was_reported_earlier(const struct settings *settings, const struct v
  * Checks that every node has an address of this family. A node without one cannot receive unicast
  * adverts, and its own adverts look like those of an unknown sender.
  */
-static void check_nodes_have_family(struct settings_check *check, const struct vrrp_params *params,
-                                    uint8_t family)
+static void check_nodes_have_address_family(struct settings_check_state *check,
+                                            const struct vrrp_params *params, uint8_t family)
 {
     const struct settings *settings = check->settings;
     const bool is_unicast = params->transport == VRRP_TRANSPORT_UNICAST;
 
-    if (router_family_count(params, family) == 0 || settings->node_count < 2 ||
-        (family == AF_INET6 && params->version == VERSION_2))
+    if (router_family_count_addresses(params, family) == 0 || settings->node_count < 2 ||
+        (family == AF_INET6 && params->version == VRRP_PROTOCOL_VERSION_2))
         return;
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
         if (node->address.family == 0 || address_is_link_local(&node->address) ||
-            router_family_address(node, family, params->transport).family != 0)
+            router_family_find_node_address(node, family, params->transport).family != 0)
             continue;
         if (is_unicast)
             settings_check_add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
-        else if (!was_reported_earlier(settings, params, family))
+        else if (!has_earlier_multicast_router(settings, params, family))
             settings_check_add_finding(
                 check, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
                 &node->address, NULL);
@@ -296,22 +300,23 @@ static void check_nodes_have_family(struct settings_check *check, const struct v
     }
 }
 
-static void check_router_vrrp_rules(struct settings_check *check, size_t router_index)
+static void check_router_vrrp_rules(struct settings_check_state *check, size_t router_index)
 {
     const struct settings_router *router = &check->settings->routers[router_index];
 
     check_vrid(check, router_index);
     check_priorities(check, router);
-    check_version(check, &router->params);
+    check_vrrp_version(check, &router->params);
     check_link_local(check, &router->params);
     check_password(check, router);
-    check_group(check, &router->params);
+    check_sync_group(check, &router->params);
     for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
-        check_nodes_have_family(check, &router->params, router_families[family]);
+        check_nodes_have_address_family(check, &router->params, router_families[family]);
     warn_equal_priorities(check, router);
 }
 
-static void check_node_vrrp_rules(struct settings_check *check, const struct settings_node *node)
+static void check_node_vrrp_rules(struct settings_check_state *check,
+                                  const struct settings_node *node)
 {
     if (address_is_link_local(&node->address))
         settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
@@ -329,7 +334,7 @@ static void check_node_vrrp_rules(struct settings_check *check, const struct set
  * Reports the name at `position` if an earlier array element has it too. The names are `stride`
  * bytes apart.
  */
-static void check_unique_name(struct settings_check *check, const char *names, size_t stride,
+static void check_unique_name(struct settings_check_state *check, const char *names, size_t stride,
                               size_t position)
 {
     const char *name = names + position * stride;
@@ -347,7 +352,7 @@ static void check_unique_name(struct settings_check *check, const char *names, s
  * Rejects the unspecified, loopback, IPv4-mapped and multicast addresses (RFC 4291 sections 2.5.2,
  * 2.5.3, 2.5.5 and 2.7).
  */
-static bool is_host_ipv6(const struct address *address)
+static bool is_ipv6_host_address(const struct address *address)
 {
     static const uint8_t zeros[ADDRESS_IPV6_BYTES];
 
@@ -358,9 +363,9 @@ static bool is_host_ipv6(const struct address *address)
  * Requires a unicast address that is valid as both source and destination (RFC 1122 section
  * 3.2.1.3).
  */
-static void check_host(struct settings_check *check, const struct address *address)
+static void check_host_address(struct settings_check_state *check, const struct address *address)
 {
-    if (address->family == AF_INET6 && !is_host_ipv6(address))
+    if (address->family == AF_INET6 && !is_ipv6_host_address(address))
         settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
     if (address->family != AF_INET)
         return;
@@ -385,16 +390,16 @@ static const struct address *find_node_address(const struct settings *settings,
 }
 
 /* If two nodes have the same address, the error is reported for the second one. */
-static void check_node_address(struct settings_check *check, const struct address *address)
+static void check_node_address(struct settings_check_state *check, const struct address *address)
 {
     const struct address *first = find_node_address(check->settings, address);
 
-    check_host(check, address);
+    check_host_address(check, address);
     if (first && first != address)
         settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, first);
 }
 
-static void check_node(struct settings_check *check, size_t node_index)
+static void check_node(struct settings_check_state *check, size_t node_index)
 {
     const struct settings_node *nodes = check->settings->nodes;
     const struct settings_node *node = &nodes[node_index];
@@ -404,8 +409,8 @@ static void check_node(struct settings_check *check, size_t node_index)
     for (size_t j = 0; j < node->address_count; j++)
         check_node_address(check, &node->addresses[j]);
     for (size_t earlier_index = 0; earlier_index < node_index; earlier_index++) {
-        if (!node->witness && !nodes[earlier_index].witness && node->priority > VRRP_PRIORITY_MIN &&
-            nodes[earlier_index].priority == node->priority) {
+        if (!node->is_witness && !nodes[earlier_index].is_witness &&
+            node->priority > VRRP_PRIORITY_MIN && nodes[earlier_index].priority == node->priority) {
             settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
                                        &nodes[earlier_index].priority);
             break;
@@ -413,7 +418,7 @@ static void check_node(struct settings_check *check, size_t node_index)
     }
 }
 
-static void check_nodes(struct settings_check *check)
+static void check_nodes(struct settings_check_state *check)
 {
     const struct settings *settings = check->settings;
     size_t witness_count = 0;
@@ -421,11 +426,11 @@ static void check_nodes(struct settings_check *check)
     for (size_t i = 0; i < settings->node_count; i++) {
         check_node(check, i);
         check_node_vrrp_rules(check, &settings->nodes[i]);
-        witness_count += settings->nodes[i].witness;
+        witness_count += settings->nodes[i].is_witness;
     }
     if (settings->node_count > 0 && witness_count == settings->node_count)
         settings_check_add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES,
-                                   &settings->nodes[0].witness, NULL);
+                                   &settings->nodes[0].is_witness, NULL);
 }
 
 /* Returns an earlier occurrence of the address, in this or a preceding virtual router, or NULL. */
@@ -449,38 +454,41 @@ static const struct address *find_earlier_address(const struct settings *setting
  * Adds the address to the Bloom filter. Returns false if the address is certainly new, which saves
  * a search through thousands of addresses.
  */
-static bool maybe_seen_before(struct settings_check *check, const struct address *address)
+static bool bloom_test_and_add_address(struct settings_check_state *check,
+                                       const struct address *address)
 {
     const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_size_bytes(address));
-    uint8_t *const byte = &check->seen_address_bits[hash / 8 % sizeof(check->seen_address_bits)];
+    uint8_t *const byte =
+        &check->seen_vips_bloom_filter[hash / 8 % sizeof(check->seen_vips_bloom_filter)];
     const uint8_t old_bits = *byte;
     *byte |= (uint8_t)(1u << hash % 8);
     return *byte == old_bits;
 }
 
-static void check_addresses(struct settings_check *check, size_t router_index)
+static void check_router_addresses(struct settings_check_state *check, size_t router_index)
 {
     const struct vrrp_params *params = &check->settings->routers[router_index].params;
 
     for (size_t i = 0; i < params->address_count; i++) {
         const struct address *address = &params->addresses[i];
-        const struct address *node_match = find_node_address(check->settings, address);
+        const struct address *node_address = find_node_address(check->settings, address);
         const struct address *earlier_address =
-            maybe_seen_before(check, address)
+            bloom_test_and_add_address(check, address)
                 ? find_earlier_address(check->settings, router_index, i)
                 : NULL;
-        check_host(check, address);
-        if (node_match)
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_match);
+        check_host_address(check, address);
+        if (node_address)
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_address);
         if (earlier_address)
             settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
     }
     for (size_t i = 0; i < params->foreign_count; i++) {
-        const struct address *node_match = find_node_address(check->settings, &params->foreign[i]);
-        check_host(check, &params->foreign[i]);
-        if (node_match)
+        const struct address *node_address =
+            find_node_address(check->settings, &params->foreign[i]);
+        check_host_address(check, &params->foreign[i]);
+        if (node_address)
             settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i],
-                                       node_match);
+                                       node_address);
     }
 }
 
@@ -497,27 +505,28 @@ static const struct probe_params *find_probe_by_name(const struct settings *sett
  * Checks that a probe with this name exists. No error is reported if some probe's name was rejected
  * and is empty, because that probe may be the intended one.
  */
-static void check_probe_name(struct settings_check *check, const char *name)
+static void check_probe_exists(struct settings_check_state *check, const char *name)
 {
     if (*name && !find_probe_by_name(check->settings, name) &&
         !find_probe_by_name(check->settings, ""))
         settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
 }
 
-static void check_required_probes(struct settings_check *check,
+static void check_required_probes(struct settings_check_state *check,
                                   const struct settings_router *router)
 {
-    for (size_t i = 0; i < router->require_count; i++) {
-        const struct probe_params *probe = find_probe_by_name(check->settings, router->requires[i]);
-        check_probe_name(check, router->requires[i]);
-        check_unique_name(check, router->requires[0], sizeof(router->requires[0]), i);
+    for (size_t i = 0; i < router->required_probe_count; i++) {
+        const struct probe_params *probe =
+            find_probe_by_name(check->settings, router->required_probes[i]);
+        check_probe_exists(check, router->required_probes[i]);
+        check_unique_name(check, router->required_probes[0], sizeof(router->required_probes[0]), i);
         if (probe && probe->name[0] && probe->scope == PROBE_SCOPE_SHARED)
-            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED, router->requires[i],
-                                       &probe -> scope);
+            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED,
+                                       router->required_probes[i], &probe->scope);
     }
 }
 
-static void check_router(struct settings_check *check, size_t router_index)
+static void check_router(struct settings_check_state *check, size_t router_index)
 {
     const struct settings_router *routers = check->settings->routers;
     const struct settings_router *router = &routers[router_index];
@@ -530,7 +539,7 @@ static void check_router(struct settings_check *check, size_t router_index)
     if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&
         router->params.foreign_count == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
-    check_addresses(check, router_index);
+    check_router_addresses(check, router_index);
     check_required_probes(check, router);
 }
 
@@ -538,20 +547,20 @@ static void check_router(struct settings_check *check, size_t router_index)
  * guard.timeout applies to all virtual routers, so it must suit the one with the longest advert
  * interval.
  */
-static void check_guard_timeout(struct settings_check *check)
+static void check_self_fencing_timeout(struct settings_check_state *check)
 {
     const struct settings *settings = check->settings;
-    const int64_t *slowest_ns = NULL;
+    const int64_t *longest_interval_ns = NULL;
 
     for (size_t i = 0; i < settings->router_count; i++) {
         const int64_t *interval_ns = &settings->routers[i].params.advert_interval_ns;
-        if (!slowest_ns || *interval_ns > *slowest_ns)
-            slowest_ns = interval_ns;
+        if (!longest_interval_ns || *interval_ns > *longest_interval_ns)
+            longest_interval_ns = interval_ns;
     }
-    if (slowest_ns && settings->guard.timeout_ns > 0 &&
-        settings->guard.timeout_ns < SETTINGS_GUARD_INTERVALS * *slowest_ns)
+    if (longest_interval_ns && settings->guard.timeout_ns > 0 &&
+        settings->guard.timeout_ns < SETTINGS_SELF_FENCING_ADVERT_INTERVALS * *longest_interval_ns)
         settings_check_add_finding(check, SETTINGS_FAULT_GUARD_TOO_SHORT,
-                                   &settings->guard.timeout_ns, slowest_ns);
+                                   &settings->guard.timeout_ns, longest_interval_ns);
 }
 
 /*
@@ -559,7 +568,7 @@ static void check_guard_timeout(struct settings_check *check)
  * exempt: MinIO's cluster checks take 10 s while a peer is unreachable, and a read takes as long as
  * the storage needs.
  */
-static bool may_outlast_interval(const struct probe_params *probe)
+static bool may_timeout_exceed_interval(const struct probe_params *probe)
 {
     return probe->type == PROBE_TYPE_REGISTRY || probe->type == PROBE_TYPE_S3 ||
            (probe->type == PROBE_TYPE_MINIO && probe->minio_check != PROBE_MINIO_CHECK_LIVE &&
@@ -570,14 +579,15 @@ static bool may_outlast_interval(const struct probe_params *probe)
  * Checks the probe's `depends` setting. If two probes depend on each other, the error is reported
  * for the second probe.
  */
-static void check_depends(struct settings_check *check, const struct probe_params *probe)
+static void check_probe_dependency(struct settings_check_state *check,
+                                   const struct probe_params *probe)
 {
     const struct probe_params *dependency =
         probe->storage_probe_name[0]
             ? find_probe_by_name(check->settings, probe->storage_probe_name)
             : NULL;
 
-    check_probe_name(check, probe->storage_probe_name);
+    check_probe_exists(check, probe->storage_probe_name);
     if (dependency == probe)
         settings_check_add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF,
                                    probe->storage_probe_name, NULL);
@@ -587,7 +597,7 @@ static void check_depends(struct settings_check *check, const struct probe_param
                                    probe->storage_probe_name, dependency->storage_probe_name);
 }
 
-static void check_probe(struct settings_check *check, size_t probe_index)
+static void check_probe(struct settings_check_state *check, size_t probe_index)
 {
     const struct probe_params *probes = check->settings->probes;
     const struct probe_params *probe = &probes[probe_index];
@@ -596,27 +606,28 @@ static void check_probe(struct settings_check *check, size_t probe_index)
     settings_check_probe_url(check, probe);
     settings_check_probe_keys(check, probe);
     if (probe->interval_ns > 0 && probe->timeout_ns > probe->interval_ns &&
-        !may_outlast_interval(probe))
+        !may_timeout_exceed_interval(probe))
         settings_check_add_finding(check, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL,
                                    &probe->timeout_ns, &probe->interval_ns);
-    check_depends(check, probe);
+    check_probe_dependency(check, probe);
 }
 
 /*
  * Checks the limits on the number of shared-scope probes and of exec probes. Only the first probe
  * over each limit is reported.
  */
-static void check_probe_counts(struct settings_check *check)
+static void check_probe_counts(struct settings_check_state *check)
 {
     const struct settings *settings = check->settings;
-    size_t shared_count = 0, exec_count = 0;
+    size_t shared_probe_count = 0, exec_probe_count = 0;
 
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
-        if (probe->scope == PROBE_SCOPE_SHARED && ++shared_count == SETTINGS_SHARED_PROBES_MAX + 1)
+        if (probe->scope == PROBE_SCOPE_SHARED &&
+            ++shared_probe_count == SETTINGS_SHARED_PROBES_MAX + 1)
             settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES, &probe->scope,
                                        NULL);
-        if (probe->type == PROBE_TYPE_EXEC && ++exec_count == REGISTRY_EXEC_PROBES_MAX + 1)
+        if (probe->type == PROBE_TYPE_EXEC && ++exec_probe_count == REGISTRY_EXEC_PROBES_MAX + 1)
             settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type,
                                        NULL);
     }
@@ -631,17 +642,19 @@ static bool is_router_name(const struct settings *settings, const char *name)
     return false;
 }
 
-static void check_followed_router(struct settings_check *check,
+static void check_registry_router(struct settings_check_state *check,
                                   const struct settings_registry *registry)
 {
-    if (registry->follows[0] == '\0' && check->settings->router_count > 1)
-        settings_check_add_finding(check, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->follows, NULL);
-    else if (registry->follows[0] && !is_router_name(check->settings, registry->follows))
-        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
+    if (registry->router_name[0] == '\0' && check->settings->router_count > 1)
+        settings_check_add_finding(check, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->router_name,
+                                   NULL);
+    else if (registry->router_name[0] && !is_router_name(check->settings, registry->router_name))
+        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->router_name,
+                                   NULL);
 }
 
 /* Rejects "{bundle}" in any of the consecutive NUL-terminated strings. */
-static void check_no_bundle_placeholder(struct settings_check *check, const char *texts,
+static void check_no_bundle_placeholder(struct settings_check_state *check, const char *texts,
                                         size_t texts_bytes)
 {
     for (size_t i = 0; i < texts_bytes; i += strlen(texts + i) + 1)
@@ -653,7 +666,7 @@ static void check_no_bundle_placeholder(struct settings_check *check, const char
  * Returns true if the path is absolute and can be written to the launcher's allowlist, where a
  * space separates fields and # starts a comment.
  */
-static bool is_policy_safe_path(const char *text)
+static bool is_valid_allowlist_path(const char *text)
 {
     for (const char *p = text; *p; p++)
         if (*p == ' ' || *p == '#')
@@ -661,7 +674,7 @@ static bool is_policy_safe_path(const char *text)
     return text[0] == '/';
 }
 
-static void check_environment(struct settings_check *check,
+static void check_environment(struct settings_check_state *check,
                               const struct settings_registry *registry)
 {
     for (const char *text = registry->environment;
@@ -672,29 +685,29 @@ static void check_environment(struct settings_check *check,
     }
 }
 
-static void check_hooks(struct settings_check *check, const char *paths, size_t paths_bytes)
+static void check_hooks(struct settings_check_state *check, const char *paths, size_t paths_bytes)
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        if (!is_policy_safe_path(paths + i))
+        if (!is_valid_allowlist_path(paths + i))
             settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
 }
 
-static void check_registry(struct settings_check *check, size_t i)
+static void check_registry(struct settings_check_state *check, size_t i)
 {
     const struct settings_registry *registries = check->settings->registries;
     const struct settings_registry *registry = &registries[i];
     const struct registry_params *params = &registry->params;
 
     check_unique_name(check, registries->params.name, sizeof(*registries), i);
-    check_followed_router(check, registry);
-    check_probe_name(check, registry->ready);
+    check_registry_router(check, registry);
+    check_probe_exists(check, registry->readiness_probe);
     check_environment(check, registry);
     check_no_bundle_placeholder(check, params->files, params->files_bytes);
-    check_hooks(check, registry->on_transition, registry->on_transition_bytes);
+    check_hooks(check, registry->hook_paths, registry->hook_paths_bytes);
     if (strstr(params->config_path, "{bundle}"))
         settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config_path,
                                    NULL);
-    if (params->argv_bytes > 0 && !is_policy_safe_path(params->argv))
+    if (params->argv_bytes > 0 && !is_valid_allowlist_path(params->argv))
         settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
     if (strcmp(registry->user, "root") == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
@@ -705,14 +718,15 @@ static void check_registry(struct settings_check *check, size_t i)
                                    &params->restart_policy.first_delay_ns);
 }
 
-static void check_breaker(struct settings_check *check)
+static void check_breaker(struct settings_check_state *check)
 {
     const struct settings_breaker *breaker = &check->settings->breaker;
     const int *drives_per_node = &breaker->drives_per_node,
               *drives_per_set = &breaker->drives_per_set;
 
-    if (breaker->max_open > 1 && (*drives_per_node == 0 || *drives_per_set == 0))
-        settings_check_add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_open, NULL);
+    if (breaker->max_blocked_peers > 1 && (*drives_per_node == 0 || *drives_per_set == 0))
+        settings_check_add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_blocked_peers,
+                                   NULL);
     if ((*drives_per_node == 0) != (*drives_per_set == 0))
         settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_INCOMPLETE,
                                    *drives_per_node == 0 ? drives_per_set : drives_per_node, NULL);
@@ -728,7 +742,7 @@ static void check_breaker(struct settings_check *check)
 size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
                           size_t capacity)
 {
-    struct settings_check check = {
+    struct settings_check_state check = {
         .settings = settings, .findings = findings, .capacity = capacity};
 
     check_nodes(&check);
@@ -739,12 +753,11 @@ size_t settings_check_all(const struct settings *settings, struct settings_findi
     check_probe_counts(&check);
     for (size_t i = 0; i < settings->registry_count; i++)
         check_registry(&check, i);
-    check_guard_timeout(&check);
+    check_self_fencing_timeout(&check);
     check_breaker(&check);
-    check_hooks(&check, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+    check_hooks(&check, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->router_count; i++)
-        check_hooks(&check, settings->routers[i].on_transition,
-                    settings->routers[i].on_transition_bytes);
+        check_hooks(&check, settings->routers[i].hook_paths, settings->routers[i].hook_paths_bytes);
     if (strcmp(settings->hooks.user, "root") == 0)
         settings_check_add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
     if (settings->metrics.port != 0 && settings->metrics.port == settings->cluster.port)

@@ -7,7 +7,7 @@
 
 /* Name prefixes of environment variables that regha.conf must not set for a registry. */
 static const char *const reserved_prefixes[] = {"REGISTRY_STORAGE_MAINTENANCE"};
-static const char *const file_only_prefixes[] = {
+static const char *const config_yml_only_prefixes[] = {
     "REGISTRY_AUTH",      "REGISTRY_HTTP_ADDR", "REGISTRY_HTTP_DRAINTIMEOUT",
     "REGISTRY_HTTP_HOST", "REGISTRY_HTTP_NET",  "REGISTRY_HTTP_TLS",
 };
@@ -22,7 +22,7 @@ static const char *const discouraged_prefixes[] = {
     "REGISTRY_MIDDLEWARE",
 };
 
-static bool is_letter(char byte)
+static bool is_letter_or_underscore(char byte)
 {
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
 }
@@ -32,7 +32,8 @@ static size_t variable_name_length(const char *text)
 {
     size_t length = 0;
 
-    while (is_letter(text[length]) || (length > 0 && text[length] >= '0' && text[length] <= '9'))
+    while (is_letter_or_underscore(text[length]) ||
+           (length > 0 && text[length] >= '0' && text[length] <= '9'))
         length++;
     return text[length] != '=' || (length >= 3 && memcmp(text, "LD_", 3) == 0) ? 0 : length;
 }
@@ -43,7 +44,7 @@ static bool name_contains(const char *text, size_t length, const char *needle)
     return memmem(text, length, needle, strlen(needle)) != NULL;
 }
 
-static bool is_secret(const char *text, size_t length)
+static bool looks_like_secret(const char *text, size_t length)
 {
     return name_contains(text, length, "SECRET") || name_contains(text, length, "PASSWORD") ||
            (length >= 6 && memcmp(text + length - 6, "_TOKEN", 6) == 0);
@@ -68,16 +69,16 @@ enum settings_fault settings_check_environment_variable(const struct settings_re
 
     if (length == 0)
         return SETTINGS_FAULT_ENVIRONMENT;
-    if (is_secret(text, length))
+    if (looks_like_secret(text, length))
         return SETTINGS_FAULT_ENVIRONMENT_SECRET;
     if (HAS_ANY_PREFIX(text, length, reserved_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_RESERVED;
-    if (HAS_ANY_PREFIX(text, length, file_only_prefixes))
+    if (HAS_ANY_PREFIX(text, length, config_yml_only_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_OF_FILE;
-    for (const char *earlier_index = registry->environment; earlier_index < text;
-         earlier_index += strlen(earlier_index) + 1)
-        if (variable_name_length(earlier_index) == length &&
-            memcmp(earlier_index, text, length) == 0)
+    for (const char *earlier_entry = registry->environment; earlier_entry < text;
+         earlier_entry += strlen(earlier_entry) + 1)
+        if (variable_name_length(earlier_entry) == length &&
+            memcmp(earlier_entry, text, length) == 0)
             return SETTINGS_FAULT_DUPLICATE_VARIABLE;
     if (HAS_ANY_PREFIX(text, length, discouraged_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_BESIDE_FILE;

@@ -26,16 +26,16 @@ struct settings_finding {
  * State of a validation run with the findings so far. `count` may exceed `capacity`; the excess
  * findings are not stored.
  */
-struct settings_check {
+struct settings_check_state {
     const struct settings *settings;
     struct settings_finding *findings;
     size_t capacity;
     size_t count;
-    uint8_t seen_address_bits
+    uint8_t seen_vips_bloom_filter
         [1 << 15]; /* One-hash Bloom filter of the virtual addresses seen so far. */
 };
 
-static inline void settings_check_add_finding(struct settings_check *check,
+static inline void settings_check_add_finding(struct settings_check_state *check,
                                               enum settings_fault fault, const void *field,
                                               const void *other)
 {

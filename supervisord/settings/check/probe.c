@@ -7,9 +7,10 @@
 #include "base/net/url.h"
 #include "probes/message.h"
 
-#define TYPE_BIT(type)      (1u << PROBE_TYPE_##type)
-#define FIELD_OFFSET(field) offsetof(struct probe_params, field)
-#define TLS_TYPES           (~(TYPE_BIT(EXEC) | TYPE_BIT(FILE) | TYPE_BIT(PING) | TYPE_BIT(TCP)))
+#define PROBE_TYPE_BIT(type) (1u << PROBE_TYPE_##type)
+#define FIELD_OFFSET(field)  offsetof(struct probe_params, field)
+#define TLS_PROBE_TYPES_MASK                                                                       \
+    (~(PROBE_TYPE_BIT(EXEC) | PROBE_TYPE_BIT(FILE) | PROBE_TYPE_BIT(PING) | PROBE_TYPE_BIT(TCP)))
 
 /*
  * The probe types that each type-specific key applies to. A field whose first byte is 0 counts as
@@ -17,44 +18,45 @@
  */
 static const struct {
     size_t offset;
-    unsigned types;
+    unsigned probe_type_mask;
     enum settings_fault fault;
-} typed_keys[] = {
-    {FIELD_OFFSET(minio_check), TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
-    {FIELD_OFFSET(read_reference), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
-    {FIELD_OFFSET(test_pull), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
-    {FIELD_OFFSET(debug_url), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
-    {FIELD_OFFSET(status_range_count), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(expected.header), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(expected.body_pattern), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(expected.json_pointer), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(expected.json_value), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(host), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(method), TYPE_BIT(HTTP) | TYPE_BIT(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
-    {FIELD_OFFSET(bucket.name), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(bucket.region), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(bucket.read_key), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(bucket.write_key), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(registry_config_path), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(components), TYPE_BIT(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
-    {FIELD_OFFSET(arguments), TYPE_BIT(EXEC), SETTINGS_FAULT_ONLY_EXEC},
-    {FIELD_OFFSET(file.require_mount), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
-    {FIELD_OFFSET(file.require_space), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
+} type_specific_keys[] = {
+    {FIELD_OFFSET(minio_check), PROBE_TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
+    {FIELD_OFFSET(read_reference), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(test_pull), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(debug_url), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(status_range_count), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.header), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.body_pattern), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.json_pointer), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.json_value), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(host), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(method), PROBE_TYPE_BIT(HTTP) | PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
+    {FIELD_OFFSET(bucket.name), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(bucket.region), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(bucket.read_key), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(bucket.write_key), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(registry_config_path), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(components), PROBE_TYPE_BIT(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
+    {FIELD_OFFSET(arguments), PROBE_TYPE_BIT(EXEC), SETTINGS_FAULT_ONLY_EXEC},
+    {FIELD_OFFSET(file.require_mount), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {FIELD_OFFSET(file.require_space), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
     {FIELD_OFFSET(credential_name),
-     TYPE_BIT(HTTP) | TYPE_BIT(REDIS) | TYPE_BIT(REGISTRY) | TYPE_BIT(S3),
+     PROBE_TYPE_BIT(HTTP) | PROBE_TYPE_BIT(REDIS) | PROBE_TYPE_BIT(REGISTRY) | PROBE_TYPE_BIT(S3),
      SETTINGS_FAULT_NO_CREDENTIALS},
-    {FIELD_OFFSET(ca_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
-    {FIELD_OFFSET(cert_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
-    {FIELD_OFFSET(key_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
-    {FIELD_OFFSET(server_name), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(ca_file), TLS_PROBE_TYPES_MASK, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(cert_file), TLS_PROBE_TYPES_MASK, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(key_file), TLS_PROBE_TYPES_MASK, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(server_name), TLS_PROBE_TYPES_MASK, SETTINGS_FAULT_NO_TLS},
 };
 
 enum settings_fault settings_check_probe_key_applies(const struct probe_params *probe,
                                                      size_t offset)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(typed_keys); i++)
-        if (typed_keys[i].offset == offset && !(typed_keys[i].types & 1u << probe->type))
-            return typed_keys[i].fault;
+    for (size_t i = 0; i < ARRAY_SIZE(type_specific_keys); i++)
+        if (type_specific_keys[i].offset == offset &&
+            !(type_specific_keys[i].probe_type_mask & 1u << probe->type))
+            return type_specific_keys[i].fault;
     return SETTINGS_FAULT_NONE;
 }
 
@@ -62,22 +64,24 @@ enum settings_fault settings_check_probe_key_applies(const struct probe_params *
  * Returns the address of the probe's field at `offset`. For status_count it returns the `status`
  * list, because the source line is recorded under that address.
  */
-static const void *field_at(const struct probe_params *probe, size_t offset)
+static const void *get_field_at_offset(const struct probe_params *probe, size_t offset)
 {
     return offset == FIELD_OFFSET(status_range_count) ? (const void *)probe->status_ranges
                                                       : (const char *)probe + offset;
 }
 
-static void check_keys_apply(struct settings_check *check, const struct probe_params *probe)
+static void check_keys_match_probe_type(struct settings_check_state *check,
+                                        const struct probe_params *probe)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(typed_keys); i++)
-        if (((const char *)probe)[typed_keys[i].offset] != 0 &&
-            !(typed_keys[i].types & 1u << probe->type))
-            settings_check_add_finding(check, typed_keys[i].fault,
-                                       field_at(probe, typed_keys[i].offset), NULL);
+    for (size_t i = 0; i < ARRAY_SIZE(type_specific_keys); i++)
+        if (((const char *)probe)[type_specific_keys[i].offset] != 0 &&
+            !(type_specific_keys[i].probe_type_mask & 1u << probe->type))
+            settings_check_add_finding(check, type_specific_keys[i].fault,
+                                       get_field_at_offset(probe, type_specific_keys[i].offset),
+                                       NULL);
 }
 
-static bool is_reference_byte(char byte)
+static bool is_image_reference_char(char byte)
 {
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
            (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-' ||
@@ -88,12 +92,12 @@ static bool is_reference_byte(char byte)
  * Accepts "repository:tag" or "repository@digest" with both parts present and no character that is
  * special in a URL.
  */
-static bool is_reference(const char *text)
+static bool is_image_reference(const char *text)
 {
     size_t separator = 0;
 
     for (size_t i = 0; text[i]; i++) {
-        if (!is_reference_byte(text[i]) || (text[i] == '.' && text[i + 1] == '.'))
+        if (!is_image_reference_char(text[i]) || (text[i] == '.' && text[i + 1] == '.'))
             return false;
         if (text[i] == ':' || text[i] == '@')
             separator = i;
@@ -105,10 +109,10 @@ static bool is_reference(const char *text)
  * Returns true if the S3 bucket or object name needs no escaping, so that it is identical in the
  * URL and in the signed string.
  */
-static bool is_object_name(const char *text, bool may_have_slash)
+static bool is_valid_s3_name(const char *text, bool may_have_slash)
 {
     for (size_t i = 0; text[i]; i++) {
-        if (!is_reference_byte(text[i]) || text[i] == ':' || text[i] == '@')
+        if (!is_image_reference_char(text[i]) || text[i] == ':' || text[i] == '@')
             return false;
         if (text[i] == '/' && (!may_have_slash || text[i + 1] == '/'))
             return false;
@@ -126,7 +130,7 @@ static bool is_registry_config(const struct settings *settings, const char *path
     return false;
 }
 
-static void check_s3(struct settings_check *check, const struct probe_params *probe)
+static void check_s3_probe(struct settings_check_state *check, const struct probe_params *probe)
 {
     const struct probe_bucket_params *bucket = &probe->bucket;
 
@@ -137,11 +141,11 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
     if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
         (probe->credential_name[0] == '\0' && probe->registry_config_path[0] == '\0'))
         settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
-    if (!is_object_name(bucket->name, false))
+    if (!is_valid_s3_name(bucket->name, false))
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
-    if (!is_object_name(bucket->read_key, true))
+    if (!is_valid_s3_name(bucket->read_key, true))
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
-    if (!is_object_name(bucket->write_key, true))
+    if (!is_valid_s3_name(bucket->write_key, true))
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
     /*
      * The read and write objects must differ: a hanging write locks its object, so the read would
@@ -156,11 +160,11 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
  * Accepts a field name (RFC 9110 section 5.1), optionally followed by a colon and the expected
  * value.
  */
-static bool is_header(const char *text)
+static bool is_valid_header_pattern(const char *text)
 {
     size_t name_bytes = 0;
 
-    while (is_reference_byte(text[name_bytes]) && text[name_bytes] != ':' &&
+    while (is_image_reference_char(text[name_bytes]) && text[name_bytes] != ':' &&
            text[name_bytes] != '/' && text[name_bytes] != '@')
         name_bytes++;
     if (name_bytes == 0 || (text[name_bytes] != '\0' && text[name_bytes] != ':'))
@@ -176,11 +180,11 @@ static bool is_visible_ascii(const char *text)
     return *text == '\0';
 }
 
-static void check_http(struct settings_check *check, const struct probe_params *probe)
+static void check_http_probe(struct settings_check_state *check, const struct probe_params *probe)
 {
     const struct probe_expectation *expected = &probe->expected;
 
-    if (expected->header[0] && !is_header(expected->header))
+    if (expected->header[0] && !is_valid_header_pattern(expected->header))
         settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
     if (expected->json_pointer[0] && expected->json_pointer[0] != '/')
         settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json_pointer,
@@ -195,11 +199,12 @@ static void check_http(struct settings_check *check, const struct probe_params *
         settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
 }
 
-static void check_registry_probe(struct settings_check *check, const struct probe_params *probe)
+static void check_registry_probe(struct settings_check_state *check,
+                                 const struct probe_params *probe)
 {
     struct url url;
 
-    if (probe->read_reference[0] && !is_reference(probe->read_reference))
+    if (probe->read_reference[0] && !is_image_reference(probe->read_reference))
         settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read_reference, NULL);
     if (probe->debug_url[0] &&
         (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
@@ -207,7 +212,7 @@ static void check_registry_probe(struct settings_check *check, const struct prob
         settings_check_add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
 }
 
-static void check_tls(struct settings_check *check, const struct probe_params *probe)
+static void check_tls(struct settings_check_state *check, const struct probe_params *probe)
 {
     const bool is_tls =
         strncmp(probe->url, "https://", 8) == 0 || strncmp(probe->url, "rediss://", 9) == 0;
@@ -223,18 +228,18 @@ static void check_tls(struct settings_check *check, const struct probe_params *p
                                    NULL);
 }
 
-void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe)
+void settings_check_probe_keys(struct settings_check_state *check, const struct probe_params *probe)
 {
-    check_keys_apply(check, probe);
+    check_keys_match_probe_type(check, probe);
     if (probe->file.max_age_ns != 0 && probe->type != PROBE_TYPE_FILE)
         settings_check_add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
     if (probe->type == PROBE_TYPE_S3)
-        check_s3(check, probe);
+        check_s3_probe(check, probe);
     if (probe->type == PROBE_TYPE_HTTP)
-        check_http(check, probe);
+        check_http_probe(check, probe);
     if (probe->type == PROBE_TYPE_REGISTRY)
         check_registry_probe(check, probe);
-    if (TLS_TYPES & 1u << probe->type)
+    if (TLS_PROBE_TYPES_MASK & 1u << probe->type)
         check_tls(check, probe);
     else if (!probe->tls_verify)
         settings_check_add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
@@ -265,9 +270,9 @@ static enum settings_fault type_specific_url_fault(const struct probe_params *pr
     return probe->type == PROBE_TYPE_REDIS ? SETTINGS_FAULT_URL_NOT_REDIS : SETTINGS_FAULT_NONE;
 }
 
-void settings_check_probe_url(struct settings_check *check, const struct probe_params *probe)
+void settings_check_probe_url(struct settings_check_state *check, const struct probe_params *probe)
 {
-    const enum settings_fault own = type_specific_url_fault(probe);
+    const enum settings_fault type_fault = type_specific_url_fault(probe);
 
     struct url url;
     const enum url_error fault = url_parse(probe->url, &url);
@@ -278,10 +283,10 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
         settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
         return;
     }
-    if (own != SETTINGS_FAULT_NONE) {
+    if (type_fault != SETTINGS_FAULT_NONE) {
         if (probe_request_validate_url(probe) != NULL ||
             (probe->type == PROBE_TYPE_EXEC && strstr(probe->url, "#")))
-            settings_check_add_finding(check, own, probe->url, NULL);
+            settings_check_add_finding(check, type_fault, probe->url, NULL);
         return;
     }
     /* An http probe may have a query string. */

@@ -24,19 +24,21 @@ static const struct {
  * Returns the record of where the value at `field` was set. The first element of a list has the
  * same address as the list; the element takes precedence.
  */
-static const struct origin *find_origin(const struct settings_reporter *reporter, const void *field)
+static const struct value_origin *find_origin(const struct settings_reporter *reporter,
+                                              const void *field)
 {
-    const struct origin *origin = origin_find(reporter->settings->origins, field, ORIGIN_ELEMENT);
+    const struct value_origin *origin =
+        origin_find(reporter->settings->origins, field, ORIGIN_KIND_LIST_ELEMENT);
 
     if (!origin)
-        origin = origin_find(reporter->settings->origins, field, ORIGIN_VALUE);
-    return origin ? origin : origin_find(reporter->settings->origins, field, ORIGIN_GROUP);
+        origin = origin_find(reporter->settings->origins, field, ORIGIN_KIND_VALUE);
+    return origin ? origin : origin_find(reporter->settings->origins, field, ORIGIN_KIND_GROUP);
 }
 
 static FILE *begin_diagnostic(const struct settings_reporter *reporter, struct diagnostics *list,
                               const void *field)
 {
-    const struct origin *origin = field ? find_origin(reporter, field) : NULL;
+    const struct value_origin *origin = field ? find_origin(reporter, field) : NULL;
     struct source_location location = {reporter->main_path, 0};
 
     if (origin)
@@ -56,20 +58,21 @@ void settings_report_field(const struct settings_reporter *reporter, struct diag
     diagnostic_end(list);
 }
 
-static void write_value(const struct origin *origin, const void *field, FILE *out)
+static void write_value(const struct value_origin *origin, const void *field, FILE *out)
 {
-    const bool is_list = origin->kind == ORIGIN_VALUE && origin->key->arity != KEY_ARITY_ONE;
+    const bool is_list =
+        origin->kind == ORIGIN_KIND_VALUE && origin->key->arity != KEY_ARITY_SINGLE_VALUE;
 
-    if (!is_list && origin->kind != ORIGIN_GROUP)
+    if (!is_list && origin->kind != ORIGIN_KIND_GROUP)
         key_write_value(origin->key, field, out);
-    if (origin->source == ORIGIN_DEFAULT)
+    if (origin->source == ORIGIN_FIXED_DEFAULT)
         fputs(" by default", out);
 }
 
 static void write_compared_field(const struct settings_reporter *reporter,
                                  const struct settings_finding *finding, bool with_value, FILE *out)
 {
-    const struct origin *other = find_origin(reporter, finding->other_field);
+    const struct value_origin *other = find_origin(reporter, finding->other_field);
 
     if (!other)
         return;
@@ -83,16 +86,17 @@ static void write_compared_field(const struct settings_reporter *reporter,
 }
 
 /* Suggests the most similar name. The names are in an array of structs, `stride` bytes apart. */
-static void write_nearest_name(const char *names, size_t count, size_t stride, const char *name,
-                               FILE *out)
+static void suggest_similar_name(const char *names, size_t count, size_t stride, const char *name,
+                                 FILE *out)
 {
-    const char *nearest = names;
+    const char *best_match = names;
 
     for (size_t i = 1; i < count; i++)
-        if (edit_distance_compute(name, names + i * stride) < edit_distance_compute(name, nearest))
-            nearest = names + i * stride;
-    if (count > 0 && *nearest)
-        fprintf(out, ", the nearest is \"%s\"", nearest);
+        if (edit_distance_compute(name, names + i * stride) <
+            edit_distance_compute(name, best_match))
+            best_match = names + i * stride;
+    if (count > 0 && *best_match)
+        fprintf(out, ", the nearest is \"%s\"", best_match);
 }
 
 /* Expands a placeholder that starts with "$"; see faults.h. */
@@ -105,14 +109,14 @@ static void write_placeholder(const struct settings_reporter *reporter,
     if (strncmp(placeholder, "$place", 6) == 0 || strncmp(placeholder, "$value", 6) == 0)
         write_compared_field(reporter, finding, placeholder[1] == 'v', out);
     else if (strncmp(placeholder, "$node", 5) == 0)
-        write_nearest_name(settings->nodes->name, settings->node_count, sizeof(*settings->nodes),
-                           finding->field, out);
+        suggest_similar_name(settings->nodes->name, settings->node_count, sizeof(*settings->nodes),
+                             finding->field, out);
     else if (strncmp(placeholder, "$probe", 6) == 0)
-        write_nearest_name(settings->probes->name, settings->probe_count, sizeof(*settings->probes),
-                           finding->field, out);
+        suggest_similar_name(settings->probes->name, settings->probe_count,
+                             sizeof(*settings->probes), finding->field, out);
     else
-        write_nearest_name(settings->routers->params.name, settings->router_count,
-                           sizeof(*settings->routers), finding->field, out);
+        suggest_similar_name(settings->routers->params.name, settings->router_count,
+                             sizeof(*settings->routers), finding->field, out);
 }
 
 static void write_message(const struct settings_reporter *reporter,
@@ -143,7 +147,7 @@ static bool may_show_value(const struct settings_finding *finding)
 static void report_finding(const struct settings_reporter *reporter,
                            const struct settings_finding *finding)
 {
-    const struct origin *origin = find_origin(reporter, finding->field);
+    const struct value_origin *origin = find_origin(reporter, finding->field);
     struct diagnostics *list =
         messages[finding->fault].is_warning ? reporter->warnings : reporter->errors;
     FILE *out = begin_diagnostic(reporter, list, finding->field);
@@ -164,11 +168,11 @@ static void report_finding(const struct settings_reporter *reporter,
 static void report_zero_valued_keys(const struct settings_reporter *reporter,
                                     const struct probe_params *probe)
 {
-    for (const struct key *key = settings_keys_probe; key->name; key++) {
+    for (const struct config_key *key = settings_keys_probe_table; key->name; key++) {
         const char *field = (const char *)probe + key->offset;
         const enum settings_fault fault = settings_check_probe_key_applies(probe, key->offset);
         if (fault != SETTINGS_FAULT_NONE && *field == 0 &&
-            origin_is_explicit(reporter->settings->origins, field))
+            origin_is_set_in_file(reporter->settings->origins, field))
             report_finding(reporter, &(struct settings_finding){fault, field, NULL});
     }
 }

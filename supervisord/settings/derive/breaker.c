@@ -12,31 +12,32 @@
  * Returns true if the address belongs to this host. The circuit breaker never monitors this host,
  * because that could cut off all local programs from the storage.
  */
-static bool is_local_address(const struct derive *derive, const struct address *address)
+static bool is_local_address(const struct derive_context *derive, const struct address *address)
 {
     char interface[IFNAMSIZ];
 
     return address_is_loopback(address) ||
-           derive->host->find_address(derive->host->owner, address, interface) == 0;
+           derive->host->find_interface_by_address(derive->host->owner, address, interface) == 0;
 }
 
-static bool is_watched(const struct settings_breaker *breaker,
-                       const struct settings_breaker_peer *peer)
+static bool is_peer_monitored(const struct settings_breaker *breaker,
+                              const struct settings_breaker_peer *peer)
 {
-    for (size_t i = 0; i < breaker->watched_peer_count; i++)
-        if (breaker->watched_peers[i].port == peer->port &&
-            address_is_same(&breaker->watched_peers[i].address, &peer->address))
+    for (size_t i = 0; i < breaker->monitored_peer_count; i++)
+        if (breaker->monitored_peers[i].port == peer->port &&
+            address_is_same(&breaker->monitored_peers[i].address, &peer->address))
             return true;
     return false;
 }
 
-static void watch_peer(struct derive *derive, const struct settings_breaker_peer *peer)
+static void add_monitored_peer(struct derive_context *derive,
+                               const struct settings_breaker_peer *peer)
 {
     struct settings_breaker *breaker = &derive->settings->breaker;
 
-    if (breaker->watched_peer_count < SETTINGS_BREAKER_PEERS &&
-        !is_local_address(derive, &peer->address) && !is_watched(breaker, peer))
-        breaker->watched_peers[breaker->watched_peer_count++] = *peer;
+    if (breaker->monitored_peer_count < SETTINGS_BREAKER_PEERS_MAX &&
+        !is_local_address(derive, &peer->address) && !is_peer_monitored(breaker, peer))
+        breaker->monitored_peers[breaker->monitored_peer_count++] = *peer;
 }
 
 static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
@@ -75,24 +76,24 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
  * Returns true if the storage endpoint `host` is on the cluster's nodes; only then are the storage
  * peers known. Names are not resolved, because DNS may be down or change later.
  */
-static bool is_storage_on_nodes(const struct derive *derive, const char *host)
+static bool is_storage_on_nodes(const struct derive_context *derive, const char *host)
 {
     struct address address;
 
     if (address_parse(host, &address) < 0)
         return registry_endpoint_is_loopback(host) || is_name_of_node(derive->settings, host);
     return is_local_address(derive, &address) || is_node_address(derive->settings, &address) ||
-           derive_find_router(derive, &address) != NULL;
+           derive_find_router_by_vip(derive, &address) != NULL;
 }
 
-static void watch_nodes(struct derive *derive, uint16_t port)
+static void add_nodes_as_storage_peers(struct derive_context *derive, uint16_t port)
 {
     const struct settings *settings = derive->settings;
 
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_breaker_peer peer = {settings->nodes[i].address, port};
-        if (!settings->nodes[i].witness && peer.address.family != 0)
-            watch_peer(derive, &peer);
+        if (!settings->nodes[i].is_witness && peer.address.family != 0)
+            add_monitored_peer(derive, &peer);
     }
 }
 
@@ -100,7 +101,8 @@ static void watch_nodes(struct derive *derive, uint16_t port)
  * Warns that no storage peers are known if the storage endpoint is a host name with a non-standard
  * port. Such a name may refer to the cluster's nodes.
  */
-static void warn_storage_hostname(struct derive *derive, const char *path, const struct url *url)
+static void warn_storage_hostname(struct derive_context *derive, const char *path,
+                                  const struct url *url)
 {
     struct address address;
 
@@ -114,41 +116,42 @@ static void warn_storage_hostname(struct derive *derive, const char *path, const
         path, url->host);
 }
 
-static void watch_storage(struct derive *derive)
+static void add_peers_from_s3_endpoints(struct derive_context *derive)
 {
     const struct settings *settings = derive->settings;
 
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct registry_params *params = &settings->registries[i].params;
         const char *path = params->config_path;
-        const struct registry_info *facts;
+        const struct registry_info *info;
         struct url url;
 
-        if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, params, &facts) < 0 ||
-            facts->s3_url[0] == '\0' || url_parse(facts->s3_url, &url) != URL_OK)
+        if (path[0] == '\0' ||
+            derive->host->get_registry_info(derive->host->owner, params, &info) < 0 ||
+            info->s3_url[0] == '\0' || url_parse(info->s3_url, &url) != URL_OK)
             continue;
         if (!is_storage_on_nodes(derive, url.host))
             warn_storage_hostname(derive, path, &url);
         else if (url.port != 0)
-            watch_nodes(derive, url.port);
+            add_nodes_as_storage_peers(derive, url.port);
     }
 }
 
-void derive_breaker_complete(struct derive *derive)
+void derive_breaker_peers(struct derive_context *derive)
 {
     struct settings_breaker *breaker = &derive->settings->breaker;
 
-    breaker->watched_peer_count = 0;
+    breaker->monitored_peer_count = 0;
     for (size_t i = 0; i < breaker->peer_count; i++) {
         struct settings_breaker_peer peer;
 
-        if (strcmp(breaker->peers[i], SETTINGS_BREAKER_STORAGE) == 0)
-            watch_storage(derive);
+        if (strcmp(breaker->peers[i], SETTINGS_BREAKER_ALL_NODES_KEYWORD) == 0)
+            add_peers_from_s3_endpoints(derive);
         else if (parse_peer(breaker->peers[i], &peer))
-            watch_peer(derive, &peer);
+            add_monitored_peer(derive, &peer);
         else
-            derive_error(derive, breaker->peers[i],
-                         "must be address:port, as in \"10.0.0.11:9000\", or \"%s\"",
-                         SETTINGS_BREAKER_STORAGE);
+            derive_report_error(derive, breaker->peers[i],
+                                "must be address:port, as in \"10.0.0.11:9000\", or \"%s\"",
+                                SETTINGS_BREAKER_ALL_NODES_KEYWORD);
     }
 }

@@ -5,35 +5,37 @@
 
 #include "supervisord/settings/keys.h"
 
-#define PATH_BYTES 160
+#define KEY_PATH_TEXT_BYTES 160
 
-void derive_record_origin(struct derive *derive, const void *base, const char *name,
+void derive_record_origin(struct derive_context *derive, const void *base, const char *name,
                           const char *derived_from)
 {
-    const struct origin *group = origin_find(derive->settings->origins, base, ORIGIN_GROUP);
-    const struct key *key = group ? key_find(group->key->members, name) : NULL;
-    char path[PATH_BYTES];
+    const struct value_origin *group =
+        origin_find(derive->settings->origins, base, ORIGIN_KIND_GROUP);
+    const struct config_key *key = group ? key_find(group->key->members, name) : NULL;
+    char path[KEY_PATH_TEXT_BYTES];
 
     if (!key)
         return;
     snprintf(path, sizeof(path), "%s.%s", group->path, name);
     origin_set(derive->settings->origins,
-               &(struct origin){.field = (const char *)base + key->offset,
-                                .kind = ORIGIN_VALUE,
-                                .source = derived_from ? ORIGIN_DERIVED : ORIGIN_DEFAULT,
-                                .key = key,
-                                .path = path,
-                                .file = group->file,
-                                .line = group->line,
-                                .derived_from = derived_from});
+               &(struct value_origin){.field = (const char *)base + key->offset,
+                                      .kind = ORIGIN_KIND_VALUE,
+                                      .source = derived_from ? ORIGIN_COMPUTED_DEFAULT
+                                                             : ORIGIN_FIXED_DEFAULT,
+                                      .key = key,
+                                      .path = path,
+                                      .file = group->file,
+                                      .line = group->line,
+                                      .derived_from = derived_from});
 }
 
-bool derive_is_set(const struct derive *derive, const void *field)
+bool derive_is_field_set(const struct derive_context *derive, const void *field)
 {
-    return origin_find(derive->settings->origins, field, ORIGIN_VALUE) != NULL;
+    return origin_find(derive->settings->origins, field, ORIGIN_KIND_VALUE) != NULL;
 }
 
-bool derive_has_probe(const struct derive *derive, const char *name)
+bool derive_has_probe(const struct derive_context *derive, const char *name)
 {
     const struct settings *settings = derive->settings;
 
@@ -43,8 +45,8 @@ bool derive_has_probe(const struct derive *derive, const char *name)
     return false;
 }
 
-struct settings_router *derive_find_router(const struct derive *derive,
-                                           const struct address *address)
+struct settings_router *derive_find_router_by_vip(const struct derive_context *derive,
+                                                  const struct address *address)
 {
     for (size_t i = 0; i < derive->settings->router_count; i++) {
         struct settings_router *router = &derive->settings->routers[i];
@@ -55,8 +57,10 @@ struct settings_router *derive_find_router(const struct derive *derive,
     return NULL;
 }
 
-struct probe_params *derive_append_probe(struct derive *derive, const struct probe_params *probe,
-                                         const struct origin *origin, const char *derived_from)
+struct probe_params *derive_append_probe(struct derive_context *derive,
+                                         const struct probe_params *probe,
+                                         const struct value_origin *origin,
+                                         const char *derived_from)
 {
     struct settings *settings = derive->settings;
     const size_t probe_index = settings->probe_count++;
@@ -65,13 +69,14 @@ struct probe_params *derive_append_probe(struct derive *derive, const struct pro
 
     *added_probe = *probe;
     snprintf(path, sizeof(path), "probes[%zu]", probe_index);
-    origin_set(settings->origins, &(struct origin){.field = added_probe,
-                                                   .kind = ORIGIN_GROUP,
-                                                   .source = ORIGIN_DERIVED,
-                                                   .key = key_find(settings_keys_root(), "probes"),
-                                                   .path = path,
-                                                   .file = origin->file,
-                                                   .line = origin->line,
-                                                   .derived_from = derived_from});
+    origin_set(settings->origins,
+               &(struct value_origin){.field = added_probe,
+                                      .kind = ORIGIN_KIND_GROUP,
+                                      .source = ORIGIN_COMPUTED_DEFAULT,
+                                      .key = key_find(settings_keys_get_root_table(), "probes"),
+                                      .path = path,
+                                      .file = origin->file,
+                                      .line = origin->line,
+                                      .derived_from = derived_from});
     return added_probe;
 }

@@ -16,21 +16,21 @@ enum endpoint_location {
     ENDPOINT_AT_LOOPBACK, /* A loopback address. */
     ENDPOINT_AT_NODE,
     ENDPOINT_AT_VIP,
-    ENDPOINT_ELSEWHERE,
+    ENDPOINT_AT_EXTERNAL_HOST,
     ENDPOINT_LOCATION_COUNT,
 };
 
 enum endpoint_advice {
-    ENDPOINT_ADVISE_WILDCARD, /* Suggest listening on all addresses. */
-    ENDPOINT_ADVISE_VIP,      /* Suggest the virtual address that clients use. */
+    ENDPOINT_ADVICE_USE_WILDCARD, /* Suggest listening on all addresses. */
+    ENDPOINT_ADVICE_USE_VIP,      /* Suggest the virtual address that clients use. */
     /* Suggest a server on each node at 127.0.0.1, or a virtual address. */
-    ENDPOINT_ADVISE_LOCAL_OR_VIP,
+    ENDPOINT_ADVICE_USE_LOCAL_OR_VIP,
 };
 
 struct endpoint_rule {
     const char *key;
     /* Warning text for each endpoint location; NULL if that location is fine. */
-    const char *problems[ENDPOINT_LOCATION_COUNT];
+    const char *warning_by_location[ENDPOINT_LOCATION_COUNT];
     enum endpoint_advice advice;
 };
 

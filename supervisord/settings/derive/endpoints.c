@@ -10,10 +10,10 @@
 #define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
 
 /* The registry whose configuration is being checked. */
-struct context {
-    struct derive *derive;
+struct endpoint_check_context {
+    struct derive_context *derive;
     struct settings_registry *registry;
-    const struct registry_info *facts;
+    const struct registry_info *info;
 };
 
 static bool is_node_address(const struct settings_node *node, const struct address *address)
@@ -48,43 +48,44 @@ static const struct settings_node *find_node(const struct settings *settings, co
     return NULL;
 }
 
-static enum endpoint_location locate_endpoint(const struct derive *derive,
-                                              const struct registry_endpoint *endpoint,
-                                              const struct settings_node **ret_node)
+static enum endpoint_location classify_endpoint_location(const struct derive_context *derive,
+                                                         const struct registry_endpoint *endpoint,
+                                                         const struct settings_node **ret_node)
 {
     struct address address;
 
     *ret_node = NULL;
     if (registry_endpoint_is_loopback(endpoint->host))
         return ENDPOINT_AT_LOOPBACK;
-    if (address_parse(endpoint->host, &address) == 0 && derive_find_router(derive, &address))
+    if (address_parse(endpoint->host, &address) == 0 && derive_find_router_by_vip(derive, &address))
         return ENDPOINT_AT_VIP;
     *ret_node = find_node(derive->settings, endpoint->host);
-    return *ret_node ? ENDPOINT_AT_NODE : ENDPOINT_ELSEWHERE;
+    return *ret_node ? ENDPOINT_AT_NODE : ENDPOINT_AT_EXTERNAL_HOST;
 }
 
 /* Formats the virtual address at which clients reach this registry. */
-static void write_client_address(const struct context *context, char text[ADDRESS_TEXT_BYTES])
+static void format_registry_vip(const struct endpoint_check_context *context,
+                                char text[ADDRESS_TEXT_BYTES])
 {
     const struct settings *settings = context->derive->settings;
 
     snprintf(text, ADDRESS_TEXT_BYTES, "the virtual address");
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
-        if (strcmp(params->name, context->registry->follows) == 0 && params->address_count > 0)
+        if (strcmp(params->name, context->registry->router_name) == 0 && params->address_count > 0)
             (void)address_format_host(vrrp_params_client_address(params), text);
     }
 }
 
-static void write_advice(const struct context *context, enum endpoint_advice advice,
-                         char text[ADDRESS_TEXT_BYTES + 64])
+static void format_advice(const struct endpoint_check_context *context, enum endpoint_advice advice,
+                          char text[ADDRESS_TEXT_BYTES + 64])
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    write_client_address(context, address);
-    if (advice == ENDPOINT_ADVISE_WILDCARD)
-        snprintf(text, ADDRESS_TEXT_BYTES + 64, "addr: :%u", context->facts->port);
-    else if (advice == ENDPOINT_ADVISE_VIP)
+    format_registry_vip(context, address);
+    if (advice == ENDPOINT_ADVICE_USE_WILDCARD)
+        snprintf(text, ADDRESS_TEXT_BYTES + 64, "addr: :%u", context->info->port);
+    else if (advice == ENDPOINT_ADVICE_USE_VIP)
         snprintf(text, ADDRESS_TEXT_BYTES + 64, "%s there", address);
     else
         snprintf(text, ADDRESS_TEXT_BYTES + 64,
@@ -95,35 +96,37 @@ static void write_advice(const struct context *context, enum endpoint_advice adv
  * Returns true for a listen address that is not tied to one host: a wildcard, or an unknown name,
  * which may resolve differently on each node.
  */
-static bool is_unspecific_listen_address(const struct registry_endpoint *endpoint,
-                                         enum endpoint_location location)
+static bool is_portable_listen_address(const struct registry_endpoint *endpoint,
+                                       enum endpoint_location location)
 {
     struct address address;
 
     return endpoint->kind == REGISTRY_ENDPOINT_LISTEN &&
            (strcmp(endpoint->host, "0.0.0.0") == 0 || strcmp(endpoint->host, "::") == 0 ||
-            (location == ENDPOINT_ELSEWHERE && address_parse(endpoint->host, &address) < 0));
+            (location == ENDPOINT_AT_EXTERNAL_HOST && address_parse(endpoint->host, &address) < 0));
 }
 
-static void check_endpoint(const struct context *context, const struct registry_endpoint *endpoint)
+static void check_endpoint(const struct endpoint_check_context *context,
+                           const struct registry_endpoint *endpoint)
 {
     const struct endpoint_rule *rule =
         endpoint_rule_get((enum registry_endpoint_kind)endpoint->kind);
     const char *config = context->registry->params.config_path;
     const struct settings_node *node;
-    const enum endpoint_location location = locate_endpoint(context->derive, endpoint, &node);
+    const enum endpoint_location location =
+        classify_endpoint_location(context->derive, endpoint, &node);
     char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
 
     /* In a single-node cluster, depending on one node is not a problem. */
-    if (!rule->problems[location] || is_unspecific_listen_address(endpoint, location) ||
+    if (!rule->warning_by_location[location] || is_portable_listen_address(endpoint, location) ||
         (location != ENDPOINT_AT_LOOPBACK && context->derive->settings->node_count < 2))
         return;
-    write_advice(context, rule->advice, advice);
+    format_advice(context, rule->advice, advice);
     if (endpoint->line != 0)
         snprintf(origin, sizeof(origin), "line %u", endpoint->line);
     derive_warn(context->derive, config, "%s, %s: %s is %s%s%s%s, and %s: write %s", config, origin,
                 rule->key, endpoint->host, node ? " (node " : "", node ? node->name : "",
-                node ? ")" : "", rule->problems[location], advice);
+                node ? ")" : "", rule->warning_by_location[location], advice);
 }
 
 /*
@@ -144,41 +147,43 @@ static bool has_redirect_override(const struct settings_registry *registry)
  * Warns if the installed registry version may ignore the redirectendpoint option. Returns false if
  * it is known to ignore the option.
  */
-static bool check_redirect_endpoint(const struct context *context)
+static bool check_redirect_endpoint(const struct endpoint_check_context *context)
 {
-    const struct settings_host *host = context->derive->host;
+    const struct settings_host_ops *host = context->derive->host;
     const struct registry_params *params = &context->registry->params;
-    const int release = host->find_release ? host->find_release(host->owner, params->argv) : 0;
+    const int version = host->detect_registry_version
+                            ? host->detect_registry_version(host->owner, params->argv)
+                            : 0;
 
-    if (release == 2)
+    if (version == 2)
         derive_warn(
             context->derive, params->config_path,
             "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
             "middleware named redirect, with a baseurl, instead",
             params->config_path);
-    if (release == 0 && !context->facts->redirect_is_explicit)
+    if (version == 0 && !context->info->redirect_is_explicit)
         derive_warn(
             context->derive, params->config_path,
             "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
             "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
-            params->config_path, context->facts->redirect_target.host);
-    return release != 2;
+            params->config_path, context->info->redirect_target.host);
+    return version != 2;
 }
 
 /* By default a registry redirects its clients to the storage to download images. */
-static void check_redirects(const struct context *context)
+static void check_redirects(const struct endpoint_check_context *context)
 {
-    const struct registry_endpoint *storage_endpoint = &context->facts->redirect_target;
+    const struct registry_endpoint *storage_endpoint = &context->info->redirect_target;
     struct registry_params *params = &context->registry->params;
     const char *config = params->config_path;
 
     if (storage_endpoint->kind == REGISTRY_ENDPOINT_NONE ||
         has_redirect_override(context->registry))
         return;
-    if (context->facts->has_redirect_endpoint && check_redirect_endpoint(context))
+    if (context->info->has_redirect_endpoint && check_redirect_endpoint(context))
         return;
     if (!registry_endpoint_is_loopback(storage_endpoint->host)) {
-        if (!context->facts->redirect_is_explicit)
+        if (!context->info->redirect_is_explicit)
             derive_warn(context->derive, config,
                         "%s, line %u: clients are sent to %s for images: write redirect: "
                         "{disable: true} under storage, or false if all of them reach it",
@@ -189,8 +194,8 @@ static void check_redirects(const struct context *context)
         string_list_add(params->environment, &params->environment_bytes,
                         sizeof(params->environment), DISABLE_REDIRECT_VARIABLE);
     if (!context->registry->redirects_disabled)
-        derive_error(context->derive, context->registry->environment,
-                     "leaves no room for " DISABLE_REDIRECT_VARIABLE);
+        derive_report_error(context->derive, context->registry->environment,
+                            "leaves no room for " DISABLE_REDIRECT_VARIABLE);
     else
         derive_warn(context->derive, config,
                     "%s, line %u: no client can follow to %s for images, so the registry is "
@@ -203,62 +208,63 @@ static void check_redirects(const struct context *context)
  * Reports a config.yml that the installed registry version would reject. In the running daemon this
  * is only a warning, because the registry keeps its current configuration.
  */
-static void check_release(const struct context *context)
+static void check_version_accepts_config(const struct endpoint_check_context *context)
 {
     static const char *const names[] = {[REGISTRY_2] = "docker-registry 2.8 refuses it",
                                         [REGISTRY_3] = "Distribution 3 refuses it",
                                         [REGISTRY_ANY] =
                                             "no release of the registry starts with it"};
-    const struct settings_host *host = context->derive->host;
-    const struct registry_info *facts = context->facts;
+    const struct settings_host_ops *host = context->derive->host;
+    const struct registry_info *info = context->info;
     const struct registry_params *params = &context->registry->params;
-    const int release = facts->rejecting_versions != 0 && host->find_release
-                            ? host->find_release(host->owner, params->argv)
+    const int version = info->rejecting_versions != 0 && host->detect_registry_version
+                            ? host->detect_registry_version(host->owner, params->argv)
                             : 0;
-    const unsigned installed_versions = release == 2   ? REGISTRY_2
-                                        : release == 3 ? REGISTRY_3
+    const unsigned installed_versions = version == 2   ? REGISTRY_2
+                                        : version == 3 ? REGISTRY_3
                                                        : REGISTRY_ANY;
 
-    if ((facts->rejecting_versions & installed_versions) == 0)
+    if ((info->rejecting_versions & installed_versions) == 0)
         return;
-    if (release != 0 && host->facts_error)
-        derive_error(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                     names[facts->rejecting_versions], facts->reject_reason);
+    if (version != 0 && host->get_registry_error)
+        derive_report_error(context->derive, params->config_path, "%s: %s: %s", params->config_path,
+                            names[info->rejecting_versions], info->reject_reason);
     else
         derive_warn(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                    names[facts->rejecting_versions], facts->reject_reason);
+                    names[info->rejecting_versions], info->reject_reason);
 }
 
 /*
  * Reports a storage driver that the registry binary lacks. Debian's package includes only S3, Swift
  * and filesystem.
  */
-static void check_driver(const struct context *context)
+static void check_storage_driver(const struct endpoint_check_context *context)
 {
-    const struct settings_host *host = context->derive->host;
+    const struct settings_host_ops *host = context->derive->host;
     const struct registry_params *params = &context->registry->params;
-    const char *driver = context->facts->storage_driver;
+    const char *driver = context->info->storage_driver;
 
-    if (context->facts->rejecting_versions != 0 || !host->has_driver || !host->find_release ||
-        host->find_release(host->owner, params->argv) == 0 ||
-        host->has_driver(host->owner, params->argv, driver))
+    if (context->info->rejecting_versions != 0 || !host->has_storage_driver ||
+        !host->detect_registry_version ||
+        host->detect_registry_version(host->owner, params->argv) == 0 ||
+        host->has_storage_driver(host->owner, params->argv, driver))
         return;
-    derive_error(context->derive, params->config_path,
-                 "%s stores in %s, and %s was built without that: it does not start",
-                 params->config_path, driver, params->argv);
+    derive_report_error(context->derive, params->config_path,
+                        "%s stores in %s, and %s was built without that: it does not start",
+                        params->config_path, driver, params->argv);
 }
 
-void derive_endpoints_check(struct derive *derive, struct settings_registry *registry,
-                            const struct registry_info *facts)
+void derive_endpoints_check(struct derive_context *derive, struct settings_registry *registry,
+                            const struct registry_info *info)
 {
-    const struct context context = {derive, registry, facts};
+    const struct endpoint_check_context context = {derive, registry, info};
     const char *config = registry->params.config_path;
 
-    check_release(&context);
-    check_driver(&context);
-    for (size_t i = 0; i < facts->warnings_bytes; i += strlen(facts->warnings + i) + 1)
-        derive_warn(derive, config, "%s, %s", config, facts->warnings + i);
-    for (size_t i = 0; i < facts->endpoint_count; i++)
-        check_endpoint(&context, &facts->endpoints[i]);
+    check_version_accepts_config(&context);
+    check_storage_driver(&context);
+    for (size_t i = 0; i < info->warnings_bytes; i += strlen(info->warnings + i) + 1)
+        derive_warn(derive, config, "%s, %s", config, info->warnings + i);
+    for (size_t i = 0; i < info->endpoint_count; i++)
+        check_endpoint(&context, &info->endpoints[i]);
     check_redirects(&context);
 }

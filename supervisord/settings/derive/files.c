@@ -7,23 +7,24 @@
 #include "base/net/certificate.h"
 #include "base/string_list.h"
 
-#define DAY_S (24 * 3600)
+#define SECONDS_PER_DAY (24 * 3600)
 
-static void warn_cert_expiry(struct derive *derive, const struct settings_registry *registry,
-                             const char *path, int64_t remaining_s)
+static void warn_cert_expiry(struct derive_context *derive,
+                             const struct settings_registry *registry, const char *path,
+                             int64_t remaining_s)
 {
     const char *config = registry->params.config_path;
 
     if (remaining_s < 0)
         derive_warn(derive, config, "the certificate %s has ended %lld days ago: clients refuse it",
-                    path, (long long)(-remaining_s / DAY_S));
+                    path, (long long)(-remaining_s / SECONDS_PER_DAY));
     else if (remaining_s < CERTIFICATE_EXPIRES_SOON_S)
         derive_warn(derive, config, "the certificate %s ends in %lld days", path,
-                    (long long)(remaining_s / DAY_S));
+                    (long long)(remaining_s / SECONDS_PER_DAY));
 }
 
-static void warn_file_too_large(struct derive *derive, const struct settings_registry *registry,
-                                const char *path)
+static void warn_file_too_large(struct derive_context *derive,
+                                const struct settings_registry *registry, const char *path)
 {
     if (!string_list_contains(registry->local_files, registry->local_files_bytes, path))
         derive_warn(derive, registry->params.config_path,
@@ -34,7 +35,7 @@ static void warn_file_too_large(struct derive *derive, const struct settings_reg
  * Warns if the registry's user cannot read the file. EISDIR is ignored, because the registry may
  * create a file in that directory, as with Debian's sample configuration.
  */
-static void check_file(struct derive *derive, const struct settings_registry *registry,
+static void check_file(struct derive_context *derive, const struct settings_registry *registry,
                        const char *path)
 {
     int64_t remaining_s;
@@ -54,15 +55,15 @@ static void check_file(struct derive *derive, const struct settings_registry *re
                     registry->user);
 }
 
-void derive_files_check(struct derive *derive, const struct settings_registry *registry,
-                        const struct registry_info *facts)
+void derive_files_check(struct derive_context *derive, const struct settings_registry *registry,
+                        const struct registry_info *info)
 {
     const struct settings *settings = derive->settings;
 
-    if (!derive->host->check_file_as_user || settings->self == SETTINGS_NO_NODE ||
-        settings->nodes[settings->self].witness)
+    if (!derive->host->check_file_as_user || settings->self_index == SETTINGS_NO_NODE ||
+        settings->nodes[settings->self_index].is_witness)
         return;
-    for (size_t i = 0; i < facts->referenced_files_bytes;
-         i += strlen(facts->referenced_files + i) + 1)
-        check_file(derive, registry, facts->referenced_files + i);
+    for (size_t i = 0; i < info->referenced_files_bytes;
+         i += strlen(info->referenced_files + i) + 1)
+        check_file(derive, registry, info->referenced_files + i);
 }

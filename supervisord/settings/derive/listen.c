@@ -14,39 +14,43 @@ static const char *find_regha_port_key(const struct settings *settings, uint16_t
     return port == settings->cluster.port ? "cluster.port" : NULL;
 }
 
-static void check_port(struct derive *derive, const struct settings_registry *registry,
-                       const struct registry_info *facts)
+static void check_port_not_used_by_regha(struct derive_context *derive,
+                                         const struct settings_registry *registry,
+                                         const struct registry_info *info)
 {
-    const char *port_owner = find_regha_port_key(derive->settings, facts->port);
+    const char *port_owner = find_regha_port_key(derive->settings, info->port);
 
     if (!port_owner)
         return;
-    derive_error(derive, registry->params.config_path, "%s listens on port %u, must differ from %s",
-                 registry->params.config_path, facts->port, port_owner);
+    derive_report_error(derive, registry->params.config_path,
+                        "%s listens on port %u, must differ from %s", registry->params.config_path,
+                        info->port, port_owner);
 }
 
 /*
  * Returns true if the two listen addresses use the same port, and `listen` is a wildcard address or
  * equals `other`.
  */
-static bool may_collide(const char *listen, const char *other)
+static bool may_listeners_collide(const char *listen_address, const char *other)
 {
-    const char *port = strrchr(listen, ':'), *other_port = strrchr(other, ':');
-    const bool is_wildcard =
-        listen[0] == ':' || strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
+    const char *port = strrchr(listen_address, ':'), *other_port = strrchr(other, ':');
+    const bool is_wildcard = listen_address[0] == ':' ||
+                             strncmp(listen_address, "0.0.0.0:", 8) == 0 ||
+                             strncmp(listen_address, "[::]:", 5) == 0;
 
     return port && other_port && strcmp(port, other_port) == 0 &&
-           (is_wildcard || strcmp(listen, other) == 0);
+           (is_wildcard || strcmp(listen_address, other) == 0);
 }
 
-static void warn_port_conflict(struct derive *derive, const struct settings_registry *registry)
+static void warn_port_conflict(struct derive_context *derive,
+                               const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
 
     for (const struct settings_registry *other = derive->settings->registries; other < registry;
          other++) {
-        if (!may_collide(params->listen_address, other->params.listen_address) &&
-            !may_collide(other->params.listen_address, params->listen_address))
+        if (!may_listeners_collide(params->listen_address, other->params.listen_address) &&
+            !may_listeners_collide(other->params.listen_address, params->listen_address))
             continue;
         derive_warn(derive, params->config_path,
                     "%s listens at %s, where %s does: on one node only one of them runs",
@@ -61,85 +65,87 @@ static void warn_port_conflict(struct derive *derive, const struct settings_regi
 static const char *find_debug_port_conflict(const struct settings *settings,
                                             const struct settings_registry *registry, uint16_t port)
 {
-    const char *debug = registry->params.debug_address;
+    const char *debug_address = registry->params.debug_address;
     const char *port_owner = find_regha_port_key(settings, port);
 
     for (const struct settings_registry *other = settings->registries;
          other < registry && !port_owner; other++)
-        if (may_collide(debug, other->params.debug_address) ||
-            may_collide(other->params.debug_address, debug) ||
-            may_collide(debug, other->params.listen_address) ||
-            may_collide(other->params.listen_address, debug))
+        if (may_listeners_collide(debug_address, other->params.debug_address) ||
+            may_listeners_collide(other->params.debug_address, debug_address) ||
+            may_listeners_collide(debug_address, other->params.listen_address) ||
+            may_listeners_collide(other->params.listen_address, debug_address))
             port_owner = other->params.name;
     if (port_owner)
         return port_owner;
-    return may_collide(debug, registry->params.listen_address) ||
-                   may_collide(registry->params.listen_address, debug)
+    return may_listeners_collide(debug_address, registry->params.listen_address) ||
+                   may_listeners_collide(registry->params.listen_address, debug_address)
                ? "its own http.addr"
                : NULL;
 }
 
 /* A registry exits if its debug server cannot listen. */
-static void warn_debug_port_conflict(struct derive *derive,
+static void warn_debug_port_conflict(struct derive_context *derive,
                                      const struct settings_registry *registry,
-                                     const struct registry_info *facts)
+                                     const struct registry_info *info)
 {
     const char *config = registry->params.config_path;
     const char *port_owner =
-        facts->debug_port ? find_debug_port_conflict(derive->settings, registry, facts->debug_port)
-                          : NULL;
+        info->debug_port ? find_debug_port_conflict(derive->settings, registry, info->debug_port)
+                         : NULL;
 
     if (port_owner)
         derive_warn(derive, config,
                     "%s has its http.debug.addr at %s, where %s is: it cannot run, so write "
                     "another port",
-                    config, facts->debug_address, port_owner);
+                    config, info->debug_address, port_owner);
 }
 
 /* A registry has no capabilities, so it cannot bind a privileged port. */
-static void warn_privileged_port(struct derive *derive, const struct settings_registry *registry,
-                                 const struct registry_info *facts)
+static void warn_privileged_port(struct derive_context *derive,
+                                 const struct settings_registry *registry,
+                                 const struct registry_info *info)
 {
     const char *config = registry->params.config_path;
 
-    if (facts->port >= derive->host->find_sysctl(derive->host->owner, UNPRIVILEGED_PORT_SYSCTL))
+    if (info->port >= derive->host->read_sysctl(derive->host->owner, UNPRIVILEGED_PORT_SYSCTL))
         return;
     derive_warn(
         derive, config,
         "%s listens on port %u, which needs the sysctl net.ipv4.ip_unprivileged_port_start=%u",
-        config, facts->port, facts->port);
+        config, info->port, info->port);
 }
 
 /*
  * Warns if the registry cannot bind its virtual listen address in advance. In a switchover, the
  * registry must be ready before its node has that address.
  */
-static void warn_listen_on_vip(struct derive *derive, const struct settings_registry *registry,
-                               const struct registry_info *facts)
+static void warn_listen_on_vip(struct derive_context *derive,
+                               const struct settings_registry *registry,
+                               const struct registry_info *info)
 {
     const char *config = registry->params.config_path;
     struct address address;
 
-    if (address_parse(facts->host, &address) < 0 || !derive_find_router(derive, &address))
+    if (address_parse(info->host, &address) < 0 || !derive_find_router_by_vip(derive, &address))
         return;
     const char *family = address.family == AF_INET6 ? "ipv6" : "ipv4";
     char name[64];
     snprintf(name, sizeof(name), "net/%s/ip_nonlocal_bind", family);
-    if (derive->host->find_sysctl(derive->host->owner, name) != 0)
+    if (derive->host->read_sysctl(derive->host->owner, name) != 0)
         return;
     derive_warn(
         derive, config,
         "%s listens at the virtual address %s, where it cannot be started before the node has "
         "it: let it listen at \":%u\", or set the sysctl net.%s.ip_nonlocal_bind=1",
-        config, facts->host, facts->port, family);
+        config, info->host, info->port, family);
 }
 
-void derive_listen_check(struct derive *derive, const struct settings_registry *registry,
-                         const struct registry_info *facts)
+void derive_listen_check(struct derive_context *derive, const struct settings_registry *registry,
+                         const struct registry_info *info)
 {
-    check_port(derive, registry, facts);
+    check_port_not_used_by_regha(derive, registry, info);
     warn_port_conflict(derive, registry);
-    warn_debug_port_conflict(derive, registry, facts);
-    warn_privileged_port(derive, registry, facts);
-    warn_listen_on_vip(derive, registry, facts);
+    warn_debug_port_conflict(derive, registry, info);
+    warn_privileged_port(derive, registry, info);
+    warn_listen_on_vip(derive, registry, info);
 }

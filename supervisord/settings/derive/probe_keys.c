@@ -6,39 +6,40 @@
 
 #include "base/macro.h"
 
-#define LIVE_INTERVAL_NS    NS_PER_S
-#define LIVE_TIMEOUT_NS     (500 * NS_PER_MS)
-#define READ_TIMEOUT_NS     (2 * NS_PER_S)
-#define CLUSTER_INTERVAL_NS (15 * NS_PER_S)
-#define CLUSTER_TIMEOUT_NS  (12 * NS_PER_S)
-#define HARBOR_INTERVAL_NS  (5 * NS_PER_S)
-#define STORE_INTERVAL_NS   (10 * NS_PER_S)
-#define STORE_TIMEOUT_NS    (5 * NS_PER_S)
-#define STATUS_MIN          200
-#define STATUS_MAX          399
+#define DEFAULT_PROBE_INTERVAL_NS       NS_PER_S
+#define DEFAULT_PROBE_TIMEOUT_NS        (500 * NS_PER_MS)
+#define REGISTRY_PROBE_TIMEOUT_NS       (2 * NS_PER_S)
+#define MINIO_CLUSTER_PROBE_INTERVAL_NS (15 * NS_PER_S)
+#define MINIO_CLUSTER_PROBE_TIMEOUT_NS  (12 * NS_PER_S)
+#define HARBOR_PROBE_INTERVAL_NS        (5 * NS_PER_S)
+#define S3_PROBE_INTERVAL_NS            (10 * NS_PER_S)
+#define S3_PROBE_TIMEOUT_NS             (5 * NS_PER_S)
+#define DEFAULT_HTTP_STATUS_MIN         200
+#define DEFAULT_HTTP_STATUS_MAX         399
 
 /*
  * Returns true for MinIO's cluster health checks, which respond only after all MinIO nodes have
  * replied, or after 10 s.
  */
-static bool is_cluster_check(const struct probe_params *probe)
+static bool is_minio_cluster_check(const struct probe_params *probe)
 {
     return probe->type == PROBE_TYPE_MINIO && probe->minio_check != PROBE_MINIO_CHECK_LIVE &&
            probe->minio_check != PROBE_MINIO_CHECK_READY;
 }
 
-static void complete_status(struct derive *derive, struct probe_params *probe)
+static void set_default_http_status(struct derive_context *derive, struct probe_params *probe)
 {
-    if (derive_is_set(derive, probe->status_ranges))
+    if (derive_is_field_set(derive, probe->status_ranges))
         return;
     probe->status_range_count = 1;
-    probe->status_ranges[0] = (struct probe_status_range){STATUS_MIN, STATUS_MAX};
+    probe->status_ranges[0] =
+        (struct probe_status_range){DEFAULT_HTTP_STATUS_MIN, DEFAULT_HTTP_STATUS_MAX};
     derive_record_origin(derive, probe, "status", NULL);
 }
 
-static void complete_region(struct derive *derive, struct probe_params *probe)
+static void set_default_region(struct derive_context *derive, struct probe_params *probe)
 {
-    if (derive_is_set(derive, probe->bucket.region))
+    if (derive_is_field_set(derive, probe->bucket.region))
         return;
     snprintf(probe->bucket.region, sizeof(probe->bucket.region), "us-east-1");
     derive_record_origin(derive, probe, "region", NULL);
@@ -46,30 +47,32 @@ static void complete_region(struct derive *derive, struct probe_params *probe)
 
 static int64_t default_interval_ns(const struct probe_params *probe)
 {
-    if (is_cluster_check(probe))
-        return CLUSTER_INTERVAL_NS;
+    if (is_minio_cluster_check(probe))
+        return MINIO_CLUSTER_PROBE_INTERVAL_NS;
     if (probe->type == PROBE_TYPE_S3)
-        return STORE_INTERVAL_NS;
-    return probe->type == PROBE_TYPE_HARBOR ? HARBOR_INTERVAL_NS : LIVE_INTERVAL_NS;
+        return S3_PROBE_INTERVAL_NS;
+    return probe->type == PROBE_TYPE_HARBOR ? HARBOR_PROBE_INTERVAL_NS : DEFAULT_PROBE_INTERVAL_NS;
 }
 
 static int64_t default_timeout_ns(const struct probe_params *probe)
 {
-    if (is_cluster_check(probe))
-        return CLUSTER_TIMEOUT_NS;
+    if (is_minio_cluster_check(probe))
+        return MINIO_CLUSTER_PROBE_TIMEOUT_NS;
     if (probe->type == PROBE_TYPE_S3)
-        return STORE_TIMEOUT_NS;
-    return probe->type == PROBE_TYPE_HARBOR || probe->type == PROBE_TYPE_REGISTRY ? READ_TIMEOUT_NS
-                                                                                  : LIVE_TIMEOUT_NS;
+        return S3_PROBE_TIMEOUT_NS;
+    return probe->type == PROBE_TYPE_HARBOR || probe->type == PROBE_TYPE_REGISTRY
+               ? REGISTRY_PROBE_TIMEOUT_NS
+               : DEFAULT_PROBE_TIMEOUT_NS;
 }
 
-static void complete_interval_and_timeout(struct derive *derive, struct probe_params *probe)
+static void set_default_interval_and_timeout(struct derive_context *derive,
+                                             struct probe_params *probe)
 {
-    if (!derive_is_set(derive, &probe->interval_ns)) {
+    if (!derive_is_field_set(derive, &probe->interval_ns)) {
         probe->interval_ns = default_interval_ns(probe);
         derive_record_origin(derive, probe, "interval", NULL);
     }
-    if (!derive_is_set(derive, &probe->timeout_ns)) {
+    if (!derive_is_field_set(derive, &probe->timeout_ns)) {
         probe->timeout_ns = default_timeout_ns(probe);
         derive_record_origin(derive, probe, "timeout", NULL);
     }
@@ -79,14 +82,14 @@ static void complete_interval_and_timeout(struct derive *derive, struct probe_pa
  * A secret file that is malformed or readable by others is an error. A missing one is a warning,
  * because it may appear later.
  */
-static void check_credentials(struct derive *derive, const struct probe_params *probe)
+static void check_credentials(struct derive_context *derive, const struct probe_params *probe)
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     struct err err;
 
-    if (probe->credential_name[0] == '\0' || !host->find_credential)
+    if (probe->credential_name[0] == '\0' || !host->check_credential_file)
         return;
-    const int r = host->find_credential(host->owner, probe->credential_name, &err);
+    const int r = host->check_credential_file(host->owner, probe->credential_name, &err);
     if (r == 0)
         return;
     const bool is_error = r == -EPERM || r == -EINVAL;
@@ -98,42 +101,43 @@ static void check_credentials(struct derive *derive, const struct probe_params *
  * Warns about unreadable TLS files of a probe. This is not an error, because a file may become
  * readable later.
  */
-static void check_files(struct derive *derive, const struct probe_params *probe)
+static void check_tls_files(struct derive_context *derive, const struct probe_params *probe)
 {
     const char *const paths[] = {probe->ca_file, probe->cert_file, probe->key_file};
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     struct err err;
 
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
-        if (!host->find_file || paths[i][0] == '\0' ||
-            host->find_file(host->owner, paths[i], &err) == 0)
+        if (!host->check_file_readable || paths[i][0] == '\0' ||
+            host->check_file_readable(host->owner, paths[i], &err) == 0)
             continue;
         derive_warn(derive, paths[i], "%s", err.text);
     }
 }
 
-void derive_probe_keys_complete(struct derive *derive, struct probe_params *probe)
+void derive_probe_keys_set_defaults(struct derive_context *derive, struct probe_params *probe)
 {
     /* The URL cannot be validated if the type was rejected. */
-    if (!derive_is_set(derive, &probe->type))
+    if (!derive_is_field_set(derive, &probe->type))
         memset(probe->url, 0, sizeof(probe->url));
     /* The default, "live", is 0, so nothing needs to be stored. */
-    if (probe->type == PROBE_TYPE_MINIO && !derive_is_set(derive, &probe->minio_check))
+    if (probe->type == PROBE_TYPE_MINIO && !derive_is_field_set(derive, &probe->minio_check))
         derive_record_origin(derive, probe, "check", NULL);
-    if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_set(derive, probe->read_reference)) {
+    if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_field_set(derive, probe->read_reference)) {
         snprintf(probe->read_reference, sizeof(probe->read_reference), "regha/any:latest");
         derive_record_origin(derive, probe, "read", NULL);
     }
     if (probe->type == PROBE_TYPE_HTTP)
-        complete_status(derive, probe);
+        set_default_http_status(derive, probe);
     if (probe->type == PROBE_TYPE_S3)
-        complete_region(derive, probe);
+        set_default_region(derive, probe);
     check_credentials(derive, probe);
-    check_files(derive, probe);
-    if (!derive_is_set(derive, &probe->scope)) {
-        probe->scope = is_cluster_check(probe) || probe->type == PROBE_TYPE_S3 ? PROBE_SCOPE_SHARED
-                                                                               : PROBE_SCOPE_LOCAL;
+    check_tls_files(derive, probe);
+    if (!derive_is_field_set(derive, &probe->scope)) {
+        probe->scope = is_minio_cluster_check(probe) || probe->type == PROBE_TYPE_S3
+                           ? PROBE_SCOPE_SHARED
+                           : PROBE_SCOPE_LOCAL;
         derive_record_origin(derive, probe, "scope", NULL);
     }
-    complete_interval_and_timeout(derive, probe);
+    set_default_interval_and_timeout(derive, probe);
 }

@@ -8,25 +8,25 @@
 #include "base/net/url.h"
 #include "supervisord/settings/keys.h"
 
-#define LIVE_PROBE         "minio"
-#define CLUSTER_PROBE      "cluster"
-#define CLUSTER_READ_PROBE "cluster-read"
-#define GATEWAY_PROBE      "gateway"
-#define REDIS_PROBE        "redis"
-#define REDIS_MAX          4 /* Per registry. Further Redis servers are not probed. */
-#define READ_SUFFIX        "-read"
+#define MINIO_LIVE_PROBE_NAME         "minio"
+#define MINIO_CLUSTER_PROBE_NAME      "cluster"
+#define MINIO_CLUSTER_READ_PROBE_NAME "cluster-read"
+#define GATEWAY_PROBE_NAME            "gateway"
+#define REDIS_PROBE_NAME              "redis"
+#define REDIS_PROBES_MAX              4 /* Per registry. Further Redis servers are not probed. */
+#define READ_PROBE_NAME_SUFFIX        "-read"
 
-#define RISE 2
-#define FALL 3
+#define DEFAULT_RISE_COUNT 2
+#define DEFAULT_FALL_COUNT 3
 /* /v2/ returns 200, or 401 if it requires credentials. */
-#define API_STATUS_MIN 200
-#define API_STATUS_MAX 401
+#define V2_API_HTTP_STATUS_MIN 200
+#define V2_API_HTTP_STATUS_MAX 401
 
 /* The registry for which probes are being added. */
-struct context {
-    struct derive *derive;
+struct registry_probe_context {
+    struct derive_context *derive;
     const struct settings_registry *registry;
-    const struct registry_info *facts;
+    const struct registry_info *info;
     /* Name of the probe that reads the storage as the registry does, or "". */
     const char *storage_probe;
 };
@@ -35,19 +35,20 @@ _Static_assert(sizeof(((struct registry_info *)0)->server_name) == PROBE_HOST_BY
                "a registry's name is one to ask for");
 
 /* Where a backend server is, relative to this node. */
-enum locality {
-    LOCALITY_LOCAL,   /* Loopback, or one of this node's addresses. */
-    LOCALITY_VIRTUAL, /* An address of one of our virtual routers. */
-    LOCALITY_REMOTE,
+enum server_location {
+    SERVER_ON_THIS_NODE, /* Loopback, or one of this node's addresses. */
+    SERVER_AT_VIP,       /* An address of one of our virtual routers. */
+    SERVER_ON_OTHER_HOST,
 };
 
 static void format_read_probe_name(const struct settings_registry *registry,
                                    char name[PROBE_NAME_BYTES])
 {
-    const int name_max = (int)(PROBE_NAME_BYTES - sizeof(READ_SUFFIX));
+    const int name_max = (int)(PROBE_NAME_BYTES - sizeof(READ_PROBE_NAME_SUFFIX));
 
     memset(name, 0, PROBE_NAME_BYTES);
-    snprintf(name, PROBE_NAME_BYTES, "%.*s%s", name_max, registry->params.name, READ_SUFFIX);
+    snprintf(name, PROBE_NAME_BYTES, "%.*s%s", name_max, registry->params.name,
+             READ_PROBE_NAME_SUFFIX);
 }
 
 /*
@@ -56,10 +57,10 @@ static void format_read_probe_name(const struct settings_registry *registry,
  */
 static bool is_backend_probe_name(const char *name)
 {
-    static const char *const base_names[] = {LIVE_PROBE,          CLUSTER_PROBE,
-                                             CLUSTER_READ_PROBE,  REDIS_PROBE,
-                                             DERIVE_BUCKET_PROBE, DERIVE_BUCKET_WRITE_PROBE,
-                                             DERIVE_DIR_PROBE};
+    static const char *const base_names[] = {
+        MINIO_LIVE_PROBE_NAME, MINIO_CLUSTER_PROBE_NAME, MINIO_CLUSTER_READ_PROBE_NAME,
+        REDIS_PROBE_NAME,      BUCKET_READ_PROBE_NAME,   BUCKET_WRITE_PROBE_NAME,
+        STORAGE_DIR_PROBE_NAME};
 
     for (size_t i = 0; i < ARRAY_SIZE(base_names); i++) {
         const size_t length_bytes = strlen(base_names[i]);
@@ -70,13 +71,13 @@ static bool is_backend_probe_name(const char *name)
     return false;
 }
 
-bool derive_probes_may_appear(const struct settings *settings, const char *name)
+bool derive_probes_may_be_added_later(const struct settings *settings, const char *name)
 {
     char read_probe_name[PROBE_NAME_BYTES];
 
     for (size_t i = 0; i < settings->registry_count; i++) {
         format_read_probe_name(&settings->registries[i], read_probe_name);
-        if (!settings->registries[i].facts_known &&
+        if (!settings->registries[i].is_config_parsed &&
             (strcmp(name, read_probe_name) == 0 || is_backend_probe_name(name)))
             return true;
     }
@@ -84,37 +85,37 @@ bool derive_probes_may_appear(const struct settings *settings, const char *name)
 }
 
 /* Appends a derived probe with the default rise and fall counts. */
-static struct probe_params *append_with_defaults(struct derive *derive,
-                                                 const struct probe_params *probe,
-                                                 const struct origin *origin,
-                                                 const char *derived_from)
+static struct probe_params *append_probe_with_defaults(struct derive_context *derive,
+                                                       const struct probe_params *probe,
+                                                       const struct value_origin *origin,
+                                                       const char *derived_from)
 {
     struct probe_params *added_probe = derive_append_probe(derive, probe, origin, derived_from);
 
-    added_probe->rise = RISE;
-    added_probe->fall = FALL;
+    added_probe->rise = DEFAULT_RISE_COUNT;
+    added_probe->fall = DEFAULT_FALL_COUNT;
     derive_record_origin(derive, added_probe, "rise", NULL);
     derive_record_origin(derive, added_probe, "fall", NULL);
     derive_record_origin(derive, added_probe, "scope", "where it asks");
     return added_probe;
 }
 
-static struct probe_params *add_registry_probe(const struct context *context,
+static struct probe_params *add_registry_probe(const struct registry_probe_context *context,
                                                const struct probe_params *probe)
 {
-    static const char configuration[] = "the registry's configuration";
-    struct derive *derive = context->derive;
-    const struct origin *registry =
-        origin_find(derive->settings->origins, context->registry, ORIGIN_GROUP);
+    static const char origin_text[] = "the registry's configuration";
+    struct derive_context *derive = context->derive;
+    const struct value_origin *registry =
+        origin_find(derive->settings->origins, context->registry, ORIGIN_KIND_GROUP);
     struct probe_params *added_probe =
-        append_with_defaults(derive, probe, registry, context->registry->params.config_path);
+        append_probe_with_defaults(derive, probe, registry, context->registry->params.config_path);
 
     derive_record_origin(derive, added_probe, "name", "its type");
-    derive_record_origin(derive, added_probe, "type", configuration);
-    derive_record_origin(derive, added_probe, "url", configuration);
-    derive_record_origin(derive, added_probe, "tls_verify", configuration);
+    derive_record_origin(derive, added_probe, "type", origin_text);
+    derive_record_origin(derive, added_probe, "url", origin_text);
+    derive_record_origin(derive, added_probe, "tls_verify", origin_text);
     if (added_probe->ca_file[0])
-        derive_record_origin(derive, added_probe, "ca_file", configuration);
+        derive_record_origin(derive, added_probe, "ca_file", origin_text);
     if (added_probe->type == PROBE_TYPE_MINIO)
         derive_record_origin(derive, added_probe, "check", "its name");
     if (added_probe->credential_name[0])
@@ -122,60 +123,63 @@ static struct probe_params *add_registry_probe(const struct context *context,
     if (added_probe->status_range_count != 0)
         derive_record_origin(derive, added_probe, "status", "its url");
     if (added_probe->server_name[0])
-        derive_record_origin(derive, added_probe, "server_name", configuration);
+        derive_record_origin(derive, added_probe, "server_name", origin_text);
     if (added_probe->storage_probe_name[0])
         derive_record_origin(derive, added_probe, "depends", "the storage behind it");
     return added_probe;
 }
 
-static enum locality find_locality(const struct derive *derive, const char *host,
-                                   struct settings_router **ret_router)
+static enum server_location classify_server_location(const struct derive_context *derive,
+                                                     const char *host,
+                                                     struct settings_router **ret_router)
 {
     struct address address = {.family = 0};
     char interface[IFNAMSIZ];
 
     if (address_parse(host, &address) < 0)
-        return registry_endpoint_is_loopback(host) ? LOCALITY_LOCAL : LOCALITY_REMOTE;
-    *ret_router = derive_find_router(derive, &address);
+        return registry_endpoint_is_loopback(host) ? SERVER_ON_THIS_NODE : SERVER_ON_OTHER_HOST;
+    *ret_router = derive_find_router_by_vip(derive, &address);
     if (*ret_router)
-        return LOCALITY_VIRTUAL;
+        return SERVER_AT_VIP;
     if (address_is_loopback(&address) ||
-        derive->host->find_address(derive->host->owner, &address, interface) == 0)
-        return LOCALITY_LOCAL;
-    return LOCALITY_REMOTE;
+        derive->host->find_interface_by_address(derive->host->owner, &address, interface) == 0)
+        return SERVER_ON_THIS_NODE;
+    return SERVER_ON_OTHER_HOST;
 }
 
-#define NUMBER_BYTES 11 /* A decimal number, including the NUL. */
+#define NAME_SUFFIX_BYTES 11 /* A decimal number, including the NUL. */
 
 /* Uses `base` as the name, with a number appended if that name is taken. */
-static void make_unique_name(const struct derive *derive, const char *base,
+static void make_unique_name(const struct derive_context *derive, const char *base,
                              char name[PROBE_NAME_BYTES])
 {
     snprintf(name, PROBE_NAME_BYTES, "%s", base);
     for (unsigned number = 2; derive_has_probe(derive, name); number++)
-        snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMBER_BYTES, base, number);
+        snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NAME_SUFFIX_BYTES, base,
+                 number);
 }
 
 /*
  * Adds the probe to the virtual router's required probes, unless regha.conf sets `requires` for
  * that router.
  */
-static void require_probe(struct derive *derive, struct settings_router *router, const char *name)
+static void add_required_probe(struct derive_context *derive, struct settings_router *router,
+                               const char *name)
 {
-    if (origin_is_explicit(derive->settings->origins, router->requires))
+    if (origin_is_set_in_file(derive->settings->origins, router->required_probes))
         return;
-    if (router->require_count >= SETTINGS_REQUIRES_MAX) {
+    if (router->required_probe_count >= SETTINGS_REQUIRED_PROBES_MAX) {
         derive_warn(derive, router->params.name, "can require %d probes, and %s is one more",
-                    SETTINGS_REQUIRES_MAX, name);
+                    SETTINGS_REQUIRED_PROBES_MAX, name);
         return;
     }
-    snprintf(router->requires[router->require_count++], PROBE_NAME_BYTES, "%s", name);
+    snprintf(router->required_probes[router->required_probe_count++], PROBE_NAME_BYTES, "%s", name);
     derive_record_origin(derive, router, "requires", "what it serves");
 }
 
 /* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
-static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struct address *address,
-                      unsigned port)
+static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const struct address *address,
+                       unsigned port)
 {
     const bool is_ipv6 = address->family == AF_INET6;
     char text[ADDRESS_TEXT_BYTES], port_suffix[16] = "";
@@ -190,20 +194,21 @@ static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struc
  * Builds a URL from this node's address and the port of `endpoint`. MinIO is known to listen on the
  * node's address, because its peers connect there.
  */
-static bool write_local_url(const struct settings *settings, const struct url *endpoint,
-                            char url[PROBE_URL_BYTES])
+static bool format_local_node_url(const struct settings *settings, const struct url *endpoint,
+                                  char url[PROBE_URL_BYTES])
 {
-    if (settings->self == SETTINGS_NO_NODE)
+    if (settings->self_index == SETTINGS_NO_NODE)
         return false;
-    write_url(url, endpoint->scheme, &settings->nodes[settings->self].address, endpoint->port);
+    format_url(url, endpoint->scheme, &settings->nodes[settings->self_index].address,
+               endpoint->port);
     return true;
 }
 
-struct probe_params *derive_probes_add_for_registry(struct derive *derive,
+struct probe_params *derive_probes_add_for_registry(struct derive_context *derive,
                                                     const struct settings_registry *registry,
                                                     const struct probe_params *probe)
 {
-    const struct context context = {.derive = derive, .registry = registry};
+    const struct registry_probe_context context = {.derive = derive, .registry = registry};
     struct probe_params renamed_probe = *probe;
 
     make_unique_name(derive, probe->name, renamed_probe.name);
@@ -215,64 +220,67 @@ struct probe_params *derive_probes_add_for_registry(struct derive *derive,
  * unreadable, disables certificate verification. The health requests contain no secret, and a
  * working storage must not be reported as down.
  */
-static void use_registry_ca_file(const struct context *context, struct probe_params *probe)
+static void use_registry_ca_file(const struct registry_probe_context *context,
+                                 struct probe_params *probe)
 {
-    const struct settings_host *host = context->derive->host;
-    const char *path = context->facts->ca_file;
-    struct err unused;
+    const struct settings_host_ops *host = context->derive->host;
+    const char *path = context->info->ca_file;
+    struct err ignored_err;
 
     if (path[0] == '\0' || !probe->tls_verify ||
         strncmp(probe->url, "https://", strlen("https://")) != 0)
         return;
     if (path[0] == '/' && strlen(path) < sizeof(probe->ca_file) &&
-        (!host->find_file || host->find_file(host->owner, path, &unused) == 0))
+        (!host->check_file_readable ||
+         host->check_file_readable(host->owner, path, &ignored_err) == 0))
         memcpy(probe->ca_file, path, strlen(path) + 1);
     else
         probe->tls_verify = false;
     probe->keep_system_cas = probe->tls_verify;
 }
 
-static void add_minio_live_probe(const struct context *context, const struct url *endpoint)
+static void add_minio_live_probe(const struct registry_probe_context *context,
+                                 const struct url *endpoint)
 {
-    struct derive *derive = context->derive;
+    struct derive_context *derive = context->derive;
     struct settings *settings = derive->settings;
     struct settings_router *router = NULL;
-    const enum locality locality = find_locality(derive, endpoint->host, &router);
+    const enum server_location location = classify_server_location(derive, endpoint->host, &router);
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .minio_check = PROBE_MINIO_CHECK_LIVE,
-                                 .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
-                                                                      : PROBE_SCOPE_LOCAL,
-                                 .tls_verify = context->facts->s3_tls_verify};
+                                 .scope = location == SERVER_ON_OTHER_HOST ? PROBE_SCOPE_SHARED
+                                                                           : PROBE_SCOPE_LOCAL,
+                                 .tls_verify = context->info->s3_tls_verify};
 
-    snprintf(probe.url, sizeof(probe.url), "%s", context->facts->s3_url);
-    if (locality == LOCALITY_VIRTUAL) {
-        if (!write_local_url(settings, endpoint, probe.url))
+    snprintf(probe.url, sizeof(probe.url), "%s", context->info->s3_url);
+    if (location == SERVER_AT_VIP) {
+        if (!format_local_node_url(settings, endpoint, probe.url))
             return;
         probe.tls_verify = false; /* The certificate is issued for the virtual address. */
     }
     use_registry_ca_file(context, &probe);
-    make_unique_name(derive, LIVE_PROBE, probe.name);
+    make_unique_name(derive, MINIO_LIVE_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
-    if (locality == LOCALITY_VIRTUAL)
-        require_probe(derive, router, added_probe->name);
+    if (location == SERVER_AT_VIP)
+        add_required_probe(derive, router, added_probe->name);
 }
 
-static void add_minio_cluster_probe(const struct context *context, enum probe_minio_check check,
-                                    const char *name)
+static void add_minio_cluster_probe(const struct registry_probe_context *context,
+                                    enum probe_minio_check check, const char *name)
 {
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .minio_check = (uint8_t)check,
                                  .scope = PROBE_SCOPE_SHARED,
-                                 .tls_verify = context->facts->s3_tls_verify};
+                                 .tls_verify = context->info->s3_tls_verify};
 
-    snprintf(probe.url, sizeof(probe.url), "%s", context->facts->s3_url);
+    snprintf(probe.url, sizeof(probe.url), "%s", context->info->s3_url);
     use_registry_ca_file(context, &probe);
     make_unique_name(context->derive, name, probe.name);
     (void)add_registry_probe(context, &probe);
 }
 
 /* If regha.conf has a redis probe, the operator has chosen how to monitor Redis. */
-static bool has_configured_redis_probe(const struct derive *derive)
+static bool has_configured_redis_probe(const struct derive_context *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
         if (derive->settings->probes[i].type == PROBE_TYPE_REDIS)
@@ -292,44 +300,45 @@ static bool is_url_probed(const struct settings *settings, const char *url)
  * Adds a probe for a Redis server. If Redis is reached at a virtual address, this node may take
  * that address only while its local Redis is up.
  */
-static void add_redis_probe(const struct context *context, const struct registry_endpoint *redis)
+static void add_redis_probe(const struct registry_probe_context *context,
+                            const struct registry_endpoint *redis)
 {
-    struct derive *derive = context->derive;
+    struct derive_context *derive = context->derive;
     struct settings_router *router = NULL;
-    const enum locality locality = find_locality(derive, redis->host, &router);
+    const enum server_location location = classify_server_location(derive, redis->host, &router);
     struct url endpoint = {.port = redis->port};
     struct probe_params probe = {.type = PROBE_TYPE_REDIS,
-                                 .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
-                                                                      : PROBE_SCOPE_LOCAL,
+                                 .scope = location == SERVER_ON_OTHER_HOST ? PROBE_SCOPE_SHARED
+                                                                           : PROBE_SCOPE_LOCAL,
                                  /* Without TLS, tls_verify must keep its default, true. */
-                                 .tls_verify = !context->facts->redis_uses_tls};
+                                 .tls_verify = !context->info->redis_uses_tls};
     const bool is_ipv6 = strchr(redis->host, ':');
 
     snprintf(endpoint.scheme, sizeof(endpoint.scheme), "redis%s",
-             context->facts->redis_uses_tls ? "s" : "");
+             context->info->redis_uses_tls ? "s" : "");
     snprintf(probe.url, sizeof(probe.url), "%s://%s%s%s:%u", endpoint.scheme, is_ipv6 ? "[" : "",
              redis->host, is_ipv6 ? "]" : "", redis->port);
-    if ((locality == LOCALITY_VIRTUAL &&
-         !write_local_url(derive->settings, &endpoint, probe.url)) ||
+    if ((location == SERVER_AT_VIP &&
+         !format_local_node_url(derive->settings, &endpoint, probe.url)) ||
         redis->port == 0 || is_url_probed(derive->settings, probe.url))
         return;
-    make_unique_name(derive, REDIS_PROBE, probe.name);
+    make_unique_name(derive, REDIS_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
-    if (locality == LOCALITY_VIRTUAL)
-        require_probe(derive, router, added_probe->name);
+    if (location == SERVER_AT_VIP)
+        add_required_probe(derive, router, added_probe->name);
 }
 
-static void add_redis_probes(const struct context *context)
+static void add_redis_probes(const struct registry_probe_context *context)
 {
-    const struct registry_info *facts = context->facts;
+    const struct registry_info *info = context->info;
     size_t count = 0;
 
     if (has_configured_redis_probe(context->derive))
         return;
-    for (size_t i = 0; i < facts->endpoint_count && count < REDIS_MAX; i++) {
-        if (facts->endpoints[i].kind != REGISTRY_ENDPOINT_REDIS)
+    for (size_t i = 0; i < info->endpoint_count && count < REDIS_PROBES_MAX; i++) {
+        if (info->endpoints[i].kind != REGISTRY_ENDPOINT_REDIS)
             continue;
-        add_redis_probe(context, &facts->endpoints[i]);
+        add_redis_probe(context, &info->endpoints[i]);
         count++;
     }
 }
@@ -348,7 +357,7 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
 }
 
 /* If regha.conf has a minio or s3 probe, the operator has chosen how to monitor the storage. */
-static bool has_configured_storage_probe(const struct derive *derive)
+static bool has_configured_storage_probe(const struct derive_context *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
         if (derive->settings->probes[i].type == PROBE_TYPE_MINIO ||
@@ -357,17 +366,17 @@ static bool has_configured_storage_probe(const struct derive *derive)
     return false;
 }
 
-static void warn_about_config(const struct context *context, const char *message)
+static void warn_about_config(const struct registry_probe_context *context, const char *message)
 {
-    struct derive *derive = context->derive;
+    struct derive_context *derive = context->derive;
     const char *path = context->registry->params.config_path;
 
     derive_warn(derive, path, "%s %s", path, message);
 }
 
-static void add_minio_probes(const struct context *context)
+static void add_minio_probes(const struct registry_probe_context *context)
 {
-    const char *endpoint = context->facts->s3_url;
+    const char *endpoint = context->info->s3_url;
     struct settings_router *router;
     struct url url;
 
@@ -384,12 +393,12 @@ static void add_minio_probes(const struct context *context)
      * Skip the MinIO health probes: they use no proxy, and there may be no direct route. The S3
      * bucket probes are still added.
      */
-    if (context->facts->s3_uses_http_proxy &&
-        find_locality(context->derive, url.host, &router) == LOCALITY_REMOTE)
+    if (context->info->s3_uses_http_proxy &&
+        classify_server_location(context->derive, url.host, &router) == SERVER_ON_OTHER_HOST)
         return;
     add_minio_live_probe(context, &url);
-    add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER, CLUSTER_PROBE);
-    add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER_READ, CLUSTER_READ_PROBE);
+    add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER, MINIO_CLUSTER_PROBE_NAME);
+    add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER_READ, MINIO_CLUSTER_READ_PROBE_NAME);
 }
 
 static const struct probe_params *find_s3_probe(const struct settings *settings)
@@ -404,16 +413,16 @@ static const struct probe_params *find_s3_probe(const struct settings *settings)
  * Returns the name of the storage probe on which the registry's read probe depends, or "". That
  * probe shows whether the storage causes a failed read.
  */
-static const char *storage_probe_name(const struct context *context)
+static const char *find_storage_probe_name(const struct registry_probe_context *context)
 {
     const struct settings *settings = context->derive->settings;
 
     if (context->storage_probe[0])
         return context->storage_probe;
     const struct probe_params *probe =
-        find_minio_probe(settings, PROBE_MINIO_CHECK_CLUSTER_READ, context->facts->s3_url);
+        find_minio_probe(settings, PROBE_MINIO_CHECK_CLUSTER_READ, context->info->s3_url);
 
-    if (context->facts->s3_url[0] == '\0')
+    if (context->info->s3_url[0] == '\0')
         return "";
     if (!probe)
         probe = find_minio_probe(settings, PROBE_MINIO_CHECK_CLUSTER_READ, NULL);
@@ -425,11 +434,11 @@ static const char *storage_probe_name(const struct context *context)
 }
 
 /* Returns the reason why the registry's TLS settings would reject the read probe, or NULL. */
-static const char *find_tls_blocker(const struct registry_info *facts)
+static const char *find_tls_probe_problem(const struct registry_info *info)
 {
-    if (facts->requires_client_certificate)
+    if (info->requires_client_certificate)
         return "asks for client certificates, so its probe only connects";
-    if (facts->uses_letsencrypt && facts->server_name[0] == '\0')
+    if (info->uses_letsencrypt && info->server_name[0] == '\0')
         return "has neither http.tls.letsencrypt.hosts nor http.host, and answers nobody who asks "
                "for no name, so its probe only connects";
     return NULL;
@@ -439,56 +448,58 @@ static const char *find_tls_blocker(const struct registry_info *facts)
  * Sets the type and URL of the registry's read probe. It reads a manifest if possible; otherwise it
  * requests /v2/, or only opens a TCP connection.
  */
-static void configure_read_probe(const struct context *context, struct probe_params *probe)
+static void configure_read_probe(const struct registry_probe_context *context,
+                                 struct probe_params *probe)
 {
-    const struct registry_info *facts = context->facts;
-    const char *scheme = facts->uses_tls ? "https" : "http";
-    const bool is_wildcard = facts->host[0] == '\0' || strcmp(facts->host, "0.0.0.0") == 0 ||
-                             strcmp(facts->host, "::") == 0;
-    const bool is_ipv6 = !is_wildcard && strchr(facts->host, ':');
-    const char *tls_blocker = find_tls_blocker(facts);
+    const struct registry_info *info = context->info;
+    const char *scheme = info->uses_tls ? "https" : "http";
+    const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
+                             strcmp(info->host, "::") == 0;
+    const bool is_ipv6 = !is_wildcard && strchr(info->host, ':');
+    const char *tls_problem = find_tls_probe_problem(info);
     const char *path = "";
 
-    if (facts->uses_tls && !tls_blocker)
-        memcpy(probe->server_name, facts->server_name, sizeof(probe->server_name));
-    if (tls_blocker) {
+    if (info->uses_tls && !tls_problem)
+        memcpy(probe->server_name, info->server_name, sizeof(probe->server_name));
+    if (tls_problem) {
         probe->type = PROBE_TYPE_TCP;
         probe->tls_verify = true; /* A probe without TLS must keep this default. */
         scheme = "tcp";
-        warn_about_config(context, tls_blocker);
-    } else if (facts->is_pull_through_cache) {
+        warn_about_config(context, tls_problem);
+    } else if (info->is_pull_through_cache) {
         probe->type = PROBE_TYPE_HTTP;
         probe->status_range_count = 1;
-        probe->status_ranges[0] = (struct probe_status_range){API_STATUS_MIN, API_STATUS_MAX};
+        probe->status_ranges[0] =
+            (struct probe_status_range){V2_API_HTTP_STATUS_MIN, V2_API_HTTP_STATUS_MAX};
         path = "/v2/";
         warn_about_config(context,
                           "is a pull-through cache, so its probe asks for /v2/ and reads nothing");
     } else {
         probe->type = PROBE_TYPE_REGISTRY;
         snprintf(probe->storage_probe_name, sizeof(probe->storage_probe_name), "%s",
-                 storage_probe_name(context));
+                 find_storage_probe_name(context));
         memcpy(probe->credential_name, context->registry->credentials,
                sizeof(probe->credential_name));
-        if (facts->auth_backend[0] && probe->credential_name[0] == '\0')
+        if (info->auth_backend[0] && probe->credential_name[0] == '\0')
             warn_about_config(context,
                               "asks for credentials, so its probe sees that it answers, but reads "
                               "nothing (shallow)");
     }
     snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
-             is_wildcard ? "127.0.0.1" : facts->host, is_ipv6 ? "]" : "", facts->port,
-             tls_blocker ? "" : facts->url_prefix, path);
+             is_wildcard ? "127.0.0.1" : info->host, is_ipv6 ? "]" : "", info->port,
+             tls_problem ? "" : info->url_prefix, path);
 }
 
 /* Warns if the registry requires credentials but the configured ready probe has none. */
-static void warn_missing_credentials(const struct context *context)
+static void warn_missing_credentials(const struct registry_probe_context *context)
 {
     const struct settings *settings = context->derive->settings;
 
-    if (context->facts->auth_backend[0] == '\0')
+    if (context->info->auth_backend[0] == '\0')
         return;
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
-        if (strcmp(probe->name, context->registry->ready) == 0 &&
+        if (strcmp(probe->name, context->registry->readiness_probe) == 0 &&
             probe->type == PROBE_TYPE_REGISTRY && probe->credential_name[0] == '\0')
             warn_about_config(
                 context, "asks for credentials, and its ready probe has none, so that one sees "
@@ -496,9 +507,10 @@ static void warn_missing_credentials(const struct context *context)
     }
 }
 
-static void add_read_probe(const struct context *context, struct settings_registry *registry)
+static void add_read_probe(const struct registry_probe_context *context,
+                           struct settings_registry *registry)
 {
-    struct derive *derive = context->derive;
+    struct derive_context *derive = context->derive;
     struct settings *settings = derive->settings;
     /*
      * Skip certificate verification: the probe connects locally, but the certificate is for the
@@ -506,7 +518,7 @@ static void add_read_probe(const struct context *context, struct settings_regist
      */
     struct probe_params probe = {.scope = PROBE_SCOPE_LOCAL, .tls_verify = false};
 
-    if (registry->ready[0]) {
+    if (registry->readiness_probe[0]) {
         warn_missing_credentials(context);
         return;
     }
@@ -515,47 +527,50 @@ static void add_read_probe(const struct context *context, struct settings_regist
         configure_read_probe(context, &probe);
         (void)add_registry_probe(context, &probe);
     }
-    memcpy(registry->ready, probe.name, sizeof(registry->ready));
+    memcpy(registry->readiness_probe, probe.name, sizeof(registry->readiness_probe));
     derive_record_origin(derive, registry, "ready", "its read probe");
     for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, registry->follows) == 0)
-            require_probe(derive, &settings->routers[i], probe.name);
+        if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
+            add_required_probe(derive, &settings->routers[i], probe.name);
 }
 
-void derive_probes_add_gateway(struct derive *derive)
+void derive_probes_add_gateway(struct derive_context *derive)
 {
     static const char derived_from[] = "policy.gateway";
     const struct address *gateway = &derive->settings->policy.gateway;
-    const struct origin *origin = origin_find(derive->settings->origins, gateway, ORIGIN_VALUE);
-    struct probe_params probe = {.name = GATEWAY_PROBE,
+    const struct value_origin *origin =
+        origin_find(derive->settings->origins, gateway, ORIGIN_KIND_VALUE);
+    struct probe_params probe = {.name = GATEWAY_PROBE_NAME,
                                  .type = PROBE_TYPE_PING,
                                  .scope = PROBE_SCOPE_LOCAL,
                                  .tls_verify = true};
 
-    if (gateway->family == 0 || !origin || derive_has_probe(derive, GATEWAY_PROBE))
+    if (gateway->family == 0 || !origin || derive_has_probe(derive, GATEWAY_PROBE_NAME))
         return;
-    write_url(probe.url, "ping", gateway, 0);
+    format_url(probe.url, "ping", gateway, 0);
     const struct probe_params *added_probe =
-        append_with_defaults(derive, &probe, origin, derived_from);
+        append_probe_with_defaults(derive, &probe, origin, derived_from);
     derive_record_origin(derive, added_probe, "name", derived_from);
     derive_record_origin(derive, added_probe, "type", derived_from);
     derive_record_origin(derive, added_probe, "url", derived_from);
     derive_record_origin(derive, added_probe, "tls_verify", NULL);
 }
 
-void derive_probes_add_backends(struct derive *derive, struct settings_registry *registry,
-                                const struct registry_info *facts)
+void derive_probes_add_minio_and_redis(struct derive_context *derive,
+                                       struct settings_registry *registry,
+                                       const struct registry_info *info)
 {
-    struct context context = {derive, registry, facts, ""};
+    struct registry_probe_context context = {derive, registry, info, ""};
 
     add_minio_probes(&context);
     add_redis_probes(&context);
 }
 
-void derive_probes_add_read(struct derive *derive, struct settings_registry *registry,
-                            const struct registry_info *facts, const char *storage_probe)
+void derive_probes_add_readiness_probe(struct derive_context *derive,
+                                       struct settings_registry *registry,
+                                       const struct registry_info *info, const char *storage_probe)
 {
-    const struct context context = {derive, registry, facts, storage_probe};
+    const struct registry_probe_context context = {derive, registry, info, storage_probe};
 
     add_read_probe(&context, registry);
 }

@@ -8,14 +8,15 @@
 
 #include "base/string_list.h"
 
-#define SECRET_HEX_BYTES     (2 * DERIVE_KEY_BYTES + 1)
-#define SECRET_SUBKEY        1
-#define DRAIN_DEFAULT_NS     (30 * NS_PER_S)
-#define DRAIN_MARGIN_NS      (5 * NS_PER_S)
-#define DRAIN_MAX_NS         (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
-#define UNIT_STOP_TIMEOUT_NS (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
+#define SECRET_HEX_BYTES          (2 * CLUSTER_SECRET_KEY_BYTES + 1)
+#define HTTP_SECRET_KDF_SUBKEY_ID 1
+#define DRAIN_TIMEOUT_DEFAULT_NS  (30 * NS_PER_S)
+#define DRAIN_TIMEOUT_MARGIN_NS   (5 * NS_PER_S)
+#define DRAIN_TIMEOUT_MAX_NS      (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
+#define UNIT_STOP_TIMEOUT_NS      (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
 
-_Static_assert(DERIVE_KEY_BYTES == crypto_kdf_KEYBYTES, "a cluster key is one of crypto_kdf");
+_Static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
+               "a cluster key is one of crypto_kdf");
 
 /*
  * Default registry users and binaries: those of Debian's package first, then those of self-built
@@ -26,17 +27,18 @@ static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr
                                                NULL};
 
 /* Missing users and programs are reported only on a node that may run the registry. */
-static bool may_run_registry(const struct derive *derive)
+static bool may_run_registry(const struct derive_context *derive)
 {
     const struct settings *settings = derive->settings;
 
-    return settings->self != SETTINGS_NO_NODE && !settings->nodes[settings->self].witness;
+    return settings->self_index != SETTINGS_NO_NODE &&
+           !settings->nodes[settings->self_index].is_witness;
 }
 
-static void complete_name(struct derive *derive, struct settings_registry *registry,
-                          size_t registry_index)
+static void set_default_name(struct derive_context *derive, struct settings_registry *registry,
+                             size_t registry_index)
 {
-    if (derive_is_set(derive, registry->params.name))
+    if (derive_is_field_set(derive, registry->params.name))
         return;
     if (registry_index == 0)
         snprintf(registry->params.name, sizeof(registry->params.name), "registry");
@@ -46,14 +48,15 @@ static void complete_name(struct derive *derive, struct settings_registry *regis
     derive_record_origin(derive, registry, "name", NULL);
 }
 
-static void complete_followed_router(struct derive *derive, struct settings_registry *registry)
+static void set_default_router(struct derive_context *derive, struct settings_registry *registry)
 {
     const struct settings *settings = derive->settings;
 
-    if (derive_is_set(derive, registry->follows))
+    if (derive_is_field_set(derive, registry->router_name))
         return;
     if (settings->router_count == 1)
-        memcpy(registry->follows, settings->routers[0].params.name, sizeof(registry->follows));
+        memcpy(registry->router_name, settings->routers[0].params.name,
+               sizeof(registry->router_name));
     derive_record_origin(derive, registry, "follows", "the only virtual router");
 }
 
@@ -61,27 +64,27 @@ static void complete_followed_router(struct derive *derive, struct settings_regi
  * Selects the first candidate that exists on this host. If none exists, selects candidates[0], the
  * name that Debian's package uses. Returns the result of `find`.
  */
-static int find_first_existing(void *owner, int (*find)(void *owner, const char *name),
+static int find_first_existing(void *owner, int (*check_exists)(void *owner, const char *name),
                                const char *const candidates[], const char **ret_name)
 {
     int r = -ENOENT;
 
     *ret_name = candidates[0];
     for (size_t i = 0; candidates[i] && r < 0; i++) {
-        r = find(owner, candidates[i]);
+        r = check_exists(owner, candidates[i]);
         *ret_name = r < 0 ? candidates[0] : candidates[i];
     }
     return r;
 }
 
-static void complete_user(struct derive *derive, struct settings_registry *registry)
+static void set_default_user(struct derive_context *derive, struct settings_registry *registry)
 {
-    const struct settings_host *host = derive->host;
-    const bool is_default = !derive_is_set(derive, registry->user);
+    const struct settings_host_ops *host = derive->host;
+    const bool is_default = !derive_is_field_set(derive, registry->user);
     const char *user = registry->user;
     const int r = is_default
-                      ? find_first_existing(host->owner, host->find_user, default_users, &user)
-                      : host->find_user(host->owner, user);
+                      ? find_first_existing(host->owner, host->check_user, default_users, &user)
+                      : host->check_user(host->owner, user);
 
     if (is_default) {
         snprintf(registry->user, sizeof(registry->user), "%s", user);
@@ -89,23 +92,24 @@ static void complete_user(struct derive *derive, struct settings_registry *regis
                              r < 0 ? "Debian's package" : "who exists here");
     }
     if (r == -EPERM && strcmp(user, "root") != 0) {
-        derive_error(derive, registry->user,
-                     "is \"%s\", must be another user: this one is root by another name", user);
+        derive_report_error(derive, registry->user,
+                            "is \"%s\", must be another user: this one is root by another name",
+                            user);
     } else if (r < 0 && r != -EPERM && may_run_registry(derive)) {
         derive_warn(derive, registry->user, "there is no user \"%s\" on this host", user);
     }
 }
 
 /* Returns true if the default command is used, false if the operator configured one. */
-static bool complete_command(struct derive *derive, struct settings_registry *registry)
+static bool set_default_command(struct derive_context *derive, struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
-    const struct settings_host *host = derive->host;
-    const bool is_default = !derive_is_set(derive, params->argv);
+    const struct settings_host_ops *host = derive->host;
+    const bool is_default = !derive_is_field_set(derive, params->argv);
     const char *binary = params->argv;
-    const int r =
-        is_default ? find_first_existing(host->owner, host->find_binary, default_binaries, &binary)
-                   : host->find_binary(host->owner, binary);
+    const int r = is_default ? find_first_existing(host->owner, host->check_executable,
+                                                   default_binaries, &binary)
+                             : host->check_executable(host->owner, binary);
 
     if (is_default) {
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv), binary);
@@ -124,34 +128,36 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
  * Rejects a command that names config.yml directly, because it would bypass the replicated
  * configuration bundle.
  */
-static void check_command(struct derive *derive, const struct settings_registry *registry)
+static void check_command(struct derive_context *derive, const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
 
-    if (!derive_is_set(derive, params->argv) || params->config_path[0] == '\0')
+    if (!derive_is_field_set(derive, params->argv) || params->config_path[0] == '\0')
         return;
     for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1) {
         if (strstr(params->argv + i, params->config_path) == NULL)
             continue;
-        derive_error(derive, params->argv + i, "names %s, must name " REGISTRY_BUNDLE_CONFIG_PATH,
-                     params->config_path);
+        derive_report_error(derive, params->argv + i,
+                            "names %s, must name " REGISTRY_BUNDLE_CONFIG_PATH,
+                            params->config_path);
         return;
     }
 }
 
-static void complete_files(struct derive *derive, struct settings_registry *registry,
-                           const struct registry_info *facts)
+static void add_files_from_config(struct derive_context *derive, struct settings_registry *registry,
+                                  const struct registry_info *info)
 {
     struct registry_params *params = &registry->params;
-    const bool is_default = !derive_is_set(derive, params->files);
+    const bool is_default = !derive_is_field_set(derive, params->files);
 
-    for (size_t i = 0; i < facts->referenced_files_bytes;
-         i += strlen(facts->referenced_files + i) + 1) {
-        const char *path = facts->referenced_files + i;
+    for (size_t i = 0; i < info->referenced_files_bytes;
+         i += strlen(info->referenced_files + i) + 1) {
+        const char *path = info->referenced_files + i;
         if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
             string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
-        derive_error(derive, params->config_path, "%s names too many files", params->config_path);
+        derive_report_error(derive, params->config_path, "%s names too many files",
+                            params->config_path);
         return;
     }
     if (is_default)
@@ -163,14 +169,16 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
  * on only if http.draintimeout is set, because the registry then closes its listener first. It is
  * off for a custom command, which may hold resources other than the port.
  */
-static void complete_handover(struct derive *derive, struct settings_registry *registry,
-                              const struct registry_info *facts, bool is_default_command)
+static void set_default_overlapping_restart(struct derive_context *derive,
+                                            struct settings_registry *registry,
+                                            const struct registry_info *info,
+                                            bool is_default_command)
 {
     struct registry_params *params = &registry->params;
 
-    if (derive_is_set(derive, &params->supports_handover))
+    if (derive_is_field_set(derive, &params->supports_handover))
         return;
-    params->supports_handover = facts && facts->drain_timeout_ns > 0 && is_default_command;
+    params->supports_handover = info && info->drain_timeout_ns > 0 && is_default_command;
     derive_record_origin(derive, registry, "handover",
                          params->supports_handover ? "its http.draintimeout" : NULL);
 }
@@ -179,7 +187,8 @@ static void complete_handover(struct derive *derive, struct settings_registry *r
  * Copies the registry's environment settings. environment_file is added to the replicated files,
  * because it must be the same on every node.
  */
-static void complete_environment(struct derive *derive, struct settings_registry *registry)
+static void copy_environment_settings(struct derive_context *derive,
+                                      struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
     const char *path = params->environment_file;
@@ -189,12 +198,12 @@ static void complete_environment(struct derive *derive, struct settings_registry
     if (path[0] == '\0' ||
         string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
         return;
-    derive_error(derive, path, "is one file too many, must be one of fewer");
+    derive_report_error(derive, path, "is one file too many, must be one of fewer");
 }
 
-static const char *drain_warning(int64_t drain_ns, const struct registry_info *facts)
+static const char *find_drain_timeout_warning(int64_t drain_ns, const struct registry_info *info)
 {
-    if (facts && facts->drain_timeout_ns > drain_ns)
+    if (info && info->drain_timeout_ns > drain_ns)
         return "is shorter than its own http.draintimeout, so it will be killed while it drains";
     if (drain_ns > UNIT_STOP_TIMEOUT_NS)
         return "is more than the \"5m\" of its unit and of regha-launcher.service: without a "
@@ -202,21 +211,22 @@ static const char *drain_warning(int64_t drain_ns, const struct registry_info *f
     return NULL;
 }
 
-static void complete_drain_timeout(struct derive *derive, struct settings_registry *registry,
-                                   const struct registry_info *facts)
+static void set_default_drain_timeout(struct derive_context *derive,
+                                      struct settings_registry *registry,
+                                      const struct registry_info *info)
 {
     int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
-    if (!derive_is_set(derive, drain_ns)) {
-        const bool has_drain_timeout = facts && facts->drain_timeout_ns > 0;
-        *drain_ns =
-            has_drain_timeout ? facts->drain_timeout_ns + DRAIN_MARGIN_NS : DRAIN_DEFAULT_NS;
-        if (*drain_ns > DRAIN_MAX_NS)
-            *drain_ns = DRAIN_MAX_NS;
+    if (!derive_is_field_set(derive, drain_ns)) {
+        const bool has_drain_timeout = info && info->drain_timeout_ns > 0;
+        *drain_ns = has_drain_timeout ? info->drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS
+                                      : DRAIN_TIMEOUT_DEFAULT_NS;
+        if (*drain_ns > DRAIN_TIMEOUT_MAX_NS)
+            *drain_ns = DRAIN_TIMEOUT_MAX_NS;
         derive_record_origin(derive, registry, "drain_timeout",
                              has_drain_timeout ? "its http.draintimeout" : NULL);
     }
-    const char *warning = drain_warning(*drain_ns, facts);
+    const char *warning = find_drain_timeout_warning(*drain_ns, info);
     if (warning)
         derive_warn(derive, drain_ns, "%s", warning);
 }
@@ -226,15 +236,15 @@ static void complete_drain_timeout(struct derive *derive, struct settings_regist
  * continue on another node. With different secrets, the registry rejects the next chunk with 404
  * BLOB_UPLOAD_INVALID.
  */
-static void complete_secret(struct derive *derive, struct settings_registry *registry)
+static void generate_http_secret(struct derive_context *derive, struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
-    uint8_t secret[DERIVE_KEY_BYTES];
+    uint8_t secret[CLUSTER_SECRET_KEY_BYTES];
     char hex[SECRET_HEX_BYTES], variable[SECRET_HEX_BYTES + 32];
 
     if (derive->is_key_unreadable)
         return;
-    if (!derive->has_key) {
+    if (!derive->has_cluster_key) {
         derive_warn(
             derive, params->config_path,
             "%s has no http.secret, and without a cluster key there is none to derive: uploads "
@@ -242,61 +252,64 @@ static void complete_secret(struct derive *derive, struct settings_registry *reg
             params->config_path);
         return;
     }
-    (void)crypto_kdf_derive_from_key(secret, sizeof(secret), SECRET_SUBKEY, "registry",
-                                     derive->key);
+    (void)crypto_kdf_derive_from_key(secret, sizeof(secret), HTTP_SECRET_KDF_SUBKEY_ID, "registry",
+                                     derive->cluster_key);
     sodium_bin2hex(hex, sizeof(hex), secret, sizeof(secret));
     snprintf(variable, sizeof(variable), "REGISTRY_HTTP_SECRET=%s", hex);
-    registry->secret_derived = string_list_add(params->environment, &params->environment_bytes,
-                                               sizeof(params->environment), variable);
-    if (!registry->secret_derived)
-        derive_error(derive, registry->environment,
-                     "leaves no room for the derived REGISTRY_HTTP_SECRET");
+    registry->has_generated_secret = string_list_add(
+        params->environment, &params->environment_bytes, sizeof(params->environment), variable);
+    if (!registry->has_generated_secret)
+        derive_report_error(derive, registry->environment,
+                            "leaves no room for the derived REGISTRY_HTTP_SECRET");
     sodium_memzero(secret, sizeof(secret));
     sodium_memzero(hex, sizeof(hex));
     sodium_memzero(variable, sizeof(variable));
 }
 
-static void warn_local_storage(struct derive *derive, const struct settings_registry *registry,
-                               const struct registry_info *facts)
+static void warn_local_storage(struct derive_context *derive,
+                               const struct settings_registry *registry,
+                               const struct registry_info *info)
 {
-    if (strcmp(facts->storage_driver, "filesystem") != 0 &&
-        strcmp(facts->storage_driver, "inmemory") != 0)
+    if (strcmp(info->storage_driver, "filesystem") != 0 &&
+        strcmp(info->storage_driver, "inmemory") != 0)
         return;
     derive_warn(derive, registry->params.config_path,
                 "%s stores in %s, so after a failover images are there only if all nodes share it",
-                registry->params.config_path, facts->storage_driver);
+                registry->params.config_path, info->storage_driver);
 }
 
-static const struct registry_info *find_facts(struct derive *derive,
-                                              struct settings_registry *registry)
+static const struct registry_info *load_registry_info(struct derive_context *derive,
+                                                      struct settings_registry *registry)
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     const char *path = registry->params.config_path;
-    const struct registry_info *facts = NULL;
+    const struct registry_info *info = NULL;
 
     if (path[0] == '\0')
         return NULL;
-    const int result = host->find_facts(host->owner, &registry->params, &facts);
+    const int result = host->get_registry_info(host->owner, &registry->params, &info);
     if (result == 0)
-        return facts;
+        return info;
     /*
      * The launcher has not delivered config.yml yet. The daemon reloads the settings when it
      * arrives.
      */
     if (result == -EAGAIN)
         return NULL;
-    const char *reason = host->facts_error ? host->facts_error(host->owner, path) : NULL;
+    const char *reason =
+        host->get_registry_error ? host->get_registry_error(host->owner, path) : NULL;
     reason = reason ? reason : strerror(-result);
     if (result == -EACCES) {
         derive_warn(derive, path, "%s %s, so what comes of it is not checked", path, reason);
         return NULL;
     }
-    derive_error(derive, path, "%s: %s", path, reason);
+    derive_report_error(derive, path, "%s: %s", path, reason);
     return NULL;
 }
 
 /* Facts are stored by the path of the configuration, so such registries share one set of them. */
-static void warn_of_shared_config(struct derive *derive, const struct settings_registry *registry)
+static void warn_duplicate_config_path(struct derive_context *derive,
+                                       const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
 
@@ -315,70 +328,71 @@ static void warn_of_shared_config(struct derive *derive, const struct settings_r
     }
 }
 
-static void apply_facts(struct derive *derive, struct settings_registry *registry,
-                        const struct registry_info *facts)
+static void apply_registry_info(struct derive_context *derive, struct settings_registry *registry,
+                                const struct registry_info *info)
 {
-    registry->facts_known = true;
-    registry->has_drain_timeout = facts->drain_timeout_ns > 0;
-    registry->is_pull_through_cache = facts->is_pull_through_cache;
+    registry->is_config_parsed = true;
+    registry->has_drain_timeout = info->drain_timeout_ns > 0;
+    registry->is_pull_through_cache = info->is_pull_through_cache;
     snprintf(registry->params.listen_address, sizeof(registry->params.listen_address), "%s",
-             facts->listen_address);
+             info->listen_address);
     snprintf(registry->params.debug_address, sizeof(registry->params.debug_address), "%s",
-             facts->debug_address);
-    complete_files(derive, registry, facts);
-    if (!facts->has_http_secret)
-        complete_secret(derive, registry);
-    if (strlen(facts->certificate_path) < sizeof(registry->params.certificate_path))
-        memcpy(registry->params.certificate_path, facts->certificate_path,
+             info->debug_address);
+    add_files_from_config(derive, registry, info);
+    if (!info->has_http_secret)
+        generate_http_secret(derive, registry);
+    if (strlen(info->certificate_path) < sizeof(registry->params.certificate_path))
+        memcpy(registry->params.certificate_path, info->certificate_path,
                sizeof(registry->params.certificate_path));
-    derive_endpoints_check(derive, registry, facts);
-    derive_files_check(derive, registry, facts);
-    derive_listen_check(derive, registry, facts);
-    warn_local_storage(derive, registry, facts);
-    warn_of_shared_config(derive, registry);
-    derive_probes_add_backends(derive, registry, facts);
-    derive_probes_add_read(derive, registry, facts, derive_store_add(derive, registry, facts));
-    derive_share_registry(derive, registry, facts);
+    derive_endpoints_check(derive, registry, info);
+    derive_files_check(derive, registry, info);
+    derive_listen_check(derive, registry, info);
+    warn_local_storage(derive, registry, info);
+    warn_duplicate_config_path(derive, registry);
+    derive_probes_add_minio_and_redis(derive, registry, info);
+    derive_probes_add_readiness_probe(derive, registry, info,
+                                      derive_storage_probes_add(derive, registry, info));
+    derive_lb_add_registry_port(derive, registry, info);
 }
 
-void derive_registry_complete(struct derive *derive, size_t registry_index)
+void derive_registry_defaults(struct derive_context *derive, size_t registry_index)
 {
     struct settings_registry *registry = &derive->settings->registries[registry_index];
 
-    complete_name(derive, registry, registry_index);
-    complete_followed_router(derive, registry);
-    complete_user(derive, registry);
-    const bool is_default_command = complete_command(derive, registry);
+    set_default_name(derive, registry, registry_index);
+    set_default_router(derive, registry);
+    set_default_user(derive, registry);
+    const bool is_default_command = set_default_command(derive, registry);
     check_command(derive, registry);
-    complete_environment(derive, registry);
-    const struct registry_info *facts = find_facts(derive, registry);
-    complete_drain_timeout(derive, registry, facts);
-    complete_handover(derive, registry, facts, is_default_command);
-    if (facts)
-        apply_facts(derive, registry, facts);
+    copy_environment_settings(derive, registry);
+    const struct registry_info *info = load_registry_info(derive, registry);
+    set_default_drain_timeout(derive, registry, info);
+    set_default_overlapping_restart(derive, registry, info, is_default_command);
+    if (info)
+        apply_registry_info(derive, registry, info);
 }
 
-static bool is_pending_probe(const struct derive *derive, const char *name)
+static bool is_pending_probe(const struct derive_context *derive, const char *name)
 {
     return *name && !derive_has_probe(derive, name) &&
-           derive_probes_may_appear(derive->settings, name);
+           derive_probes_may_be_added_later(derive->settings, name);
 }
 
-static void drop_pending_required_probes(const struct derive *derive,
+static void drop_pending_required_probes(const struct derive_context *derive,
                                          struct settings_router *router)
 {
     size_t kept_count = 0;
 
-    for (size_t i = 0; i < router->require_count; i++)
-        if (!is_pending_probe(derive, router->requires[i]))
-            memmove(router->requires[kept_count++], router -> requires[i],
-                    sizeof(router->requires[i]));
-    for (size_t i = kept_count; i < router->require_count; i++)
-        memset(router->requires[i], 0, sizeof(router->requires[i]));
-    router->require_count = kept_count;
+    for (size_t i = 0; i < router->required_probe_count; i++)
+        if (!is_pending_probe(derive, router->required_probes[i]))
+            memmove(router->required_probes[kept_count++], router->required_probes[i],
+                    sizeof(router->required_probes[i]));
+    for (size_t i = kept_count; i < router->required_probe_count; i++)
+        memset(router->required_probes[i], 0, sizeof(router->required_probes[i]));
+    router->required_probe_count = kept_count;
 }
 
-void derive_registry_drop_pending_probes(struct derive *derive)
+void derive_registry_drop_pending_probes(struct derive_context *derive)
 {
     struct settings *settings = derive->settings;
 
@@ -389,6 +403,7 @@ void derive_registry_drop_pending_probes(struct derive *derive)
             memset(settings->probes[i].storage_probe_name, 0,
                    sizeof(settings->probes[i].storage_probe_name));
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (is_pending_probe(derive, settings->registries[i].ready))
-            memset(settings->registries[i].ready, 0, sizeof(settings->registries[i].ready));
+        if (is_pending_probe(derive, settings->registries[i].readiness_probe))
+            memset(settings->registries[i].readiness_probe, 0,
+                   sizeof(settings->registries[i].readiness_probe));
 }

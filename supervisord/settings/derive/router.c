@@ -6,56 +6,58 @@
 #include "base/macro.h"
 #include "supervisord/settings/model/router_family.h"
 
-#define VERSION_2 2
+#define VRRP_PROTOCOL_VERSION_2 2
 
 /*
  * If no interface has a prefix that contains the virtual address, use the interface of this node's
  * own address.
  */
-static void use_fallback_interface(struct derive *derive, struct settings_router *router)
+static void use_fallback_interface(struct derive_context *derive, struct settings_router *router)
 {
     struct vrrp_params *params = &router->params;
     char text[ADDRESS_TEXT_BYTES];
 
-    snprintf(params->interface, sizeof(params->interface), "%s", derive->interface);
-    router->interface_guessed = true;
+    snprintf(params->interface, sizeof(params->interface), "%s", derive->node_interface);
+    router->is_interface_guessed = true;
     derive_record_origin(derive, router, "interface", "this node's own address");
     derive_warn(
         derive, params->addresses,
         "no network of this host holds %s, so it is put on %s, where this node's address is",
-        address_format_host(vrrp_params_client_address(params), text), derive->interface);
+        address_format_host(vrrp_params_client_address(params), text), derive->node_interface);
 }
 
 /* Replaces an alternative interface name by the primary one, which all tools display. */
-static void use_primary_name(const struct derive *derive, char interface[IFNAMSIZ])
+static void use_primary_interface_name(const struct derive_context *derive,
+                                       char interface[IFNAMSIZ])
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     char name[IFNAMSIZ] = "";
 
-    if (host->find_interface && host->find_interface(host->owner, interface, name) == 0)
+    if (host->resolve_interface_name &&
+        host->resolve_interface_name(host->owner, interface, name) == 0)
         memcpy(interface, name, IFNAMSIZ);
 }
 
-static void complete_interface(struct derive *derive, struct settings_router *router)
+static void select_router_interface(struct derive_context *derive, struct settings_router *router)
 {
     const struct settings *settings = derive->settings;
     struct vrrp_params *params = &router->params;
     char interface[IFNAMSIZ];
 
     if (params->interface[0] && strcmp(params->interface, "auto") != 0) {
-        use_primary_name(derive, params->interface);
+        use_primary_interface_name(derive, params->interface);
         return;
     }
     memset(params->interface, 0, sizeof(params->interface));
-    if (settings->self == SETTINGS_NO_NODE || params->address_count == 0)
+    if (settings->self_index == SETTINGS_NO_NODE || params->address_count == 0)
         return;
-    const struct settings_node *self = &settings->nodes[settings->self];
-    if (self->interface[0]) {
-        memcpy(params->interface, self->interface, sizeof(params->interface));
-        use_primary_name(derive, params->interface);
+    const struct settings_node *local_node = &settings->nodes[settings->self_index];
+    if (local_node->interface[0]) {
+        memcpy(params->interface, local_node->interface, sizeof(params->interface));
+        use_primary_interface_name(derive, params->interface);
         derive_record_origin(derive, router, "interface", "the interface of this node");
-    } else if (derive->host->find_prefix(derive->host->owner, vrrp_params_client_address(params),
-                                         interface) == 0) {
+    } else if (derive->host->find_interface_by_prefix(
+                   derive->host->owner, vrrp_params_client_address(params), interface) == 0) {
         snprintf(params->interface, sizeof(params->interface), "%s", interface);
         derive_record_origin(derive, router, "interface",
                              "the prefix that holds the first address");
@@ -65,20 +67,21 @@ static void complete_interface(struct derive *derive, struct settings_router *ro
 }
 
 /* VRRPv2 counts whole seconds, so it cannot use the normal default of 100 ms. */
-static void complete_interval(struct derive *derive, struct settings_router *router)
+static void set_default_advert_interval(struct derive_context *derive,
+                                        struct settings_router *router)
 {
     int64_t *interval_ns = &router->params.advert_interval_ns;
 
-    if (router->params.version != VERSION_2 ||
-        origin_is_explicit(derive->settings->origins, interval_ns))
+    if (router->params.version != VRRP_PROTOCOL_VERSION_2 ||
+        origin_is_set_in_file(derive->settings->origins, interval_ns))
         return;
     *interval_ns = NS_PER_S;
     derive_record_origin(derive, router, "advert_interval", "version 2, which counts seconds");
 }
 
-static void complete_password(struct derive *derive, struct settings_router *router)
+static void load_vrrp_password(struct derive_context *derive, struct settings_router *router)
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     char password[VRRP_PARAMS_PASSWORD_BYTES + 1] = "";
     struct err err;
 
@@ -86,23 +89,23 @@ static void complete_password(struct derive *derive, struct settings_router *rou
         memcpy(password, router->legacy_password, sizeof(password));
     } else if (host->read_password &&
                host->read_password(host->owner, router->legacy_password_file, password, &err) < 0) {
-        derive_error(derive, router->legacy_password_file, "%s", err.text);
+        derive_report_error(derive, router->legacy_password_file, "%s", err.text);
     }
     router->params.password_bytes = (uint8_t)strlen(password);
     memcpy(router->params.password, password, VRRP_PARAMS_PASSWORD_BYTES);
     explicit_bzero(password, sizeof(password));
 }
 
-static int64_t guard_timeout_ns(const struct settings_guard *guard,
-                                const struct vrrp_params *params)
+static int64_t self_fencing_timeout_ns(const struct settings_self_fencing *guard,
+                                       const struct vrrp_params *params)
 {
-    const int64_t derived_ns = SETTINGS_GUARD_INTERVALS * params->advert_interval_ns;
+    const int64_t default_ns = SETTINGS_SELF_FENCING_ADVERT_INTERVALS * params->advert_interval_ns;
 
     if (!guard->enabled)
         return 0;
     if (guard->timeout_ns > 0)
         return guard->timeout_ns;
-    return MAX(derived_ns, SETTINGS_GUARD_MIN_NS);
+    return MAX(default_ns, SETTINGS_SELF_FENCING_MIN_NS);
 }
 
 /*
@@ -112,22 +115,25 @@ static int64_t guard_timeout_ns(const struct settings_guard *guard,
 static bool all_nodes_have_family(const struct settings *settings, const struct vrrp_params *params,
                                   uint8_t family)
 {
-    bool has_all = settings->node_count > 1 && router_family_count(params, family) > 0;
+    bool all_have_family =
+        settings->node_count > 1 && router_family_count_addresses(params, family) > 0;
 
     for (size_t i = 0; i < settings->node_count; i++)
-        has_all &=
-            router_family_address(&settings->nodes[i], family, params->transport).family != 0;
-    return has_all;
+        all_have_family &=
+            router_family_find_node_address(&settings->nodes[i], family, params->transport)
+                .family != 0;
+    return all_have_family;
 }
 
 /*
  * Warns if a node's address on this interface is unknown, because adverts from any sender must then
  * be accepted.
  */
-static void warn_unknown_peer_address(struct derive *derive, const struct settings_router *router)
+static void warn_unknown_peer_address(struct derive_context *derive,
+                                      const struct settings_router *router)
 {
     for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++) {
-        if (derive->settings->self == SETTINGS_NO_NODE ||
+        if (derive->settings->self_index == SETTINGS_NO_NODE ||
             !all_nodes_have_family(derive->settings, &router->params, router_families[family]) ||
             router_family_peers_are_known(derive->settings, router, router_families[family]))
             continue;
@@ -140,23 +146,23 @@ static void warn_unknown_peer_address(struct derive *derive, const struct settin
     }
 }
 
-void derive_router_complete(struct derive *derive, struct settings_router *router)
+void derive_router_defaults(struct derive_context *derive, struct settings_router *router)
 {
     const struct settings *settings = derive->settings;
     struct vrrp_params *params = &router->params;
 
-    if (!derive_is_set(derive, params->name) && params->vrid != 0) {
+    if (!derive_is_field_set(derive, params->name) && params->vrid != 0) {
         snprintf(params->name, sizeof(params->name), "vr%u", params->vrid);
         derive_record_origin(derive, router, "name", "the vrid");
     }
-    params->family = router_family_count(params, AF_INET) > 0 ? AF_INET : AF_INET6;
-    complete_interval(derive, router);
-    complete_password(derive, router);
-    if (settings->self != SETTINGS_NO_NODE)
+    params->family = router_family_count_addresses(params, AF_INET) > 0 ? AF_INET : AF_INET6;
+    set_default_advert_interval(derive, router);
+    load_vrrp_password(derive, router);
+    if (settings->self_index != SETTINGS_NO_NODE)
         params->priority =
-            (uint8_t)*router_family_priority(router, &settings->nodes[settings->self]);
-    params->guard_ns = guard_timeout_ns(&settings->guard, params);
-    complete_interface(derive, router);
+            (uint8_t)*router_family_node_priority(router, &settings->nodes[settings->self_index]);
+    params->guard_ns = self_fencing_timeout_ns(&settings->guard, params);
+    select_router_interface(derive, router);
     warn_unknown_peer_address(derive, router);
 }
 
@@ -173,6 +179,6 @@ void derive_router_mark_vrid_clashes(struct settings *settings)
     for (size_t i = 0; i < settings->router_count; i++)
         for (size_t other_index = 0; other_index < settings->router_count; other_index++)
             settings->routers[i].interface_missing |=
-                settings->routers[i].interface_guessed &&
+                settings->routers[i].is_interface_guessed &&
                 has_vrid_clash(&settings->routers[i], &settings->routers[other_index]);
 }

@@ -9,18 +9,18 @@
 #include <stdint.h>
 
 struct settings_gc {
-    int64_t every_ns; /* Interval between garbage collections; 0 means only on command. */
-    int64_t offset_ns;
-    int64_t untagged_ns; /* Age at which untagged manifests are deleted; 0 means never. */
-    int64_t grace_ns;
-    int64_t closed_ns;
-    int64_t settle_ns;
-    uint32_t rate; /* Storage requests per second; 0 means no limit. */
+    int64_t interval_ns; /* Interval between garbage collections; 0 means only on command. */
+    int64_t schedule_offset_ns;
+    int64_t untagged_retention_ns; /* Age at which untagged manifests are deleted; 0 means never. */
+    int64_t min_blob_age_ns;
+    int64_t registry_pause_ns;
+    int64_t unanswered_request_wait_ns;
+    uint32_t max_requests_per_s; /* Storage requests per second; 0 means no limit. */
     /*
      * The operator declares that the storage's listings are strongly consistent; needed if gc does
      * not recognize the storage.
      */
-    bool consistent_listing;
+    bool has_consistent_listing;
 };
 
 #endif

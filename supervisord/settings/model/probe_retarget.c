@@ -9,11 +9,11 @@
 #include "probes/params.h"
 
 /* A new Active node responds within milliseconds, so retry quickly if it does not. */
-#define INTERVAL_NS (100 * NS_PER_MS)
-#define TIMEOUT_NS  NS_PER_S
+#define RETARGETED_PROBE_INTERVAL_NS (100 * NS_PER_MS)
+#define RETARGETED_PROBE_TIMEOUT_NS  NS_PER_S
 
-bool probe_retarget_to(const struct probe_params *source, const struct address *address,
-                       struct probe_params *ret_params)
+bool probe_retarget_to_address(const struct probe_params *source, const struct address *address,
+                               struct probe_params *ret_params)
 {
     char host[ADDRESS_TEXT_BYTES];
     struct probe_params params = *source;
@@ -35,8 +35,8 @@ bool probe_retarget_to(const struct probe_params *source, const struct address *
     /* The debug URL refers to this node's own process. */
     memset(params.debug_url, 0, sizeof(params.debug_url));
     memset(params.storage_probe_name, 0, sizeof(params.storage_probe_name));
-    params.interval_ns = INTERVAL_NS;
-    params.timeout_ns = TIMEOUT_NS;
+    params.interval_ns = RETARGETED_PROBE_INTERVAL_NS;
+    params.timeout_ns = RETARGETED_PROBE_TIMEOUT_NS;
     params.rise = params.fall = 1;
     *ret_params = params;
     return true;

@@ -12,7 +12,7 @@
  * Copies `source` with its host replaced by `address`. The scheme, the port and the conditions on
  * the response are kept. Returns false if the URL cannot be retargeted.
  */
-bool probe_retarget_to(const struct probe_params *source, const struct address *address,
-                       struct probe_params *ret_params);
+bool probe_retarget_to_address(const struct probe_params *source, const struct address *address,
+                               struct probe_params *ret_params);
 
 #endif

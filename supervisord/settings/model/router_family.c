@@ -3,7 +3,7 @@
 
 const uint8_t router_families[ROUTER_FAMILY_COUNT] = {AF_INET, AF_INET6};
 
-size_t router_family_count(const struct vrrp_params *params, uint8_t family)
+size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family)
 {
     size_t count = 0;
 
@@ -12,8 +12,8 @@ size_t router_family_count(const struct vrrp_params *params, uint8_t family)
     return count;
 }
 
-const int *router_family_priority(const struct settings_router *router,
-                                  const struct settings_node *node)
+const int *router_family_node_priority(const struct settings_router *router,
+                                       const struct settings_node *node)
 {
     for (size_t i = 0; i < router->priority_count; i++)
         if (strcmp(router->priorities[i].node, node->name) == 0)
@@ -29,8 +29,8 @@ static bool is_usable_advert_source(const struct address *address, uint8_t famil
                                          address_is_link_local(address));
 }
 
-struct address router_family_address(const struct settings_node *node, uint8_t family,
-                                     uint8_t transport)
+struct address router_family_find_node_address(const struct settings_node *node, uint8_t family,
+                                               uint8_t transport)
 {
     if (is_usable_advert_source(&node->link_local, family, transport))
         return node->link_local;
@@ -56,50 +56,52 @@ bool router_family_node_has_address(const struct settings_node *node, const stru
  * Returns the node's address in `network` or on the virtual router's interface, or NULL if it is
  * unknown.
  */
-static const struct settings_attachment *find_attachment(const struct settings_node *node,
-                                                         const struct vrrp_params *params,
-                                                         const char *network)
+static const struct settings_address_network *
+find_address_in_network(const struct settings_node *node, const struct vrrp_params *params,
+                        const char *network)
 {
-    for (size_t i = 0; i < node->attachment_count; i++) {
-        const struct settings_attachment *attachment = &node->attachments[i];
-        if (is_usable_advert_source(&attachment->address, params->family, params->transport) &&
-            (strcmp(attachment->network, network) == 0 ||
-             strcmp(attachment->interface, params->interface) == 0))
-            return attachment;
+    for (size_t i = 0; i < node->address_network_count; i++) {
+        const struct settings_address_network *entry = &node->address_networks[i];
+        if (is_usable_advert_source(&entry->address, params->family, params->transport) &&
+            (strcmp(entry->network_interface, network) == 0 ||
+             strcmp(entry->interface, params->interface) == 0))
+            return entry;
     }
     return NULL;
 }
 
-static const struct settings_attachment *find_own_attachment(const struct settings *settings,
-                                                             const struct vrrp_params *params)
+static const struct settings_address_network *
+find_own_source_address(const struct settings *settings, const struct vrrp_params *params)
 {
-    return settings->self == SETTINGS_NO_NODE
+    return settings->self_index == SETTINGS_NO_NODE
                ? NULL
-               : find_attachment(&settings->nodes[settings->self], params, params->interface);
+               : find_address_in_network(&settings->nodes[settings->self_index], params,
+                                         params->interface);
 }
 
 /*
  * Sets the source address and the peer addresses in `params`. Returns true if all of them are
  * known.
  */
-static bool find_peers(const struct settings *settings, struct vrrp_params *params)
+static bool fill_source_and_peer_addresses(const struct settings *settings,
+                                           struct vrrp_params *params)
 {
-    const struct settings_attachment *own_attachment = find_own_attachment(settings, params);
-    bool all_known = own_attachment || settings->node_count < 2;
+    const struct settings_address_network *own_entry = find_own_source_address(settings, params);
+    bool are_all_known = own_entry || settings->node_count < 2;
 
-    params->source = own_attachment ? own_attachment->address : (struct address){0};
+    params->source = own_entry ? own_entry->address : (struct address){0};
     params->peer_count = 0;
-    for (size_t i = 0; own_attachment && i < settings->node_count; i++) {
+    for (size_t i = 0; own_entry && i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        const struct settings_attachment *attachment =
-            find_attachment(node, params, own_attachment->network);
-        if ((int)i == settings->self)
+        const struct settings_address_network *entry =
+            find_address_in_network(node, params, own_entry->network_interface);
+        if ((int)i == settings->self_index)
             continue;
-        if (attachment && params->peer_count < VRRP_PARAMS_PEERS)
-            params->peers[params->peer_count++] = attachment->address;
-        all_known &= attachment || node->witness;
+        if (entry && params->peer_count < VRRP_PARAMS_PEERS)
+            params->peers[params->peer_count++] = entry->address;
+        are_all_known &= entry || node->is_witness;
     }
-    return all_known;
+    return are_all_known;
 }
 
 /*
@@ -108,14 +110,15 @@ static bool find_peers(const struct settings *settings, struct vrrp_params *para
  */
 static void add_fallback_peers(const struct settings *settings, struct vrrp_params *params)
 {
-    const struct settings_attachment *own_attachment = find_own_attachment(settings, params);
+    const struct settings_address_network *own_entry = find_own_source_address(settings, params);
 
     for (size_t i = 0; i < settings->node_count; i++) {
-        if (own_attachment && find_attachment(&settings->nodes[i], params, own_attachment->network))
+        if (own_entry &&
+            find_address_in_network(&settings->nodes[i], params, own_entry->network_interface))
             continue;
         const struct address address =
-            router_family_address(&settings->nodes[i], params->family, params->transport);
-        if ((int)i != settings->self && address.family != 0 &&
+            router_family_find_node_address(&settings->nodes[i], params->family, params->transport);
+        if ((int)i != settings->self_index && address.family != 0 &&
             params->peer_count < VRRP_PARAMS_PEERS)
             params->peers[params->peer_count++] = address;
     }
@@ -131,8 +134,8 @@ static struct address make_virtual_link_local(uint8_t vrid)
         AF_INET6, 128, {0xfe, 0x80, 0, 0, 0, 0, 0, 0, 0x02, 0, 0x5e, 0xff, 0xfe, 0, 0x02, vrid}};
 }
 
-static void filter_addresses(const struct vrrp_params *configured_params,
-                             struct vrrp_params *params)
+static void copy_addresses_of_family(const struct vrrp_params *configured_params,
+                                     struct vrrp_params *params)
 {
     params->address_count = params->foreign_count = 0;
     memset(params->addresses, 0, sizeof(params->addresses));
@@ -158,18 +161,19 @@ bool router_family_peers_are_known(const struct settings *settings,
     struct vrrp_params params = router->params;
 
     params.family = family;
-    return find_peers(settings, &params);
+    return fill_source_and_peer_addresses(settings, &params);
 }
 
 bool router_family_extract(const struct settings *settings, const struct settings_router *router,
                            uint8_t family, struct settings_router *ret_router)
 {
-    if (router_family_count(&router->params, family) == 0)
+    if (router_family_count_addresses(&router->params, family) == 0)
         return false;
     *ret_router = *router;
     ret_router->params.family = family;
-    filter_addresses(&router->params, &ret_router->params);
-    ret_router->params.accept_any_source = !find_peers(settings, &ret_router->params);
+    copy_addresses_of_family(&router->params, &ret_router->params);
+    ret_router->params.accept_any_source =
+        !fill_source_and_peer_addresses(settings, &ret_router->params);
     if (ret_router->params.accept_any_source)
         add_fallback_peers(settings, &ret_router->params);
     return true;

@@ -41,8 +41,8 @@ bool router_family_peers_are_known(const struct settings *settings,
  * Returns an address of `node`, in any network, that suits this family and transport. Its family is
  * 0 if there is none.
  */
-struct address router_family_address(const struct settings_node *node, uint8_t family,
-                                     uint8_t transport);
+struct address router_family_find_node_address(const struct settings_node *node, uint8_t family,
+                                               uint8_t transport);
 
 /* Returns true if `address` is one of the node's configured addresses. */
 bool router_family_node_has_address(const struct settings_node *node,
@@ -52,10 +52,10 @@ bool router_family_node_has_address(const struct settings_node *node,
  * Returns a pointer to the priority of `node` for this router: the per-router entry if there is
  * one, otherwise the node's own.
  */
-const int *router_family_priority(const struct settings_router *router,
-                                  const struct settings_node *node);
+const int *router_family_node_priority(const struct settings_router *router,
+                                       const struct settings_node *node);
 
 /* Returns the number of the router's addresses in `family`. */
-size_t router_family_count(const struct vrrp_params *params, uint8_t family);
+size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family);
 
 #endif

@@ -31,7 +31,7 @@ static bool is_valid_pattern(const char *text)
  * Stores "200-299" or "401" as two uint16_t. Returns false, and stores nothing, if it is malformed
  * or outside the key's limits.
  */
-static bool store_range_value(const struct key *key, const char *text, void *field)
+static bool store_range_value(const struct config_key *key, const char *text, void *field)
 {
     char *end;
     const long min = strtol(text, &end, 10);
@@ -44,7 +44,7 @@ static bool store_range_value(const struct key *key, const char *text, void *fie
     return true;
 }
 
-static void write_range_value(const struct key *key, const void *field, FILE *out)
+static void write_range_value(const struct config_key *key, const void *field, FILE *out)
 {
     uint16_t range[2];
 
@@ -58,28 +58,29 @@ static void write_range_value(const struct key *key, const void *field, FILE *ou
 
 /* Buffer size for a dotted key path. */
 
-#define PREFIX_BYTES 128
+#define DOTTED_KEY_PATH_BYTES 128
 /*
  * A misspelling may have one wrong letter per this many letters. With more, it counts as a
  * different word.
  */
-#define LETTERS_PER_TYPO 4
+#define MIN_LETTERS_PER_TYPO 4
 
 const char *const key_bool_names[] = {"false", "true"};
 
-const struct key *key_find(const struct key *keys, const char *name)
+const struct config_key *key_find(const struct config_key *keys, const char *name)
 {
-    for (const struct key *key = keys; key->name; key++)
+    for (const struct config_key *key = keys; key->name; key++)
         if (strcmp(key->name, name) == 0)
             return key;
     return NULL;
 }
 
-static const struct key *find_nearest(const struct key *keys, const char *name)
+static const struct config_key *find_most_similar_key(const struct config_key *keys,
+                                                      const char *name)
 {
-    const struct key *nearest = keys;
+    const struct config_key *nearest = keys;
 
-    for (const struct key *key = keys; key->name; key++)
+    for (const struct config_key *key = keys; key->name; key++)
         if (edit_distance_compute(name, key->name) < edit_distance_compute(name, nearest->name))
             nearest = key;
     return nearest;
@@ -89,31 +90,34 @@ static const struct key *find_nearest(const struct key *keys, const char *name)
  * Searches `keys` and their nested tables for a key whose edit distance from `name` is less than
  * `distance`. Stores that key's path and returns the smallest distance found.
  */
-static size_t find_nearest_in_tree(const struct key *keys, const char *name, size_t distance,
-                                   const char *prefix, char path[PREFIX_BYTES])
+static size_t find_most_similar_nested_key(const struct config_key *keys, const char *name,
+                                           size_t distance, const char *prefix,
+                                           char path[DOTTED_KEY_PATH_BYTES])
 {
-    for (const struct key *key = keys; key->name; key++) {
+    for (const struct config_key *key = keys; key->name; key++) {
         const size_t key_distance = edit_distance_compute(name, key->name);
-        char member_prefix[PREFIX_BYTES];
+        char member_prefix[DOTTED_KEY_PATH_BYTES];
         if (key_distance < distance) {
             distance = key_distance;
-            snprintf(path, PREFIX_BYTES, "%s%s", prefix, key->name);
+            snprintf(path, DOTTED_KEY_PATH_BYTES, "%s%s", prefix, key->name);
         }
         snprintf(member_prefix, sizeof(member_prefix), "%s%s.", prefix, key->name);
         if (key->members)
-            distance = find_nearest_in_tree(key->members, name, distance, member_prefix, path);
+            distance =
+                find_most_similar_nested_key(key->members, name, distance, member_prefix, path);
     }
     return distance;
 }
 
-void key_write_nearest(const struct key *keys, const struct key *root, const char *name, FILE *out)
+void key_suggest_similar_name(const struct config_key *keys, const struct config_key *root,
+                              const char *name, FILE *out)
 {
-    const struct key *nearest = find_nearest(keys, name);
-    const size_t max_typos = strlen(name) / LETTERS_PER_TYPO;
-    char path[PREFIX_BYTES] = "";
+    const struct config_key *nearest = find_most_similar_key(keys, name);
+    const size_t max_typos = strlen(name) / MIN_LETTERS_PER_TYPO;
+    char path[DOTTED_KEY_PATH_BYTES] = "";
 
     if (edit_distance_compute(name, nearest->name) > max_typos)
-        (void)find_nearest_in_tree(root, name, max_typos + 1, "", path);
+        (void)find_most_similar_nested_key(root, name, max_typos + 1, "", path);
     fprintf(out, "unknown%s, the nearest key is %s", *path ? " here" : "",
             *path ? path : nearest->name);
 }
@@ -122,7 +126,7 @@ void key_write_nearest(const struct key *keys, const struct key *root, const cha
  * Accepts letters, digits and the punctuation of interface, user and unit names. A leading dash
  * would look like an option.
  */
-static bool is_name(const char *text)
+static bool is_valid_name(const char *text)
 {
     static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -138,7 +142,7 @@ static bool is_printable(const char *text)
     return true;
 }
 
-static bool is_text_allowed(const struct key *key, const char *text)
+static bool is_text_allowed(const struct config_key *key, const char *text)
 {
     const int64_t length_bytes = (int64_t)strlen(text);
 
@@ -147,8 +151,8 @@ static bool is_text_allowed(const struct key *key, const char *text)
     if (length_bytes == 0)
         return true;
     if (key->kind == KEY_KIND_NAME)
-        return is_name(text);
-    if (key->kind == KEY_KIND_PATTERN)
+        return is_valid_name(text);
+    if (key->kind == KEY_KIND_REGEX)
         return is_valid_pattern(text);
     return key->kind != KEY_KIND_PATH || text[0] == '/';
 }
@@ -157,7 +161,7 @@ static bool is_text_allowed(const struct key *key, const char *text)
  * Returns the numeric value of `text` for the range check, or INT64_MIN if it is not valid for the
  * key's kind.
  */
-static int64_t parse_numeric(const struct key *key, const char *text)
+static int64_t parse_numeric(const struct config_key *key, const char *text)
 {
     int64_t value = INT64_MIN;
 
@@ -173,7 +177,7 @@ static int64_t parse_numeric(const struct key *key, const char *text)
     return value;
 }
 
-static bool store_numeric(const struct key *key, const char *text, void *field)
+static bool store_numeric(const struct config_key *key, const char *text, void *field)
 {
     const int64_t value = parse_numeric(key, text);
 
@@ -183,17 +187,18 @@ static bool store_numeric(const struct key *key, const char *text, void *field)
     return true;
 }
 
-static bool store_address(const struct key *key, const char *text, void *field)
+static bool store_address(const struct config_key *key, const char *text, void *field)
 {
     struct address address;
 
-    if ((key->kind == KEY_KIND_HOST && strchr(text, '/')) || address_parse(text, &address) < 0)
+    if ((key->kind == KEY_KIND_HOST_ADDRESS && strchr(text, '/')) ||
+        address_parse(text, &address) < 0)
         return false;
     memcpy(field, &address, sizeof(address));
     return true;
 }
 
-static bool store_text(const struct key *key, const char *text, void *field)
+static bool store_text(const struct config_key *key, const char *text, void *field)
 {
     if (!is_text_allowed(key, text))
         return false;
@@ -201,7 +206,7 @@ static bool store_text(const struct key *key, const char *text, void *field)
     return true;
 }
 
-static void write_quoted(const struct key *key, const void *field, FILE *out)
+static void write_quoted(const struct config_key *key, const void *field, FILE *out)
 {
     (void)key;
     fputc('"', out);
@@ -210,7 +215,7 @@ static void write_quoted(const struct key *key, const void *field, FILE *out)
     fputc('"', out);
 }
 
-static void write_number(const struct key *key, int64_t value, FILE *out)
+static void write_number(const struct config_key *key, int64_t value, FILE *out)
 {
     const struct duration duration = duration_from_ns(value);
 
@@ -226,12 +231,12 @@ static void write_number(const struct key *key, int64_t value, FILE *out)
         fprintf(out, "%" PRId64, value);
 }
 
-static void write_numeric(const struct key *key, const void *field, FILE *out)
+static void write_numeric_field(const struct config_key *key, const void *field, FILE *out)
 {
     write_number(key, (int64_t)integer_load(field, key->size_bytes), out);
 }
 
-static void write_address(const struct key *key, const void *field, FILE *out)
+static void write_address(const struct config_key *key, const void *field, FILE *out)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
@@ -243,28 +248,29 @@ static void write_address(const struct key *key, const void *field, FILE *out)
 
 /* Conversion functions for each kind. Groups have no value of their own. */
 static const struct {
-    bool (*store_value)(const struct key *key, const char *text, void *field);
-    void (*write)(const struct key *key, const void *field, FILE *out);
-} converters[KEY_KIND_COUNT] = {
-    [KEY_KIND_BOOL] = {store_numeric, write_numeric},
-    [KEY_KIND_INT] = {store_numeric, write_numeric},
-    [KEY_KIND_DURATION] = {store_numeric, write_numeric},
-    [KEY_KIND_ENUM] = {store_numeric, write_numeric},
-    [KEY_KIND_RANGE] = {store_range_value, write_range_value},
+    bool (*store_value)(const struct config_key *config_key, const char *text, void *field);
+    void (*write)(const struct config_key *config_key, const void *field, FILE *out);
+} converters_by_kind[KEY_KIND_COUNT] = {
+    [KEY_KIND_BOOL] = {store_numeric, write_numeric_field},
+    [KEY_KIND_INT] = {store_numeric, write_numeric_field},
+    [KEY_KIND_DURATION] = {store_numeric, write_numeric_field},
+    [KEY_KIND_ENUM] = {store_numeric, write_numeric_field},
+    [KEY_KIND_INTEGER_RANGE] = {store_range_value, write_range_value},
     [KEY_KIND_TEXT] = {store_text, write_quoted},
     [KEY_KIND_NAME] = {store_text, write_quoted},
     [KEY_KIND_PATH] = {store_text, write_quoted},
-    [KEY_KIND_PATTERN] = {store_text, write_quoted},
-    [KEY_KIND_HOST] = {store_address, write_address},
-    [KEY_KIND_ADDRESS] = {store_address, write_address},
+    [KEY_KIND_REGEX] = {store_text, write_quoted},
+    [KEY_KIND_HOST_ADDRESS] = {store_address, write_address},
+    [KEY_KIND_CIDR_ADDRESS] = {store_address, write_address},
 };
 
-static bool store_value(const struct key *key, const char *text, void *field)
+static bool store_value(const struct config_key *key, const char *text, void *field)
 {
-    return converters[key->kind].store_value && converters[key->kind].store_value(key, text, field);
+    return converters_by_kind[key->kind].store_value &&
+           converters_by_kind[key->kind].store_value(key, text, field);
 }
 
-bool key_store(const struct key *key, const char *text, void *base)
+bool key_parse_and_store(const struct config_key *key, const char *text, void *base)
 {
     return store_value(key, text, (char *)base + key->offset);
 }
@@ -272,39 +278,41 @@ bool key_store(const struct key *key, const char *text, void *base)
 /*
  * Reads a list's counter: the number of elements of an array, or the bytes used by packed strings.
  */
-static size_t load_counter(const struct key *key, const void *base)
+static size_t read_list_count_field(const struct config_key *key, const void *base)
 {
-    return (size_t)integer_load((const char *)base + key->count_offset, key->count_bytes);
+    return (size_t)integer_load((const char *)base + key->count_offset, key->count_field_bytes);
 }
 
-void key_set_count(const struct key *key, size_t count, void *base)
+void key_list_set_length(const struct config_key *key, size_t count, void *base)
 {
-    integer_store((char *)base + key->count_offset, key->count_bytes, count);
+    integer_store((char *)base + key->count_offset, key->count_field_bytes, count);
 }
 
-bool key_has_space(const struct key *key, size_t text_bytes, const void *base)
+bool key_list_has_space(const struct config_key *key, size_t text_bytes, const void *base)
 {
-    return key->arity != KEY_ARITY_PACKED || text_bytes < key->size_bytes - load_counter(key, base);
+    return key->arity != KEY_ARITY_PACKED_STRINGS ||
+           text_bytes < key->size_bytes - read_list_count_field(key, base);
 }
 
-bool key_append(const struct key *key, const char *text, void *base)
+bool key_list_append(const struct config_key *key, const char *text, void *base)
 {
-    const size_t used_count = load_counter(key, base);
-    const size_t step = key->arity == KEY_ARITY_PACKED ? 1 : key->element_bytes;
+    const size_t used_count = read_list_count_field(key, base);
+    const size_t step = key->arity == KEY_ARITY_PACKED_STRINGS ? 1 : key->element_bytes;
 
     if (!store_value(key, text, (char *)base + key->offset + used_count * step))
         return false;
-    key_set_count(key, used_count + (key->arity == KEY_ARITY_PACKED ? strlen(text) + 1 : 1), base);
+    key_list_set_length(
+        key, used_count + (key->arity == KEY_ARITY_PACKED_STRINGS ? strlen(text) + 1 : 1), base);
     return true;
 }
 
-size_t key_count(const struct key *key, const void *base)
+size_t key_list_length(const struct config_key *key, const void *base)
 {
-    const size_t used_count = load_counter(key, base);
+    const size_t used_count = read_list_count_field(key, base);
     const char *bytes = (const char *)base + key->offset;
     size_t count = 0;
 
-    if (key->arity != KEY_ARITY_PACKED)
+    if (key->arity != KEY_ARITY_PACKED_STRINGS)
         return used_count;
     for (size_t i = 0; i < used_count; i += strlen(bytes + i) + 1)
         count++;
@@ -312,37 +320,37 @@ size_t key_count(const struct key *key, const void *base)
 }
 
 /* The field of a GROUPS key is a pointer to the elements; other lists are stored inline. */
-static const char *get_list_elements(const struct key *key, const void *base)
+static const char *get_list_elements(const struct config_key *key, const void *base)
 {
     const char *field = (const char *)base + key->offset;
     const char *elements;
 
-    if (key->kind != KEY_KIND_GROUPS)
+    if (key->kind != KEY_KIND_GROUP_LIST)
         return field;
     memcpy(&elements, field, sizeof(elements));
     return elements;
 }
 
-const void *key_element(const struct key *key, size_t position, const void *base)
+const void *key_list_element(const struct config_key *key, size_t position, const void *base)
 {
     const char *bytes = get_list_elements(key, base);
 
-    if (key->arity != KEY_ARITY_PACKED)
+    if (key->arity != KEY_ARITY_PACKED_STRINGS)
         return bytes + position * key->element_bytes;
     for (; position > 0; position--)
         bytes += strlen(bytes) + 1;
     return bytes;
 }
 
-void key_write_value(const struct key *key, const void *field, FILE *out)
+void key_write_value(const struct config_key *key, const void *field, FILE *out)
 {
-    if (key->secret)
+    if (key->is_secret)
         fputs("\"********\"", out);
-    else if (converters[key->kind].write)
-        converters[key->kind].write(key, field, out);
+    else if (converters_by_kind[key->kind].write)
+        converters_by_kind[key->kind].write(key, field, out);
 }
 
-static void write_choices(const struct key *key, FILE *out)
+static void write_choices(const struct config_key *key, FILE *out)
 {
     for (int64_t i = key->min; i <= key->max; i++) {
         fputs(i > key->min ? " or " : "", out);
@@ -350,7 +358,7 @@ static void write_choices(const struct key *key, FILE *out)
     }
 }
 
-static void write_range(const struct key *key, FILE *out)
+static void write_allowed_range(const struct config_key *key, FILE *out)
 {
     write_number(key, key->min, out);
     if (key->max > key->min) {
@@ -359,11 +367,11 @@ static void write_range(const struct key *key, FILE *out)
     }
 }
 
-static void write_allowed_element(const struct key *key, FILE *out)
+static void write_allowed_element(const struct config_key *key, FILE *out)
 {
     switch (key->kind) {
     case KEY_KIND_GROUP:
-    case KEY_KIND_GROUPS:
+    case KEY_KIND_GROUP_LIST:
     case KEY_KIND_COUNT:
         fputs("a group", out);
         break;
@@ -373,14 +381,14 @@ static void write_allowed_element(const struct key *key, FILE *out)
         break;
     case KEY_KIND_INT:
     case KEY_KIND_DURATION:
-        write_range(key, out);
+        write_allowed_range(key, out);
         break;
-    case KEY_KIND_RANGE:
+    case KEY_KIND_INTEGER_RANGE:
         fprintf(out,
                 "%" PRId64 " to %" PRId64 ", or a range of these as in \"%" PRId64 "-%" PRId64 "\"",
                 key->min, key->max, key->min * 2, key->min * 3 - 1);
         break;
-    case KEY_KIND_PATTERN:
+    case KEY_KIND_REGEX:
         fprintf(out,
                 "an extended regular expression of %" PRId64 " to %" PRId64
                 " characters without back-references",
@@ -396,50 +404,50 @@ static void write_allowed_element(const struct key *key, FILE *out)
     case KEY_KIND_PATH:
         fprintf(out, "an absolute path of at most %" PRId64 " characters", key->max);
         break;
-    case KEY_KIND_HOST:
+    case KEY_KIND_HOST_ADDRESS:
         fputs("an address as in \"10.0.0.11\"", out);
         break;
-    case KEY_KIND_ADDRESS:
+    case KEY_KIND_CIDR_ADDRESS:
         fputs("an address as in \"10.0.0.100\" or \"10.0.0.100/24\"", out);
         break;
     }
 }
 
-void key_write_allowed(const struct key *key, FILE *out)
+void key_write_allowed_values(const struct config_key *key, FILE *out)
 {
-    if (key->arity != KEY_ARITY_ONE && key->count_min == key->count_max)
+    if (key->arity != KEY_ARITY_SINGLE_VALUE && key->count_min == key->count_max)
         fprintf(out, "a list of %zu, each ", key->count_min);
-    else if (key->arity != KEY_ARITY_ONE)
+    else if (key->arity != KEY_ARITY_SINGLE_VALUE)
         fprintf(out, "a list of %zu to %zu, each ", key->count_min, key->count_max);
     write_allowed_element(key, out);
-    if (key->group_form)
+    if (key->element_group_keys)
         fputs(" or a group", out);
 }
 
-static void describe_key(const struct key *key, const char *prefix, FILE *out)
+static void write_key_description(const struct config_key *key, const char *prefix, FILE *out)
 {
     const bool needs_quotes = key->kind != KEY_KIND_BOOL && key->kind != KEY_KIND_INT;
     const char *quote = needs_quotes ? "\"" : "";
 
     fprintf(out, "%s%s: %s; ", prefix, key->name, key->help);
-    key_write_allowed(key, out);
-    if (key->default_rule)
-        fprintf(out, "; default: %s\n", key->default_rule);
+    key_write_allowed_values(key, out);
+    if (key->default_description)
+        fprintf(out, "; default: %s\n", key->default_description);
     else if (key->default_text)
         fprintf(out, "; default %s%s%s\n", quote, key->default_text, quote);
     else
         fputs("; required\n", out);
 }
 
-void key_describe(const struct key *keys, const char *prefix, FILE *out)
+void key_write_reference(const struct config_key *keys, const char *prefix, FILE *out)
 {
-    for (const struct key *key = keys; key->name; key++) {
+    for (const struct config_key *key = keys; key->name; key++) {
         if (key->kind != KEY_KIND_GROUP)
-            describe_key(key, prefix, out);
+            write_key_description(key, prefix, out);
         if (key->members) {
-            char path[PREFIX_BYTES];
+            char path[DOTTED_KEY_PATH_BYTES];
             snprintf(path, sizeof(path), "%s%s.", prefix, key->name);
-            key_describe(key->members, path, out);
+            key_write_reference(key->members, path, out);
         }
     }
 }

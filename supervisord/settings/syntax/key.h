@@ -22,56 +22,56 @@
 
 enum key_kind {
     KEY_KIND_GROUP,
-    KEY_KIND_GROUPS, /* A list of groups, whose structs are allocated in the arena. */
+    KEY_KIND_GROUP_LIST, /* A list of groups, whose structs are allocated in the arena. */
     KEY_KIND_BOOL,
     KEY_KIND_INT,
     KEY_KIND_DURATION, /* For example "100ms". */
     KEY_KIND_TEXT,
-    KEY_KIND_NAME,    /* A string that needs no escaping in logs, labels and file names. */
-    KEY_KIND_PATH,    /* An absolute path. */
-    KEY_KIND_HOST,    /* An address without a prefix length: "10.0.0.11". */
-    KEY_KIND_ADDRESS, /* An address with an optional prefix length: "10.0.0.100/24". */
+    KEY_KIND_NAME,         /* A string that needs no escaping in logs, labels and file names. */
+    KEY_KIND_PATH,         /* An absolute path. */
+    KEY_KIND_HOST_ADDRESS, /* An address without a prefix length: "10.0.0.11". */
+    KEY_KIND_CIDR_ADDRESS, /* An address with an optional prefix length: "10.0.0.100/24". */
     KEY_KIND_ENUM,
-    KEY_KIND_RANGE,   /* "200-299" or 401, stored as two uint16_t. */
-    KEY_KIND_PATTERN, /* An extended regular expression. */
+    KEY_KIND_INTEGER_RANGE, /* "200-299" or 401, stored as two uint16_t. */
+    KEY_KIND_REGEX,         /* An extended regular expression. */
     KEY_KIND_COUNT,
 };
 
 /* How many values a key takes, and how they are stored. */
 enum key_arity {
-    KEY_ARITY_ONE,
+    KEY_ARITY_SINGLE_VALUE,
     /* An array of elements of element_bytes each; the field at count_offset holds their number. */
     KEY_ARITY_ARRAY,
     /* Consecutive NUL-terminated strings; the field at count_offset holds the bytes used. */
-    KEY_ARITY_PACKED,
+    KEY_ARITY_PACKED_STRINGS,
 };
 
-struct key {
+struct config_key {
     const char *name; /* NULL terminates a table. */
     enum key_kind kind;
     enum key_arity arity;
     size_t offset;
     size_t size_bytes; /* Size of the field; for GROUPS, the size of a pointer. */
     size_t count_offset;
-    size_t count_bytes;
+    size_t count_field_bytes;
     size_t element_bytes;
-    const struct key *members;  /* Table of the member keys, for GROUP and GROUPS. */
-    const char *const *choices; /* Value names for BOOL and ENUM, indexed from min to max. */
+    const struct config_key *members; /* Table of the member keys, for GROUP and GROUPS. */
+    const char *const *choices;       /* Value names for BOOL and ENUM, indexed from min to max. */
     /* Allowed range: in nanoseconds for a duration, in characters for a string. */
     int64_t min, max;
     size_t count_min, count_max;
     bool allows_bare_value;   /* String lists: a single value may be written without brackets. */
     size_t spare_capacity;    /* For KEY_KIND_GROUPS: extra list capacity for derived elements. */
     const char *default_text; /* Default value in configuration syntax, or NULL. */
-    const char *default_rule; /* Description of the default, if it is not a fixed value. */
+    const char *default_description; /* Description of the default, if it is not a fixed value. */
     /*
      * If set, a list element may also be written as a group with these keys; see struct
      * key_path_entry.
      */
-    const struct key *group_form;
+    const struct config_key *element_group_keys;
     /* Name of the configuration key that receives the list elements with `local = true`. */
     const char *local_list_name;
-    bool secret;        /* The value is never printed. */
+    bool is_secret;     /* The value is never printed. */
     bool omit_if_unset; /* The dump omits the key if it is not set. */
     const char *help;
 };
@@ -83,7 +83,7 @@ extern const char *const key_bool_names[]; /* The strings "false" and "true". */
 /* An element of a path list that is written as a group: { path = "..."; local = true; }. */
 struct key_path_entry {
     char path[KEY_PATH_ENTRY_BYTES];
-    bool local;
+    bool is_node_local;
 };
 
 /*
@@ -91,106 +91,117 @@ struct key_path_entry {
  * matches the key's kind; an enum without negative values counts as unsigned. `field` may be
  * nested, as in params.vrid.
  */
-#define KEY_FIELD(owner, field) ((struct owner *)0)->field
-#define KEY_INTEGER(owner, field)                                                                  \
-    .offset = _Generic(KEY_FIELD(owner, field), int                                                \
-                       : offsetof(struct owner, field), uint8_t                                    \
-                       : offsetof(struct owner, field), uint16_t                                   \
-                       : offsetof(struct owner, field), unsigned                                   \
-                       : offsetof(struct owner, field)),                                           \
-    .size_bytes = sizeof(KEY_FIELD(owner, field))
-#define KEY_TYPED(owner, field, type)                                                              \
-    .offset = _Generic(KEY_FIELD(owner, field), type                                               \
-                       : offsetof(struct owner, field)),                                           \
-    .size_bytes = sizeof(KEY_FIELD(owner, field))
-#define KEY_COUNTED(owner, count_field)                                                            \
-    .count_offset = offsetof(struct owner, count_field),                                           \
-    .count_bytes = sizeof(KEY_FIELD(owner, count_field))
+#define KEY_STRUCT_MEMBER(struct_tag, field) ((struct struct_tag *)0)->field
+#define KEY_INTEGER_FIELD(struct_tag, field)                                                       \
+    .offset = _Generic(KEY_STRUCT_MEMBER(struct_tag, field), int                                   \
+                       : offsetof(struct struct_tag, field), uint8_t                               \
+                       : offsetof(struct struct_tag, field), uint16_t                              \
+                       : offsetof(struct struct_tag, field), unsigned                              \
+                       : offsetof(struct struct_tag, field)),                                      \
+    .size_bytes = sizeof(KEY_STRUCT_MEMBER(struct_tag, field))
+#define KEY_TYPE_CHECKED_FIELD(struct_tag, field, type)                                            \
+    .offset = _Generic(KEY_STRUCT_MEMBER(struct_tag, field), type                                  \
+                       : offsetof(struct struct_tag, field)),                                      \
+    .size_bytes = sizeof(KEY_STRUCT_MEMBER(struct_tag, field))
+#define KEY_LIST_COUNT_FIELD(struct_tag, count_field)                                              \
+    .count_offset = offsetof(struct struct_tag, count_field),                                      \
+    .count_field_bytes = sizeof(KEY_STRUCT_MEMBER(struct_tag, count_field))
 
-#define KEY_INT(owner, field)      .kind = KEY_KIND_INT, KEY_INTEGER(owner, field)
-#define KEY_ENUM(owner, field)     .kind = KEY_KIND_ENUM, KEY_INTEGER(owner, field)
-#define KEY_DURATION(owner, field) .kind = KEY_KIND_DURATION, KEY_TYPED(owner, field, int64_t)
-#define KEY_BOOL(owner, field)                                                                     \
-    .kind = KEY_KIND_BOOL, KEY_TYPED(owner, field, bool), .choices = key_bool_names, .max = 1
+#define KEY_INT(struct_tag, field)  .kind = KEY_KIND_INT, KEY_INTEGER_FIELD(struct_tag, field)
+#define KEY_ENUM(struct_tag, field) .kind = KEY_KIND_ENUM, KEY_INTEGER_FIELD(struct_tag, field)
+#define KEY_DURATION(struct_tag, field)                                                            \
+    .kind = KEY_KIND_DURATION, KEY_TYPE_CHECKED_FIELD(struct_tag, field, int64_t)
+#define KEY_BOOL(struct_tag, field)                                                                \
+    .kind = KEY_KIND_BOOL, KEY_TYPE_CHECKED_FIELD(struct_tag, field, bool),                        \
+    .choices = key_bool_names, .max = 1
 /*
  * A string with a minimum and maximum length. The shorthands below allow as many characters as fit
  * into the field.
  */
-#define KEY_TEXTUAL(key_kind, owner, field, min_value, max_value)                                  \
-    .kind = (key_kind), KEY_TYPED(owner, field, char *), .min = (min_value), .max = (max_value)
-#define KEY_MAX_LENGTH(owner, field) (int64_t)(sizeof(KEY_FIELD(owner, field)) - 1)
-#define KEY_TEXT(owner, field)                                                                     \
-    KEY_TEXTUAL(KEY_KIND_TEXT, owner, field, 1, KEY_MAX_LENGTH(owner, field))
-#define KEY_NAME(owner, field)                                                                     \
-    KEY_TEXTUAL(KEY_KIND_NAME, owner, field, 1, KEY_MAX_LENGTH(owner, field))
-#define KEY_PATH(owner, field)                                                                     \
-    KEY_TEXTUAL(KEY_KIND_PATH, owner, field, 2, KEY_MAX_LENGTH(owner, field))
-#define KEY_PATTERN(owner, field)                                                                  \
-    KEY_TEXTUAL(KEY_KIND_PATTERN, owner, field, 1, KEY_MAX_LENGTH(owner, field))
-#define KEY_HOST(owner, field) .kind = KEY_KIND_HOST, KEY_TYPED(owner, field, struct address)
-#define KEY_GROUP(owner, field, type, keys)                                                        \
-    .kind = KEY_KIND_GROUP, KEY_TYPED(owner, field, struct type), .members = (keys)
+#define KEY_BOUNDED_STRING(key_kind, struct_tag, field, min_value, max_value)                      \
+    .kind = (key_kind), KEY_TYPE_CHECKED_FIELD(struct_tag, field, char *), .min = (min_value),     \
+    .max = (max_value)
+#define KEY_MAX_LENGTH(struct_tag, field)                                                          \
+    (int64_t)(sizeof(KEY_STRUCT_MEMBER(struct_tag, field)) - 1)
+#define KEY_TEXT(struct_tag, field)                                                                \
+    KEY_BOUNDED_STRING(KEY_KIND_TEXT, struct_tag, field, 1, KEY_MAX_LENGTH(struct_tag, field))
+#define KEY_NAME(struct_tag, field)                                                                \
+    KEY_BOUNDED_STRING(KEY_KIND_NAME, struct_tag, field, 1, KEY_MAX_LENGTH(struct_tag, field))
+#define KEY_PATH(struct_tag, field)                                                                \
+    KEY_BOUNDED_STRING(KEY_KIND_PATH, struct_tag, field, 2, KEY_MAX_LENGTH(struct_tag, field))
+#define KEY_REGEX(struct_tag, field)                                                               \
+    KEY_BOUNDED_STRING(KEY_KIND_REGEX, struct_tag, field, 1, KEY_MAX_LENGTH(struct_tag, field))
+#define KEY_HOST_ADDRESS(struct_tag, field)                                                        \
+    .kind = KEY_KIND_HOST_ADDRESS, KEY_TYPE_CHECKED_FIELD(struct_tag, field, struct address)
+#define KEY_GROUP(struct_tag, field, type, keys)                                                   \
+    .kind = KEY_KIND_GROUP, KEY_TYPE_CHECKED_FIELD(struct_tag, field, struct type),                \
+    .members = (keys)
 /* A configuration group whose values are stored directly in the parent's struct. */
-#define KEY_INLINE(keys) .kind = KEY_KIND_GROUP, .members = (keys)
-#define KEY_GROUPS(owner, field, count_field, type, keys)                                          \
-    .kind = KEY_KIND_GROUPS, .arity = KEY_ARITY_ARRAY, KEY_TYPED(owner, field, struct type *),     \
-    KEY_COUNTED(owner, count_field), .element_bytes = sizeof(struct type), .members = (keys)
+#define KEY_INLINE_GROUP(keys) .kind = KEY_KIND_GROUP, .members = (keys)
+#define KEY_GROUP_LIST(struct_tag, field, count_field, type, keys)                                 \
+    .kind = KEY_KIND_GROUP_LIST, .arity = KEY_ARITY_ARRAY,                                         \
+    KEY_TYPE_CHECKED_FIELD(struct_tag, field, struct type *),                                      \
+    KEY_LIST_COUNT_FIELD(struct_tag, count_field), .element_bytes = sizeof(struct type),           \
+    .members = (keys)
 /* Lists of strings and addresses. */
-#define KEY_ARRAY(key_kind, owner, field, count_field)                                             \
-    .kind = (key_kind), .arity = KEY_ARITY_ARRAY, .offset = offsetof(struct owner, field),         \
-    .size_bytes = sizeof(KEY_FIELD(owner, field)), KEY_COUNTED(owner, count_field),                \
-    .element_bytes = sizeof(KEY_FIELD(owner, field)[0])
-#define KEY_PACKED(key_kind, owner, field, count_field)                                            \
-    .kind = (key_kind), .arity = KEY_ARITY_PACKED, KEY_TYPED(owner, field, char *),                \
-    KEY_COUNTED(owner, count_field)
+#define KEY_ARRAY(key_kind, struct_tag, field, count_field)                                        \
+    .kind = (key_kind), .arity = KEY_ARITY_ARRAY, .offset = offsetof(struct struct_tag, field),    \
+    .size_bytes = sizeof(KEY_STRUCT_MEMBER(struct_tag, field)),                                    \
+    KEY_LIST_COUNT_FIELD(struct_tag, count_field),                                                 \
+    .element_bytes = sizeof(KEY_STRUCT_MEMBER(struct_tag, field)[0])
+#define KEY_PACKED_STRINGS(key_kind, struct_tag, field, count_field)                               \
+    .kind = (key_kind), .arity = KEY_ARITY_PACKED_STRINGS,                                         \
+    KEY_TYPE_CHECKED_FIELD(struct_tag, field, char *),                                             \
+    KEY_LIST_COUNT_FIELD(struct_tag, count_field)
 
-#define KEY_CHOICES(names)              .choices = (names), .max = ARRAY_SIZE(names) - 1
-#define KEY_RANGE(min_value, max_value) .min = (min_value), .max = (max_value)
-#define KEY_COUNT(min_value, max_value) .count_min = (min_value), .count_max = (max_value)
-#define KEY_REQUIRED                    .default_text = NULL
-#define KEY_DEFAULT(text)               .default_text = (text)
-#define KEY_DEFAULT_RULE(description)   .default_rule = (description)
-#define KEY_OMIT_IF_UNSET               .omit_if_unset = true
-#define KEY_SECRET                      .secret = true
-#define KEY_GROUP_FORM(keys, name)      .group_form = (keys), .local_list_name = (name)
-#define KEY_HELP(text)                  .help = (text)
+#define KEY_CHOICES(names)                    .choices = (names), .max = ARRAY_SIZE(names) - 1
+#define KEY_RANGE(min_value, max_value)       .min = (min_value), .max = (max_value)
+#define KEY_LIST_LENGTH(min_value, max_value) .count_min = (min_value), .count_max = (max_value)
+#define KEY_REQUIRED                          .default_text = NULL
+#define KEY_DEFAULT(text)                     .default_text = (text)
+#define KEY_DEFAULT_HELP(description)         .default_description = (description)
+#define KEY_OMIT_IF_UNSET                     .omit_if_unset = true
+#define KEY_SECRET                            .is_secret = true
+#define KEY_ALLOW_GROUP_ELEMENTS(keys, name)  .element_group_keys = (keys), .local_list_name = (name)
+#define KEY_HELP(text)                        .help = (text)
 
 /* Returns NULL if the table has no key with this name. */
-const struct key *key_find(const struct key *keys, const char *name);
+const struct config_key *key_find(const struct config_key *keys, const char *name);
 
 /*
  * Writes a suggestion for the unknown configuration key `name`. This is the most similar key in
  * `keys`, or a nearly identical key from any other table below `root`.
  */
-void key_write_nearest(const struct key *keys, const struct key *root, const char *name, FILE *out);
+void key_suggest_similar_name(const struct config_key *keys, const struct config_key *root,
+                              const char *name, FILE *out);
 
 /*
  * Parses `text` into the key's field of `base`. Returns false, and stores nothing, if the value is
  * invalid.
  */
-bool key_store(const struct key *key, const char *text, void *base);
+bool key_parse_and_store(const struct config_key *key, const char *text, void *base);
 
 /*
  * Appends a value to a list. Returns false if the value is invalid. The caller must check count_max
  * first and, for a PACKED list, key_has_space().
  */
-bool key_append(const struct key *key, const char *text, void *base);
+bool key_list_append(const struct config_key *key, const char *text, void *base);
 
 /* Returns true if another string of this length fits into a PACKED list. */
-bool key_has_space(const struct key *key, size_t text_bytes, const void *base);
+bool key_list_has_space(const struct config_key *key, size_t text_bytes, const void *base);
 
 /* Get and set the number of values in a list, and get the address of one element. */
-size_t key_count(const struct key *key, const void *base);
-void key_set_count(const struct key *key, size_t count, void *base);
-const void *key_element(const struct key *key, size_t position, const void *base);
+size_t key_list_length(const struct config_key *key, const void *base);
+void key_list_set_length(const struct config_key *key, size_t count, void *base);
+const void *key_list_element(const struct config_key *key, size_t position, const void *base);
 
 /* Writes a value in configuration syntax. `field` points to the field or to a list element. */
-void key_write_value(const struct key *key, const void *field, FILE *out);
+void key_write_value(const struct config_key *key, const void *field, FILE *out);
 
 /* Writes the allowed values, as in: must be "10ms" to "40950ms". */
-void key_write_allowed(const struct key *key, FILE *out);
+void key_write_allowed_values(const struct config_key *key, FILE *out);
 
 /* Writes one line for every key in and below `keys`, in the form "path: help; allowed; default". */
-void key_describe(const struct key *keys, const char *prefix, FILE *out);
+void key_write_reference(const struct config_key *keys, const char *prefix, FILE *out);
 
 #endif

@@ -3,26 +3,26 @@
 
 #include <string.h>
 
-#define INITIAL_SLOTS 256
+#define INITIAL_HASH_SLOT_COUNT 256
 
 /* A hash table with open addressing. Its size is a power of two, and it is at most half full. */
-struct origins {
+struct origin_table {
     struct arena *arena;
     size_t slot_count;
     size_t used_slot_count;
-    struct origin *slots; /* A slot is free if its `field` is NULL. */
+    struct value_origin *slots; /* A slot is free if its `field` is NULL. */
     bool is_incomplete;
 };
 
-struct origins *origin_new(struct arena *arena)
+struct origin_table *origin_table_new(struct arena *arena)
 {
-    struct origins *origins = arena_allocate(arena, 1, sizeof(*origins));
+    struct origin_table *origins = arena_allocate(arena, 1, sizeof(*origins));
 
     if (!origins)
         return NULL;
     origins->arena = arena;
-    origins->slots = arena_allocate(arena, INITIAL_SLOTS, sizeof(*origins->slots));
-    origins->slot_count = INITIAL_SLOTS;
+    origins->slots = arena_allocate(arena, INITIAL_HASH_SLOT_COUNT, sizeof(*origins->slots));
+    origins->slot_count = INITIAL_HASH_SLOT_COUNT;
     return origins->slots ? origins : NULL;
 }
 
@@ -34,8 +34,8 @@ static size_t hash_field(const void *field, enum origin_kind kind)
 }
 
 /* Returns the slot that has this key, or the free slot where it would be inserted. */
-static struct origin *find_slot(const struct origins *origins, const void *field,
-                                enum origin_kind kind)
+static struct value_origin *find_slot(const struct origin_table *origins, const void *field,
+                                      enum origin_kind kind)
 {
     size_t i = hash_field(field, kind) & (origins->slot_count - 1);
 
@@ -45,16 +45,17 @@ static struct origin *find_slot(const struct origins *origins, const void *field
     return &origins->slots[i];
 }
 
-static bool grow_table(struct origins *origins)
+static bool grow_table(struct origin_table *origins)
 {
-    struct origins new_table = {.arena = origins->arena, .slot_count = origins->slot_count * 2};
+    struct origin_table new_table = {.arena = origins->arena,
+                                     .slot_count = origins->slot_count * 2};
 
     new_table.slots =
         arena_allocate(origins->arena, new_table.slot_count, sizeof(*new_table.slots));
     if (!new_table.slots)
         return false;
     for (size_t i = 0; i < origins->slot_count; i++) {
-        const struct origin *old_slot = &origins->slots[i];
+        const struct value_origin *old_slot = &origins->slots[i];
         if (old_slot->field)
             *find_slot(&new_table, old_slot->field, old_slot->kind) = *old_slot;
     }
@@ -63,9 +64,9 @@ static bool grow_table(struct origins *origins)
     return true;
 }
 
-void origin_set(struct origins *origins, const struct origin *origin)
+void origin_set(struct origin_table *origins, const struct value_origin *origin)
 {
-    struct origin copy = *origin;
+    struct value_origin copy = *origin;
 
     copy.path = arena_strdup(origins->arena, origin->path);
     copy.derived_from =
@@ -75,28 +76,28 @@ void origin_set(struct origins *origins, const struct origin *origin)
         origins->is_incomplete = true;
         return;
     }
-    struct origin *slot = find_slot(origins, origin->field, origin->kind);
+    struct value_origin *slot = find_slot(origins, origin->field, origin->kind);
     if (!slot->field)
         origins->used_slot_count++;
     *slot = copy;
 }
 
-const struct origin *origin_find(const struct origins *origins, const void *field,
-                                 enum origin_kind kind)
+const struct value_origin *origin_find(const struct origin_table *origins, const void *field,
+                                       enum origin_kind kind)
 {
-    const struct origin *slot = find_slot(origins, field, kind);
+    const struct value_origin *slot = find_slot(origins, field, kind);
 
     return slot->field ? slot : NULL;
 }
 
-bool origin_is_explicit(const struct origins *origins, const void *field)
+bool origin_is_set_in_file(const struct origin_table *origins, const void *field)
 {
-    const struct origin *origin = origin_find(origins, field, ORIGIN_VALUE);
+    const struct value_origin *origin = origin_find(origins, field, ORIGIN_KIND_VALUE);
 
-    return origin && origin->source == ORIGIN_FILE;
+    return origin && origin->source == ORIGIN_CONFIG_FILE;
 }
 
-bool origin_is_incomplete(const struct origins *origins)
+bool origin_table_is_incomplete(const struct origin_table *origins)
 {
     return origins->is_incomplete;
 }

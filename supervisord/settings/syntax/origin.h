@@ -18,22 +18,22 @@
  * field can all share one address.
  */
 enum origin_kind {
-    ORIGIN_VALUE,   /* A single value, or a list as a whole. */
-    ORIGIN_ELEMENT, /* One element of a list. */
-    ORIGIN_GROUP,
+    ORIGIN_KIND_VALUE,        /* A single value, or a list as a whole. */
+    ORIGIN_KIND_LIST_ELEMENT, /* One element of a list. */
+    ORIGIN_KIND_GROUP,
 };
 
 enum origin_source {
-    ORIGIN_FILE,
-    ORIGIN_DEFAULT,
-    ORIGIN_DERIVED,
+    ORIGIN_CONFIG_FILE,
+    ORIGIN_FIXED_DEFAULT,
+    ORIGIN_COMPUTED_DEFAULT,
 };
 
-struct origin {
+struct value_origin {
     const void *field;
     enum origin_kind kind;
     enum origin_source source;
-    const struct key *key;
+    const struct config_key *key;
     const char *path; /* Key path, such as "virtual_routers[0].vrid". */
     /*
      * File that sets the value. For a default or derived value, the file that contains the
@@ -45,24 +45,24 @@ struct origin {
     const char *derived_from;
 };
 
-struct origins;
+struct origin_table;
 
-struct origins *origin_new(struct arena *arena); /* Returns NULL if out of memory. */
+struct origin_table *origin_table_new(struct arena *arena); /* Returns NULL if out of memory. */
 
 /*
  * Records an origin, replacing any earlier one for the same field. All strings except `file` are
  * copied.
  */
-void origin_set(struct origins *origins, const struct origin *origin);
+void origin_set(struct origin_table *origins, const struct value_origin *origin);
 
 /* Returns the origin of the value at `field`, or NULL if the value is unset. */
-const struct origin *origin_find(const struct origins *origins, const void *field,
-                                 enum origin_kind kind);
+const struct value_origin *origin_find(const struct origin_table *origins, const void *field,
+                                       enum origin_kind kind);
 
 /* Returns true if the value is set explicitly in a file. */
-bool origin_is_explicit(const struct origins *origins, const void *field);
+bool origin_is_set_in_file(const struct origin_table *origins, const void *field);
 
 /* Returns true if an allocation failed, so that some origins may be missing. */
-bool origin_is_incomplete(const struct origins *origins);
+bool origin_table_is_incomplete(const struct origin_table *origins);
 
 #endif

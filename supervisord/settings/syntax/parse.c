@@ -13,32 +13,32 @@
 #define SHOWN_CHARS_MAX 80 /* An invalid value is quoted up to this many characters. */
 
 static const int libconfig_types[KEY_KIND_COUNT] = {
-    [KEY_KIND_GROUP] = CONFIG_TYPE_GROUP,     [KEY_KIND_GROUPS] = CONFIG_TYPE_LIST,
-    [KEY_KIND_BOOL] = CONFIG_TYPE_BOOL,       [KEY_KIND_INT] = CONFIG_TYPE_INT,
-    [KEY_KIND_DURATION] = CONFIG_TYPE_STRING, [KEY_KIND_TEXT] = CONFIG_TYPE_STRING,
-    [KEY_KIND_NAME] = CONFIG_TYPE_STRING,     [KEY_KIND_PATH] = CONFIG_TYPE_STRING,
-    [KEY_KIND_HOST] = CONFIG_TYPE_STRING,     [KEY_KIND_ADDRESS] = CONFIG_TYPE_STRING,
-    [KEY_KIND_ENUM] = CONFIG_TYPE_STRING,     [KEY_KIND_RANGE] = CONFIG_TYPE_STRING,
-    [KEY_KIND_PATTERN] = CONFIG_TYPE_STRING,
+    [KEY_KIND_GROUP] = CONFIG_TYPE_GROUP,         [KEY_KIND_GROUP_LIST] = CONFIG_TYPE_LIST,
+    [KEY_KIND_BOOL] = CONFIG_TYPE_BOOL,           [KEY_KIND_INT] = CONFIG_TYPE_INT,
+    [KEY_KIND_DURATION] = CONFIG_TYPE_STRING,     [KEY_KIND_TEXT] = CONFIG_TYPE_STRING,
+    [KEY_KIND_NAME] = CONFIG_TYPE_STRING,         [KEY_KIND_PATH] = CONFIG_TYPE_STRING,
+    [KEY_KIND_HOST_ADDRESS] = CONFIG_TYPE_STRING, [KEY_KIND_CIDR_ADDRESS] = CONFIG_TYPE_STRING,
+    [KEY_KIND_ENUM] = CONFIG_TYPE_STRING,         [KEY_KIND_INTEGER_RANGE] = CONFIG_TYPE_STRING,
+    [KEY_KIND_REGEX] = CONFIG_TYPE_STRING,
 };
 
 /* State for parsing one { ... } group of regha.conf into one struct. */
-struct context {
-    const struct settings_parse *parse;
+struct group_parse_context {
+    const struct settings_parser *parse;
     const struct settings_text *text;
-    const struct key *root;
+    const struct config_key *root;
     const config_setting_t *group; /* NULL if the file omits the group. */
     /*
      * The setting whose line appears in messages: this group, or its parent if the file omits this
      * group.
      */
     const config_setting_t *location_setting;
-    const struct key *keys;
+    const struct config_key *keys;
     void *base;
     const char *path; /* Key path of the group with a trailing dot, such as "nodes[0].". */
 };
 
-static struct source_location get_setting_location(const struct context *context,
+static struct source_location get_setting_location(const struct group_parse_context *context,
                                                    const config_setting_t *setting)
 {
     const unsigned line = config_setting_is_root(setting) ? 1 : config_setting_source_line(setting);
@@ -50,8 +50,8 @@ static struct source_location get_setting_location(const struct context *context
  * Starts an error such as "regha.conf:3: nodes[0].priority: ". A missing key gets the line of its
  * group.
  */
-static FILE *begin_error(const struct context *context, const config_setting_t *setting,
-                         const char *name)
+static FILE *begin_error_message(const struct group_parse_context *context,
+                                 const config_setting_t *setting, const char *name)
 {
     char path[PATH_BYTES];
 
@@ -59,13 +59,13 @@ static FILE *begin_error(const struct context *context, const config_setting_t *
     return diagnostic_begin(context->parse->errors, get_setting_location(context, setting), path);
 }
 
-static void end_error(const struct context *context)
+static void end_error_message(const struct group_parse_context *context)
 {
     diagnostic_end(context->parse->errors);
 }
 
-static void record_origin(const struct context *context, struct origin origin, const char *name,
-                          const config_setting_t *setting)
+static void record_origin(const struct group_parse_context *context, struct value_origin origin,
+                          const char *name, const config_setting_t *setting)
 {
     const struct source_location location = get_setting_location(context, setting);
     char path[PATH_BYTES];
@@ -81,19 +81,20 @@ static void record_origin(const struct context *context, struct origin origin, c
  * Records where the value of `key` in the current group comes from. `setting` is the value in the
  * file, or the enclosing group if the key is omitted.
  */
-static void record_value_origin(const struct context *context, const struct key *key,
-                                enum origin_source source, const config_setting_t *setting)
+static void record_value_origin(const struct group_parse_context *context,
+                                const struct config_key *key, enum origin_source source,
+                                const config_setting_t *setting)
 {
     const void *field = (const char *)context->base + key->offset;
 
-    record_origin(context, (struct origin){field, ORIGIN_VALUE, source, .key = key}, key->name,
-                  setting);
+    record_origin(context, (struct value_origin){field, ORIGIN_KIND_VALUE, source, .key = key},
+                  key->name, setting);
 }
 
 static bool is_oversized_integer(const config_setting_t *setting)
 {
     return config_setting_type(setting) == CONFIG_TYPE_STRING &&
-           config_setting_get_string(setting)[0] == SETTINGS_SCAN_NUMBER_MARK;
+           config_setting_get_string(setting)[0] == SETTINGS_SCAN_BIG_INTEGER_PREFIX;
 }
 
 /* Returns the value as written, without quotes. A group or list yields "a group" or "a list". */
@@ -133,19 +134,20 @@ static void write_sanitized_value(const config_setting_t *setting, FILE *out)
     fputs(needs_quotes ? "\"" : "", out);
 }
 
-static bool has_type_for_kind(const config_setting_t *setting, enum key_kind kind)
+static bool has_expected_libconfig_type(const config_setting_t *setting, enum key_kind kind)
 {
     const int type = config_setting_type(setting);
 
     if (kind == KEY_KIND_INT && type == CONFIG_TYPE_INT64)
         return true;
-    if (kind == KEY_KIND_RANGE && type == CONFIG_TYPE_INT)
+    if (kind == KEY_KIND_INTEGER_RANGE && type == CONFIG_TYPE_INT)
         return true;
     return type == libconfig_types[kind] && !is_oversized_integer(setting);
 }
 
 /* Suggests the correct syntax for what was probably intended. */
-static void write_hint(const struct key *key, const config_setting_t *setting, FILE *out)
+static void write_syntax_hint(const struct config_key *key, const config_setting_t *setting,
+                              FILE *out)
 {
     const int type = config_setting_type(setting);
     int64_t duration_ns;
@@ -156,53 +158,56 @@ static void write_hint(const struct key *key, const config_setting_t *setting, F
     else if (key->kind == KEY_KIND_DURATION && type == CONFIG_TYPE_STRING &&
              duration_parse(config_setting_get_string(setting), &duration_ns) == -EINVAL)
         fputs("; units are ms, s, m and h", out);
-    else if (key->arity != KEY_ARITY_ONE && key->kind != KEY_KIND_GROUPS &&
+    else if (key->arity != KEY_ARITY_SINGLE_VALUE && key->kind != KEY_KIND_GROUP_LIST &&
              type == CONFIG_TYPE_STRING && !config_setting_is_list(config_setting_parent(setting)))
         fputs("; a list has brackets, as in ( \"...\" )", out);
-    else if (key->kind == KEY_KIND_GROUPS && type == CONFIG_TYPE_GROUP)
+    else if (key->kind == KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_GROUP)
         fputs("; a list has brackets, as in ( { ... } )", out);
 }
 
-static void report_invalid_value(const struct context *context, const struct key *key,
-                                 const config_setting_t *setting, const char *name)
+static void report_invalid_value(const struct group_parse_context *context,
+                                 const struct config_key *key, const config_setting_t *setting,
+                                 const char *name)
 {
-    FILE *out = begin_error(context, setting, name);
+    FILE *out = begin_error_message(context, setting, name);
 
-    if (!key->secret) {
+    if (!key->is_secret) {
         fputs("is ", out);
         write_sanitized_value(setting, out);
     }
-    fputs(key->secret ? "must be " : ", must be ", out);
-    key_write_allowed(key, out);
-    write_hint(key, setting, out);
-    end_error(context);
+    fputs(key->is_secret ? "must be " : ", must be ", out);
+    key_write_allowed_values(key, out);
+    write_syntax_hint(key, setting, out);
+    end_error_message(context);
 }
 
-static int read_group(const struct context *context);
+static int parse_group(const struct group_parse_context *context);
 
-static int read_members(const struct context *context, const struct key *key,
-                        const config_setting_t *setting, void *base)
+static int parse_group_members(const struct group_parse_context *context,
+                               const struct config_key *key, const config_setting_t *setting,
+                               void *base)
 {
     char path[PATH_BYTES];
-    const struct context member_context = {.parse = context->parse,
-                                           .text = context->text,
-                                           .root = context->root,
-                                           .group = setting,
-                                           .location_setting =
-                                               setting ? setting : context->location_setting,
-                                           .keys = key->members,
-                                           .base = base,
-                                           .path = path};
+    const struct group_parse_context member_context = {
+        .parse = context->parse,
+        .text = context->text,
+        .root = context->root,
+        .group = setting,
+        .location_setting = setting ? setting : context->location_setting,
+        .keys = key->members,
+        .base = base,
+        .path = path};
 
     snprintf(path, sizeof(path), "%s%s.", context->path, key->name);
-    return read_group(&member_context);
+    return parse_group(&member_context);
 }
 
 /*
  * Allocates a list for `count` elements plus spare capacity for derived elements, and stores its
  * pointer in the key's field.
  */
-static void *make_list(const struct context *context, const struct key *key, size_t count)
+static void *allocate_list(const struct group_parse_context *context, const struct config_key *key,
+                           size_t count)
 {
     void *list =
         arena_allocate(context->parse->arena, count + key->spare_capacity + 1, key->element_bytes);
@@ -212,55 +217,58 @@ static void *make_list(const struct context *context, const struct key *key, siz
 }
 
 /* Allocates an empty list, because a list of groups is never NULL. */
-static int make_empty_list(const struct context *context, const struct key *key)
+static int allocate_empty_list(const struct group_parse_context *context,
+                               const struct config_key *key)
 {
-    return key->kind != KEY_KIND_GROUPS || make_list(context, key, 0) ? 0 : -ENOMEM;
+    return key->kind != KEY_KIND_GROUP_LIST || allocate_list(context, key, 0) ? 0 : -ENOMEM;
 }
 
-static int read_groups(const struct context *context, const struct key *key,
-                       const config_setting_t *setting)
+static int parse_group_list(const struct group_parse_context *context, const struct config_key *key,
+                            const config_setting_t *setting)
 {
     const size_t count = (size_t)config_setting_length(setting);
-    char *list = make_list(context, key, count);
+    char *list = allocate_list(context, key, count);
 
     if (!list)
         return -ENOMEM;
     for (size_t i = 0; i < count; i++) {
         const config_setting_t *element = config_setting_get_elem(setting, (unsigned)i);
-        struct key element_key = *key;
+        struct config_key element_key = *key;
         char name[PATH_BYTES];
         snprintf(name, sizeof(name), "%s[%zu]", key->name, i);
         element_key.name = name;
         void *base = list + i * key->element_bytes;
-        record_origin(context, (struct origin){base, ORIGIN_GROUP, .key = key}, name, element);
-        element_key.arity = KEY_ARITY_ONE;
+        record_origin(context, (struct value_origin){base, ORIGIN_KIND_GROUP, .key = key}, name,
+                      element);
+        element_key.arity = KEY_ARITY_SINGLE_VALUE;
         if (config_setting_type(element) != CONFIG_TYPE_GROUP)
             report_invalid_value(context, &element_key, element, name);
-        else if (read_members(context, &element_key, element, base) < 0)
+        else if (parse_group_members(context, &element_key, element, base) < 0)
             return -ENOMEM;
     }
-    key_set_count(key, count, context->base);
+    key_list_set_length(key, count, context->base);
     return 0;
 }
 
 /* Appends `text` to a list. `element` gives its location in the file. */
-static void add_element(const struct context *context, const struct key *key,
+static void add_element(const struct group_parse_context *context, const struct config_key *key,
                         const config_setting_t *element, const char *name, const char *text)
 {
-    const size_t position = key_count(key, context->base);
-    struct key element_key = *key;
+    const size_t position = key_list_length(key, context->base);
+    struct config_key element_key = *key;
 
-    element_key.arity = KEY_ARITY_ONE;
-    if (!key_has_space(key, strlen(text), context->base)) {
-        fprintf(begin_error(context, element, name),
+    element_key.arity = KEY_ARITY_SINGLE_VALUE;
+    if (!key_list_has_space(key, strlen(text), context->base)) {
+        fprintf(begin_error_message(context, element, name),
                 "is too long, all texts of %s together have room for %zu characters", key->name,
                 key->size_bytes);
-        end_error(context);
-    } else if (!key_append(key, text, context->base)) {
+        end_error_message(context);
+    } else if (!key_list_append(key, text, context->base)) {
         report_invalid_value(context, &element_key, element, name);
     } else {
-        const void *field = key_element(key, position, context->base);
-        record_origin(context, (struct origin){field, ORIGIN_ELEMENT, .key = key}, name, element);
+        const void *field = key_list_element(key, position, context->base);
+        record_origin(context, (struct value_origin){field, ORIGIN_KIND_LIST_ELEMENT, .key = key},
+                      name, element);
     }
 }
 
@@ -268,36 +276,38 @@ static void add_element(const struct context *context, const struct key *key,
  * Parses an element such as { path = "/a"; local = true; }. The path goes into local_files if
  * `local` is true, otherwise into this list.
  */
-static int read_path_entry(const struct context *context, const struct key *key,
-                           const config_setting_t *element, const char *name)
+static int parse_path_entry(const struct group_parse_context *context, const struct config_key *key,
+                            const config_setting_t *element, const char *name)
 {
-    struct key group = {.name = name, .kind = KEY_KIND_GROUP, .members = key->group_form};
+    struct config_key group = {
+        .name = name, .kind = KEY_KIND_GROUP, .members = key->element_group_keys};
     struct key_path_entry *entry = arena_allocate(context->parse->arena, 1, sizeof(*entry));
-    const struct key *list = key;
+    const struct config_key *list = key;
 
-    if (!entry || read_members(context, &group, element, entry) < 0)
+    if (!entry || parse_group_members(context, &group, element, entry) < 0)
         return -ENOMEM;
     if (entry->path[0] == '\0')
         return 0; /* The error has already been reported. */
-    if (entry->local) {
+    if (entry->is_node_local) {
         list = key_find(context->keys, key->local_list_name);
-        record_value_origin(context, list, ORIGIN_FILE, element);
+        record_value_origin(context, list, ORIGIN_CONFIG_FILE, element);
     }
     add_element(context, list, element, name, entry->path);
     return 0;
 }
 
-static int read_element(const struct context *context, const struct key *key,
-                        const config_setting_t *element, size_t position)
+static int parse_list_element(const struct group_parse_context *context,
+                              const struct config_key *key, const config_setting_t *element,
+                              size_t position)
 {
-    struct key element_key = *key;
+    struct config_key element_key = *key;
     char name[PATH_BYTES], number[NUMBER_BYTES];
 
-    element_key.arity = KEY_ARITY_ONE;
+    element_key.arity = KEY_ARITY_SINGLE_VALUE;
     snprintf(name, sizeof(name), "%s[%zu]", key->name, position);
-    if (key->group_form && config_setting_type(element) == CONFIG_TYPE_GROUP)
-        return read_path_entry(context, key, element, name);
-    if (!has_type_for_kind(element, key->kind))
+    if (key->element_group_keys && config_setting_type(element) == CONFIG_TYPE_GROUP)
+        return parse_path_entry(context, key, element, name);
+    if (!has_expected_libconfig_type(element, key->kind))
         report_invalid_value(context, &element_key, element, name);
     else
         add_element(context, key, element, name, get_setting_text(element, number));
@@ -305,48 +315,48 @@ static int read_element(const struct context *context, const struct key *key,
 }
 
 /* Parses a list of groups or values. A list that is too long is rejected as a whole. */
-static int read_list(const struct context *context, const struct key *key,
-                     const config_setting_t *setting)
+static int parse_list(const struct group_parse_context *context, const struct config_key *key,
+                      const config_setting_t *setting)
 {
     const size_t count = (size_t)config_setting_length(setting);
     const int type = config_setting_type(setting);
 
     if (key->allows_bare_value && type == CONFIG_TYPE_STRING && !is_oversized_integer(setting)) {
-        record_value_origin(context, key, ORIGIN_FILE, setting);
-        return read_element(context, key, setting, 0);
+        record_value_origin(context, key, ORIGIN_CONFIG_FILE, setting);
+        return parse_list_element(context, key, setting, 0);
     }
     if (type != CONFIG_TYPE_LIST && type != CONFIG_TYPE_ARRAY) {
         report_invalid_value(context, key, setting, key->name);
-        return make_empty_list(context, key);
+        return allocate_empty_list(context, key);
     }
     if (count < key->count_min || count > key->count_max) {
-        FILE *out = begin_error(context, setting, key->name);
+        FILE *out = begin_error_message(context, setting, key->name);
         fprintf(out, "has %zu elements, must be ", count);
-        key_write_allowed(key, out);
-        end_error(context);
-        return make_empty_list(context, key);
+        key_write_allowed_values(key, out);
+        end_error_message(context);
+        return allocate_empty_list(context, key);
     }
-    record_value_origin(context, key, ORIGIN_FILE, setting);
-    if (key->kind == KEY_KIND_GROUPS)
-        return read_groups(context, key, setting);
+    record_value_origin(context, key, ORIGIN_CONFIG_FILE, setting);
+    if (key->kind == KEY_KIND_GROUP_LIST)
+        return parse_group_list(context, key, setting);
     for (size_t i = 0; i < count; i++)
-        if (read_element(context, key, config_setting_get_elem(setting, (unsigned)i), i) < 0)
+        if (parse_list_element(context, key, config_setting_get_elem(setting, (unsigned)i), i) < 0)
             return -ENOMEM;
     return 0;
 }
 
-static int read_setting(const struct context *context, const config_setting_t *setting,
-                        const struct key *key)
+static int parse_setting(const struct group_parse_context *context, const config_setting_t *setting,
+                         const struct config_key *key)
 {
     char number[NUMBER_BYTES];
 
-    if (key->arity != KEY_ARITY_ONE)
-        return read_list(context, key, setting);
-    if (has_type_for_kind(setting, key->kind)) {
+    if (key->arity != KEY_ARITY_SINGLE_VALUE)
+        return parse_list(context, key, setting);
+    if (has_expected_libconfig_type(setting, key->kind)) {
         if (key->kind == KEY_KIND_GROUP)
-            return read_members(context, key, setting, (char *)context->base + key->offset);
-        if (key_store(key, get_setting_text(setting, number), context->base)) {
-            record_value_origin(context, key, ORIGIN_FILE, setting);
+            return parse_group_members(context, key, setting, (char *)context->base + key->offset);
+        if (key_parse_and_store(key, get_setting_text(setting, number), context->base)) {
+            record_value_origin(context, key, ORIGIN_CONFIG_FILE, setting);
             return 0;
         }
     }
@@ -358,60 +368,61 @@ static int read_setting(const struct context *context, const config_setting_t *s
  * Applies the default of a key that the file omits, or reports that the key is required. The
  * members of an omitted group get their defaults too.
  */
-static int read_omitted_key(const struct context *context, const struct key *key)
+static int apply_default_or_report_missing(const struct group_parse_context *context,
+                                           const struct config_key *key)
 {
     if (key->kind == KEY_KIND_GROUP)
-        return read_members(context, key, NULL, (char *)context->base + key->offset);
-    if (make_empty_list(context, key) < 0)
+        return parse_group_members(context, key, NULL, (char *)context->base + key->offset);
+    if (allocate_empty_list(context, key) < 0)
         return -ENOMEM;
-    if (key->default_rule)
+    if (key->default_description)
         return 0;
     if (!key->default_text) {
-        FILE *out = begin_error(context, context->location_setting, key->name);
+        FILE *out = begin_error_message(context, context->location_setting, key->name);
         fputs("is missing, must be ", out);
-        key_write_allowed(key, out);
-        end_error(context);
+        key_write_allowed_values(key, out);
+        end_error_message(context);
         return 0;
     }
     /* Storing a default cannot fail; a unit test verifies all defaults. */
-    if (key->arity != KEY_ARITY_ONE && *key->default_text)
-        (void)key_append(key, key->default_text, context->base);
-    else if (key->arity == KEY_ARITY_ONE)
-        (void)key_store(key, key->default_text, context->base);
-    record_value_origin(context, key, ORIGIN_DEFAULT, context->location_setting);
+    if (key->arity != KEY_ARITY_SINGLE_VALUE && *key->default_text)
+        (void)key_list_append(key, key->default_text, context->base);
+    else if (key->arity == KEY_ARITY_SINGLE_VALUE)
+        (void)key_parse_and_store(key, key->default_text, context->base);
+    record_value_origin(context, key, ORIGIN_FIXED_DEFAULT, context->location_setting);
     return 0;
 }
 
-static int read_present_keys(const struct context *context)
+static int parse_present_keys(const struct group_parse_context *context)
 {
     for (int i = 0; context->group && i < config_setting_length(context->group); i++) {
         const config_setting_t *setting = config_setting_get_elem(context->group, (unsigned)i);
         const char *name = config_setting_name(setting);
-        const struct key *key = key_find(context->keys, name);
+        const struct config_key *key = key_find(context->keys, name);
 
         if (!key) {
-            key_write_nearest(context->keys, context->root, name,
-                              begin_error(context, setting, name));
-            end_error(context);
-        } else if (read_setting(context, setting, key) < 0) {
+            key_suggest_similar_name(context->keys, context->root, name,
+                                     begin_error_message(context, setting, name));
+            end_error_message(context);
+        } else if (parse_setting(context, setting, key) < 0) {
             return -ENOMEM;
         }
     }
     return 0;
 }
 
-static int read_group(const struct context *context)
+static int parse_group(const struct group_parse_context *context)
 {
-    int result = read_present_keys(context);
+    int result = parse_present_keys(context);
 
-    for (const struct key *key = context->keys; key->name && result == 0; key++)
+    for (const struct config_key *key = context->keys; key->name && result == 0; key++)
         if (!context->group || !config_setting_get_member(context->group, key->name))
-            result = read_omitted_key(context, key);
+            result = apply_default_or_report_missing(context, key);
     return result;
 }
 
 /* Writes the line at which libconfig stopped, without its indentation. */
-static void write_line(const struct settings_text *text, unsigned line, FILE *out)
+static void write_source_line(const struct settings_text *text, unsigned line, FILE *out)
 {
     const char *p = text->bytes;
 
@@ -426,23 +437,23 @@ static void write_line(const struct settings_text *text, unsigned line, FILE *ou
         fputc((unsigned char)*p < ' ' || *p == '\x7f' ? '?' : *p, out);
 }
 
-static int report_syntax_error(const struct settings_parse *parse, const struct settings_text *text,
-                               const config_t *file)
+static int report_syntax_error(const struct settings_parser *parse,
+                               const struct settings_text *text, const config_t *file)
 {
     const struct source_location location =
         settings_text_location(text, (unsigned)config_error_line(file));
 
     FILE *out = diagnostic_begin(parse->errors, location, "");
     fprintf(out, "%s in: ", config_error_text(file));
-    write_line(text, (unsigned)config_error_line(file), out);
+    write_source_line(text, (unsigned)config_error_line(file), out);
     diagnostic_end(parse->errors);
     return -EINVAL;
 }
 
-int settings_parse_text(const struct settings_parse *parse, const struct settings_text *text,
-                        const struct key *keys, void *base)
+int settings_parse_text(const struct settings_parser *parse, const struct settings_text *text,
+                        const struct config_key *keys, void *base)
 {
-    struct context context = {
+    struct group_parse_context context = {
         .parse = parse, .text = text, .root = keys, .keys = keys, .base = base, .path = ""};
     config_t file;
     int result;
@@ -450,7 +461,7 @@ int settings_parse_text(const struct settings_parse *parse, const struct setting
     config_init(&file);
     if (config_read_string(&file, text->bytes)) {
         context.group = context.location_setting = config_root_setting(&file);
-        result = read_group(&context);
+        result = parse_group(&context);
     } else {
         result = report_syntax_error(parse, text, &file);
     }

@@ -12,10 +12,10 @@
 #include "supervisord/settings/syntax/origin.h"
 #include "supervisord/settings/syntax/text.h"
 
-struct settings_parse {
+struct settings_parser {
     struct arena *arena;
     struct diagnostics *errors;
-    struct origins *origins;
+    struct origin_table *origins;
 };
 
 /*
@@ -23,7 +23,7 @@ struct settings_parse {
  * that the checks across keys can still report their errors. Returns -EINVAL on a syntax error, or
  * -ENOMEM.
  */
-int settings_parse_text(const struct settings_parse *parse, const struct settings_text *text,
-                        const struct key *keys, void *base);
+int settings_parse_text(const struct settings_parser *parse, const struct settings_text *text,
+                        const struct config_key *keys, void *base);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 __attribute__((format(printf, 3, 4))) static enum settings_scan_result
-set_syntax_error(struct settings_scan *scan, struct source_location location, const char *format,
+set_syntax_error(struct settings_scanner *scan, struct source_location location, const char *format,
                  ...)
 {
     va_list args;
@@ -21,23 +21,23 @@ set_syntax_error(struct settings_scan *scan, struct source_location location, co
     return SETTINGS_SCAN_ERROR;
 }
 
-static char innermost_bracket(const struct settings_scan *scan)
+static char innermost_bracket(const struct settings_scanner *scan)
 {
-    return scan->depth > 0 ? scan->brackets[scan->depth - 1] : '{';
+    return scan->depth > 0 ? scan->open_brackets[scan->depth - 1] : '{';
 }
 
 /* Checks that a value, quoted or not, or an opening bracket is allowed here. */
-static enum settings_scan_result expect_value(struct settings_scan *scan,
-                                              struct source_location location)
+static enum settings_scan_result check_value_allowed(struct settings_scanner *scan,
+                                                     struct source_location location)
 {
-    if (scan->last_token == SETTINGS_SCAN_NAME)
+    if (scan->last_token == SETTINGS_TOKEN_NAME)
         return set_syntax_error(scan, location, "syntax error: \"=\" is missing after %s",
                                 scan->name);
-    if (innermost_bracket(scan) == '{' && scan->last_token != SETTINGS_SCAN_EQUALS)
+    if (innermost_bracket(scan) == '{' && scan->last_token != SETTINGS_TOKEN_EQUALS)
         return set_syntax_error(scan, location,
                                 "syntax error: a name and \"=\" are missing before this value");
     if (innermost_bracket(scan) != '{' &&
-        (scan->last_token == SETTINGS_SCAN_VALUE || scan->last_token == SETTINGS_SCAN_QUOTED))
+        (scan->last_token == SETTINGS_TOKEN_VALUE || scan->last_token == SETTINGS_TOKEN_STRING))
         return set_syntax_error(scan, location, "syntax error: a comma is missing before this");
     return SETTINGS_SCAN_CONTINUE;
 }
@@ -75,13 +75,13 @@ static bool is_bool_or_float(const char *word)
     return *end == '\0';
 }
 
-static enum settings_scan_result end_value(struct settings_scan *scan, FILE *out)
+static enum settings_scan_result finish_value_token(struct settings_scanner *scan, FILE *out)
 {
-    if (expect_value(scan, scan->token_location) == SETTINGS_SCAN_ERROR)
+    if (check_value_allowed(scan, scan->token_location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
-    scan->last_token = SETTINGS_SCAN_VALUE;
+    scan->last_token = SETTINGS_TOKEN_VALUE;
     if (is_integer(scan->word) && overflows_int32(scan->word))
-        fprintf(out, "\"%c%s\"", SETTINGS_SCAN_NUMBER_MARK, scan->word);
+        fprintf(out, "\"%c%s\"", SETTINGS_SCAN_BIG_INTEGER_PREFIX, scan->word);
     else if (is_integer(scan->word) || is_bool_or_float(scan->word))
         fputs(scan->word, out);
     else
@@ -91,83 +91,83 @@ static enum settings_scan_result end_value(struct settings_scan *scan, FILE *out
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result end_name(struct settings_scan *scan, FILE *out)
+static enum settings_scan_result finish_name_token(struct settings_scanner *scan, FILE *out)
 {
     static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_*";
 
-    if (scan->last_token == SETTINGS_SCAN_NAME)
+    if (scan->last_token == SETTINGS_TOKEN_NAME)
         return set_syntax_error(scan, scan->token_location,
                                 "syntax error: \"=\" is missing after %s", scan->name);
     if (!isalpha((unsigned char)scan->word[0]) ||
         scan->word[strspn(scan->word, allowed_chars)] != '\0')
         return set_syntax_error(scan, scan->token_location,
                                 "syntax error: %s is out of place, a name is due", scan->word);
-    if (++scan->name_counts[scan->depth] > SETTINGS_SCAN_NAMES_MAX)
+    if (++scan->key_counts_by_depth[scan->depth] > SETTINGS_SCAN_KEYS_PER_GROUP_MAX)
         return set_syntax_error(scan, scan->token_location,
                                 "has too many settings in one group, at most %d",
-                                SETTINGS_SCAN_NAMES_MAX);
-    scan->last_token = SETTINGS_SCAN_NAME;
+                                SETTINGS_SCAN_KEYS_PER_GROUP_MAX);
+    scan->last_token = SETTINGS_TOKEN_NAME;
     memcpy(scan->name, scan->word, sizeof(scan->name));
     fputs(scan->word, out);
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result end_word(struct settings_scan *scan, FILE *out)
+static enum settings_scan_result finish_word_token(struct settings_scanner *scan, FILE *out)
 {
     scan->word[scan->word_bytes] = '\0';
     scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
     if (scan->word[0] != '@') {
         const bool is_value =
-            scan->last_token == SETTINGS_SCAN_EQUALS || innermost_bracket(scan) != '{';
-        return is_value ? end_value(scan, out) : end_name(scan, out);
+            scan->last_token == SETTINGS_TOKEN_EQUALS || innermost_bracket(scan) != '{';
+        return is_value ? finish_value_token(scan, out) : finish_name_token(scan, out);
     }
     if (strcmp(scan->word, "@include") != 0)
         return set_syntax_error(scan, scan->token_location,
                                 "syntax error: %s is unknown, there is @include", scan->word);
-    scan->state = SETTINGS_SCAN_INCLUDE_BLANK;
+    scan->state = SETTINGS_SCAN_BEFORE_INCLUDE_PATH;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result open_bracket(struct settings_scan *scan, char byte,
-                                              struct source_location location)
+static enum settings_scan_result scan_open_bracket(struct settings_scanner *scan, char byte,
+                                                   struct source_location location)
 {
-    if (expect_value(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_value_allowed(scan, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     if (innermost_bracket(scan) == '[')
         return set_syntax_error(scan, location,
                                 "syntax error: a list of lists or groups is written in ( )");
     if (scan->depth >= SETTINGS_SCAN_NESTING_MAX)
         return set_syntax_error(scan, location, "syntax error: nested too deep");
-    scan->brackets[scan->depth] = byte;
+    scan->open_brackets[scan->depth] = byte;
     scan->bracket_locations[scan->depth++] = location;
-    scan->name_counts[scan->depth] = 0;
-    scan->last_token = SETTINGS_SCAN_OPEN_BRACKET;
+    scan->key_counts_by_depth[scan->depth] = 0;
+    scan->last_token = SETTINGS_TOKEN_OPEN_BRACKET;
     return SETTINGS_SCAN_CONTINUE;
 }
 
 /* Before a separator or closing bracket, checks that no setting is still waiting for its value. */
-static enum settings_scan_result expect_end(struct settings_scan *scan,
-                                            struct source_location location)
+static enum settings_scan_result check_no_value_pending(struct settings_scanner *scan,
+                                                        struct source_location location)
 {
-    if (scan->last_token == SETTINGS_SCAN_EQUALS)
+    if (scan->last_token == SETTINGS_TOKEN_EQUALS)
         return set_syntax_error(scan, location,
                                 "syntax error: a value is missing after %s =", scan->name);
-    if (scan->last_token == SETTINGS_SCAN_NAME)
+    if (scan->last_token == SETTINGS_TOKEN_NAME)
         return set_syntax_error(scan, location, "syntax error: \"=\" is missing after %s",
                                 scan->name);
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static char matching_open_bracket(char closing)
+static char matching_open_bracket(char close_char)
 {
-    return closing == ')' ? '(' : closing == ']' ? '[' : '{';
+    return close_char == ')' ? '(' : close_char == ']' ? '[' : '{';
 }
 
-static enum settings_scan_result close_bracket(struct settings_scan *scan, char byte,
-                                               struct source_location location)
+static enum settings_scan_result scan_close_bracket(struct settings_scanner *scan, char byte,
+                                                    struct source_location location)
 {
-    if (expect_end(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_no_value_pending(scan, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     if (scan->depth == 0)
         return set_syntax_error(scan, location, "syntax error: this %c closes nothing", byte);
@@ -175,54 +175,54 @@ static enum settings_scan_result close_bracket(struct settings_scan *scan, char 
         return set_syntax_error(
             scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
             innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
-    if (byte != '}' && scan->last_token == SETTINGS_SCAN_COMMA)
+    if (byte != '}' && scan->last_token == SETTINGS_TOKEN_COMMA)
         return set_syntax_error(scan, location, "syntax error: the comma before %c is one too many",
                                 byte);
     scan->depth--;
-    scan->last_token = SETTINGS_SCAN_VALUE;
+    scan->last_token = SETTINGS_TOKEN_VALUE;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_equals(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_equals(struct settings_scanner *scan, char byte,
                                              struct source_location location)
 {
-    if (scan->last_token != SETTINGS_SCAN_NAME)
+    if (scan->last_token != SETTINGS_TOKEN_NAME)
         return set_syntax_error(scan, location, "syntax error: \"%c\" is out of place", byte);
-    scan->last_token = SETTINGS_SCAN_EQUALS;
+    scan->last_token = SETTINGS_TOKEN_EQUALS;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_separator(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_separator(struct settings_scanner *scan, char byte,
                                                 struct source_location location)
 {
     const bool in_list = innermost_bracket(scan) != '{';
 
-    if (expect_end(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_no_value_pending(scan, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     if (byte == ';' && in_list)
         return set_syntax_error(
             scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
             innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
-    if (scan->last_token != SETTINGS_SCAN_VALUE && scan->last_token != SETTINGS_SCAN_QUOTED)
+    if (scan->last_token != SETTINGS_TOKEN_VALUE && scan->last_token != SETTINGS_TOKEN_STRING)
         return set_syntax_error(scan, location, "syntax error: this %c is one too many", byte);
-    scan->last_token = in_list ? SETTINGS_SCAN_COMMA : SETTINGS_SCAN_NO_TOKEN;
+    scan->last_token = in_list ? SETTINGS_TOKEN_COMMA : SETTINGS_TOKEN_NONE;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result begin_string(struct settings_scan *scan,
+static enum settings_scan_result begin_string(struct settings_scanner *scan,
                                               struct source_location location)
 {
-    if (scan->last_token == SETTINGS_SCAN_QUOTED)
+    if (scan->last_token == SETTINGS_TOKEN_STRING)
         return set_syntax_error(scan, location,
                                 "syntax error: nothing between two texts; a comma is missing");
-    if (expect_value(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_value_allowed(scan, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     scan->token_location = location;
-    scan->state = SETTINGS_SCAN_STRING;
+    scan->state = SETTINGS_SCAN_IN_STRING;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result begin_word(struct settings_scan *scan, char byte,
+static enum settings_scan_result begin_word(struct settings_scanner *scan, char byte,
                                             struct source_location location)
 {
     if (byte == '@' && scan->line_has_content)
@@ -231,7 +231,7 @@ static enum settings_scan_result begin_word(struct settings_scan *scan, char byt
     scan->token_location = location;
     scan->word[0] = byte;
     scan->word_bytes = 1;
-    scan->state = SETTINGS_SCAN_WORD;
+    scan->state = SETTINGS_SCAN_IN_WORD;
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -244,18 +244,18 @@ static bool is_word_char(char byte)
  * Handles whitespace and punctuation: everything but words, strings and comments. The caller copies
  * the byte to the output.
  */
-static enum settings_scan_result scan_punctuation(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_punctuation(struct settings_scanner *scan, char byte,
                                                   struct source_location location)
 {
     switch (byte) {
     case '(':
     case '[':
     case '{':
-        return open_bracket(scan, byte, location);
+        return scan_open_bracket(scan, byte, location);
     case ')':
     case ']':
     case '}':
-        return close_bracket(scan, byte, location);
+        return scan_close_bracket(scan, byte, location);
     case '=':
     case ':':
         return scan_equals(scan, byte, location);
@@ -277,15 +277,15 @@ static enum settings_scan_result scan_punctuation(struct settings_scan *scan, ch
     }
 }
 
-static enum settings_scan_result scan_between_tokens(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_between_tokens(struct settings_scanner *scan, char byte,
                                                      struct source_location location, FILE *out)
 {
     enum settings_scan_result result = SETTINGS_SCAN_CONTINUE;
 
     if (byte == '#')
-        scan->state = SETTINGS_SCAN_LINE_COMMENT;
+        scan->state = SETTINGS_SCAN_IN_LINE_COMMENT;
     else if (byte == '/')
-        scan->state = SETTINGS_SCAN_SLASH;
+        scan->state = SETTINGS_SCAN_AFTER_SLASH;
     else if (is_word_char(byte))
         result = begin_word(scan, byte, location);
     else {
@@ -298,36 +298,36 @@ static enum settings_scan_result scan_between_tokens(struct settings_scan *scan,
     return result;
 }
 
-static enum settings_scan_result fail_unterminated_string(struct settings_scan *scan)
+static enum settings_scan_result fail_unterminated_string(struct settings_scanner *scan)
 {
     return set_syntax_error(scan, scan->token_location,
                             "syntax error: the text that begins here has no closing quote");
 }
 
-static enum settings_scan_result scan_escape(struct settings_scan *scan, char byte, FILE *out)
+static enum settings_scan_result scan_escape(struct settings_scanner *scan, char byte, FILE *out)
 {
     if (byte == '\n')
         return fail_unterminated_string(scan);
     fputc(byte, out);
-    scan->state = SETTINGS_SCAN_STRING;
+    scan->state = SETTINGS_SCAN_IN_STRING;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_string(struct settings_scan *scan, char byte, FILE *out)
+static enum settings_scan_result scan_string(struct settings_scanner *scan, char byte, FILE *out)
 {
     if (byte == '\n')
         return fail_unterminated_string(scan);
     fputc(byte, out);
     if (byte == '\\')
-        scan->state = SETTINGS_SCAN_ESCAPE;
+        scan->state = SETTINGS_SCAN_AFTER_BACKSLASH;
     if (byte == '"') {
         scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
-        scan->last_token = SETTINGS_SCAN_QUOTED;
+        scan->last_token = SETTINGS_TOKEN_STRING;
     }
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_word(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_word(struct settings_scanner *scan, char byte,
                                            struct source_location location, FILE *out)
 {
     if (is_word_char(byte)) {
@@ -336,66 +336,67 @@ static enum settings_scan_result scan_word(struct settings_scan *scan, char byte
         scan->word[scan->word_bytes++] = byte;
         return SETTINGS_SCAN_CONTINUE;
     }
-    const enum settings_scan_result result = end_word(scan, out);
+    const enum settings_scan_result result = finish_word_token(scan, out);
     if (result != SETTINGS_SCAN_CONTINUE)
         return result;
     return settings_scan_feed(scan, byte, location, out);
 }
 
-static enum settings_scan_result scan_after_slash(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_after_slash(struct settings_scanner *scan, char byte,
                                                   struct source_location location)
 {
     scan->token_location = location;
     if (byte == '/')
-        scan->state = SETTINGS_SCAN_LINE_COMMENT;
+        scan->state = SETTINGS_SCAN_IN_LINE_COMMENT;
     else if (byte == '*')
-        scan->state = SETTINGS_SCAN_COMMENT;
+        scan->state = SETTINGS_SCAN_IN_BLOCK_COMMENT;
     else
         return set_syntax_error(scan, location,
                                 "syntax error: \"/\" is out of place; a path needs quotes");
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_comment(struct settings_scan *scan, char byte, FILE *out)
+static enum settings_scan_result scan_comment(struct settings_scanner *scan, char byte, FILE *out)
 {
-    if (byte == '\n' || (byte == '/' && scan->state == SETTINGS_SCAN_COMMENT_STAR))
+    if (byte == '\n' || (byte == '/' && scan->state == SETTINGS_SCAN_AFTER_COMMENT_STAR))
         fputc(byte == '\n' ? '\n' : ' ', out);
-    if (scan->state == SETTINGS_SCAN_LINE_COMMENT)
-        scan->state = byte == '\n' ? SETTINGS_SCAN_BETWEEN_TOKENS : SETTINGS_SCAN_LINE_COMMENT;
-    else if (scan->state == SETTINGS_SCAN_COMMENT_STAR && byte == '/')
+    if (scan->state == SETTINGS_SCAN_IN_LINE_COMMENT)
+        scan->state = byte == '\n' ? SETTINGS_SCAN_BETWEEN_TOKENS : SETTINGS_SCAN_IN_LINE_COMMENT;
+    else if (scan->state == SETTINGS_SCAN_AFTER_COMMENT_STAR && byte == '/')
         scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
     else
-        scan->state = byte == '*' ? SETTINGS_SCAN_COMMENT_STAR : SETTINGS_SCAN_COMMENT;
+        scan->state =
+            byte == '*' ? SETTINGS_SCAN_AFTER_COMMENT_STAR : SETTINGS_SCAN_IN_BLOCK_COMMENT;
     if (byte == '\n')
         scan->line_has_content = false;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_include(struct settings_scan *scan, char byte,
+static enum settings_scan_result scan_include(struct settings_scanner *scan, char byte,
                                               struct source_location location)
 {
-    if (scan->state == SETTINGS_SCAN_INCLUDE_BLANK && isblank((unsigned char)byte))
+    if (scan->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH && isblank((unsigned char)byte))
         return SETTINGS_SCAN_CONTINUE;
-    if (scan->state == SETTINGS_SCAN_INCLUDE_BLANK && byte == '"') {
-        scan->state = SETTINGS_SCAN_INCLUDE_NAME;
+    if (scan->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH && byte == '"') {
+        scan->state = SETTINGS_SCAN_IN_INCLUDE_PATH;
         scan->word_bytes = 0;
         return SETTINGS_SCAN_CONTINUE;
     }
-    if (iscntrl((unsigned char)byte) || scan->state == SETTINGS_SCAN_INCLUDE_BLANK ||
-        scan->word_bytes >= sizeof(scan->include) - 1)
+    if (iscntrl((unsigned char)byte) || scan->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH ||
+        scan->word_bytes >= sizeof(scan->include_path) - 1)
         return set_syntax_error(scan, location,
                                 "syntax error: @include takes one file name in quotes");
     if (byte != '"') {
-        scan->include[scan->word_bytes++] = byte;
+        scan->include_path[scan->word_bytes++] = byte;
         return SETTINGS_SCAN_CONTINUE;
     }
-    scan->include[scan->word_bytes] = '\0';
+    scan->include_path[scan->word_bytes] = '\0';
     scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
     scan->line_has_content = true;
-    return SETTINGS_SCAN_INCLUDE;
+    return SETTINGS_SCAN_FOUND_INCLUDE;
 }
 
-enum settings_scan_result settings_scan_feed(struct settings_scan *scan, char byte,
+enum settings_scan_result settings_scan_feed(struct settings_scanner *scan, char byte,
                                              struct source_location location, FILE *out)
 {
     if (byte == '\r')
@@ -403,34 +404,35 @@ enum settings_scan_result settings_scan_feed(struct settings_scan *scan, char by
     switch (scan->state) {
     case SETTINGS_SCAN_BETWEEN_TOKENS:
         return scan_between_tokens(scan, byte, location, out);
-    case SETTINGS_SCAN_WORD:
+    case SETTINGS_SCAN_IN_WORD:
         return scan_word(scan, byte, location, out);
-    case SETTINGS_SCAN_STRING:
+    case SETTINGS_SCAN_IN_STRING:
         return scan_string(scan, byte, out);
-    case SETTINGS_SCAN_ESCAPE:
+    case SETTINGS_SCAN_AFTER_BACKSLASH:
         return scan_escape(scan, byte, out);
-    case SETTINGS_SCAN_SLASH:
+    case SETTINGS_SCAN_AFTER_SLASH:
         return scan_after_slash(scan, byte, location);
-    case SETTINGS_SCAN_LINE_COMMENT:
-    case SETTINGS_SCAN_COMMENT:
-    case SETTINGS_SCAN_COMMENT_STAR:
+    case SETTINGS_SCAN_IN_LINE_COMMENT:
+    case SETTINGS_SCAN_IN_BLOCK_COMMENT:
+    case SETTINGS_SCAN_AFTER_COMMENT_STAR:
         return scan_comment(scan, byte, out);
-    case SETTINGS_SCAN_INCLUDE_BLANK:
-    case SETTINGS_SCAN_INCLUDE_NAME:
+    case SETTINGS_SCAN_BEFORE_INCLUDE_PATH:
+    case SETTINGS_SCAN_IN_INCLUDE_PATH:
         return scan_include(scan, byte, location);
     }
     return SETTINGS_SCAN_CONTINUE;
 }
 
-enum settings_scan_result settings_scan_end(struct settings_scan *scan)
+enum settings_scan_result settings_scan_end(struct settings_scanner *scan)
 {
-    if (scan->state == SETTINGS_SCAN_COMMENT || scan->state == SETTINGS_SCAN_COMMENT_STAR)
+    if (scan->state == SETTINGS_SCAN_IN_BLOCK_COMMENT ||
+        scan->state == SETTINGS_SCAN_AFTER_COMMENT_STAR)
         return set_syntax_error(scan, scan->token_location,
                                 "syntax error: this comment is never closed");
     if (scan->depth > 0)
         return set_syntax_error(scan, scan->bracket_locations[scan->depth - 1],
                                 "syntax error: this %c is never closed", innermost_bracket(scan));
-    if (scan->last_token == SETTINGS_SCAN_EQUALS || scan->last_token == SETTINGS_SCAN_NAME)
+    if (scan->last_token == SETTINGS_TOKEN_EQUALS || scan->last_token == SETTINGS_TOKEN_NAME)
         return set_syntax_error(scan, scan->token_location, "syntax error: %s has no value",
                                 scan->name);
     return SETTINGS_SCAN_CONTINUE;

@@ -16,57 +16,57 @@
 #define SETTINGS_SCAN_WORD_BYTES  128
 #define SETTINGS_SCAN_NESTING_MAX 32
 /* Limit per group, because libconfig compares each name with all earlier ones in the group. */
-#define SETTINGS_SCAN_NAMES_MAX 10000
+#define SETTINGS_SCAN_KEYS_PER_GROUP_MAX 10000
 
 /*
  * Prefix for an integer that does not fit into 32 bits. Such a number is passed on as a string, so
  * that the error message can quote it as written.
  */
-#define SETTINGS_SCAN_NUMBER_MARK '\x01'
+#define SETTINGS_SCAN_BIG_INTEGER_PREFIX '\x01'
 
 enum settings_scan_state {
     SETTINGS_SCAN_BETWEEN_TOKENS,
-    SETTINGS_SCAN_WORD,
-    SETTINGS_SCAN_STRING,
-    SETTINGS_SCAN_ESCAPE, /* After a backslash in a string. */
-    SETTINGS_SCAN_SLASH,  /* After a slash, which must start a comment. */
-    SETTINGS_SCAN_LINE_COMMENT,
-    SETTINGS_SCAN_COMMENT,
-    SETTINGS_SCAN_COMMENT_STAR, /* After a star in a comment, which may end it. */
-    SETTINGS_SCAN_INCLUDE_BLANK,
-    SETTINGS_SCAN_INCLUDE_NAME,
+    SETTINGS_SCAN_IN_WORD,
+    SETTINGS_SCAN_IN_STRING,
+    SETTINGS_SCAN_AFTER_BACKSLASH, /* After a backslash in a string. */
+    SETTINGS_SCAN_AFTER_SLASH,     /* After a slash, which must start a comment. */
+    SETTINGS_SCAN_IN_LINE_COMMENT,
+    SETTINGS_SCAN_IN_BLOCK_COMMENT,
+    SETTINGS_SCAN_AFTER_COMMENT_STAR, /* After a star in a comment, which may end it. */
+    SETTINGS_SCAN_BEFORE_INCLUDE_PATH,
+    SETTINGS_SCAN_IN_INCLUDE_PATH,
 };
 
 /* Type of the last token, which determines what may follow. */
 enum settings_scan_token {
-    SETTINGS_SCAN_NO_TOKEN, /* Start of the input, or the end of a setting. */
-    SETTINGS_SCAN_NAME,
-    SETTINGS_SCAN_EQUALS,
-    SETTINGS_SCAN_VALUE, /* An unquoted value, or a closed list or group. */
-    SETTINGS_SCAN_QUOTED,
-    SETTINGS_SCAN_COMMA,
-    SETTINGS_SCAN_OPEN_BRACKET,
+    SETTINGS_TOKEN_NONE, /* Start of the input, or the end of a setting. */
+    SETTINGS_TOKEN_NAME,
+    SETTINGS_TOKEN_EQUALS,
+    SETTINGS_TOKEN_VALUE, /* An unquoted value, or a closed list or group. */
+    SETTINGS_TOKEN_STRING,
+    SETTINGS_TOKEN_COMMA,
+    SETTINGS_TOKEN_OPEN_BRACKET,
 };
 
 enum settings_scan_result {
     SETTINGS_SCAN_CONTINUE,
-    SETTINGS_SCAN_INCLUDE, /* The caller must now feed the file named in `include`. */
-    SETTINGS_SCAN_ERROR,   /* A syntax error; see `error` and `error_location`. */
+    SETTINGS_SCAN_FOUND_INCLUDE, /* The caller must now feed the file named in `include`. */
+    SETTINGS_SCAN_ERROR,         /* A syntax error; see `error` and `error_location`. */
 };
 
-struct settings_scan {
+struct settings_scanner {
     enum settings_scan_state state;
     enum settings_scan_token last_token;
     bool line_has_content; /* The current line already has non-blank characters. */
     /* Number of settings at the top level and in each open bracket. */
-    size_t name_counts[SETTINGS_SCAN_NESTING_MAX + 1];
+    size_t key_counts_by_depth[SETTINGS_SCAN_NESTING_MAX + 1];
     size_t word_bytes;
     char word[SETTINGS_SCAN_WORD_BYTES];
     char name[SETTINGS_SCAN_WORD_BYTES]; /* The most recent setting name. */
-    char include[SETTINGS_SCAN_WORD_BYTES];
+    char include_path[SETTINGS_SCAN_WORD_BYTES];
     struct source_location token_location; /* Start of the current word, string or comment. */
     size_t depth;
-    char brackets[SETTINGS_SCAN_NESTING_MAX];
+    char open_brackets[SETTINGS_SCAN_NESTING_MAX];
     struct source_location bracket_locations[SETTINGS_SCAN_NESTING_MAX];
     struct source_location error_location;
     char error[2 * SETTINGS_SCAN_WORD_BYTES];
@@ -76,10 +76,10 @@ struct settings_scan {
  * Feeds the next byte, found at `location`. The text for the parser is written to `out`. `scan`
  * must start zeroed.
  */
-enum settings_scan_result settings_scan_feed(struct settings_scan *scan, char byte,
+enum settings_scan_result settings_scan_feed(struct settings_scanner *scan, char byte,
                                              struct source_location location, FILE *out);
 
 /* Call this after the last byte. Reports anything that is left unclosed. */
-enum settings_scan_result settings_scan_end(struct settings_scan *scan);
+enum settings_scan_result settings_scan_end(struct settings_scanner *scan);
 
 #endif

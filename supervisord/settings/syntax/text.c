@@ -12,13 +12,13 @@
 #include "supervisord/settings/syntax/scan.h"
 
 /* From `first_line` on, the combined text comes from `file`, starting at its line `file_line`. */
-struct settings_text_part {
+struct settings_text_segment {
     unsigned first_line;
     const char *file;
     unsigned file_line;
 };
 
-struct expansion {
+struct include_expansion {
     struct arena *arena;
     struct diagnostics *errors;
     const char *main_path;
@@ -26,17 +26,17 @@ struct expansion {
     /*
      * The scanner keeps its state across included files, because libconfig parses them as one text.
      */
-    struct settings_scan scan;
+    struct settings_scanner scan;
     unsigned line_count; /* Lines of combined text so far. */
     size_t total_bytes;  /* Bytes read so far. */
     unsigned include_count;
-    struct settings_text_part *parts;
-    size_t part_count;
+    struct settings_text_segment *segments;
+    size_t segment_count;
 };
 
-#define PARTS_MAX (2 * SETTINGS_TEXT_INCLUDES_MAX + 1)
+#define TEXT_SEGMENTS_MAX (2 * SETTINGS_TEXT_INCLUDES_MAX + 1)
 
-static int report_error(struct expansion *expansion, struct source_location location,
+static int report_error(struct include_expansion *expansion, struct source_location location,
                         const char *message)
 {
     fputs(message, diagnostic_begin(expansion->errors, location, ""));
@@ -44,19 +44,20 @@ static int report_error(struct expansion *expansion, struct source_location loca
     return -EINVAL;
 }
 
-static void begin_part(struct expansion *expansion, const char *file, unsigned file_line)
+static void begin_text_segment(struct include_expansion *expansion, const char *file,
+                               unsigned file_line)
 {
-    expansion->parts[expansion->part_count++] = (struct settings_text_part){
+    expansion->segments[expansion->segment_count++] = (struct settings_text_segment){
         .first_line = expansion->line_count + 1, .file = file, .file_line = file_line};
 }
 
-static int expand_file(struct expansion *expansion, const char *path,
+static int expand_file(struct include_expansion *expansion, const char *path,
                        struct source_location include_location, unsigned depth);
 
 /*
  * Returns the path at which to open an included file, or NULL if it is too long or memory runs out.
  */
-static const char *resolve_include(const struct expansion *expansion, const char *name)
+static const char *resolve_include(const struct include_expansion *expansion, const char *name)
 {
     const char *slash = strrchr(expansion->main_path, '/');
     const int dir_bytes = slash && name[0] != '/' ? (int)(slash + 1 - expansion->main_path) : 0;
@@ -69,35 +70,35 @@ static const char *resolve_include(const struct expansion *expansion, const char
     return arena_strdup(expansion->arena, path);
 }
 
-static int expand_include(struct expansion *expansion, struct source_location location,
+static int expand_include(struct include_expansion *expansion, struct source_location location,
                           unsigned depth)
 {
-    const char *path = resolve_include(expansion, expansion->scan.include);
+    const char *path = resolve_include(expansion, expansion->scan.include_path);
 
     if (!path)
         return report_error(expansion, location, "@include: the name is too long");
-    if (depth >= SETTINGS_TEXT_DEPTH_MAX)
+    if (depth >= SETTINGS_TEXT_INCLUDE_DEPTH_MAX)
         return report_error(expansion, location, "@include: nested too deep, at most 8 files");
     if (++expansion->include_count > SETTINGS_TEXT_INCLUDES_MAX)
         return report_error(expansion, location, "@include: too many, at most 64 in all");
     fputc('\n', expansion->out);
     expansion->line_count++;
-    begin_part(expansion, path, 1);
+    begin_text_segment(expansion, path, 1);
     expansion->scan.line_has_content = false;
     const int result = expand_file(expansion, path, location, depth + 1);
     if (result < 0)
         return result;
     fputc('\n', expansion->out);
     expansion->line_count++;
-    begin_part(expansion, location.file, location.line);
+    begin_text_segment(expansion, location.file, location.line);
     return 0;
 }
 
 /*
  * Feeds the file to the scanner byte by byte, and handles the includes and errors that it reports.
  */
-static int expand_bytes(struct expansion *expansion, const struct file *file, const char *path,
-                        unsigned depth)
+static int scan_file_content(struct include_expansion *expansion, const struct file *file,
+                             const char *path, unsigned depth)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     const size_t start =
@@ -114,7 +115,7 @@ static int expand_bytes(struct expansion *expansion, const struct file *file, co
             settings_scan_feed(&expansion->scan, input_byte, location, expansion->out);
         if (result == SETTINGS_SCAN_ERROR)
             return report_error(expansion, expansion->scan.error_location, expansion->scan.error);
-        if (result == SETTINGS_SCAN_INCLUDE && expand_include(expansion, location, depth) < 0)
+        if (result == SETTINGS_SCAN_FOUND_INCLUDE && expand_include(expansion, location, depth) < 0)
             return -EINVAL;
         if (input_byte == '\n') {
             location.line++;
@@ -124,7 +125,7 @@ static int expand_bytes(struct expansion *expansion, const struct file *file, co
     return 0;
 }
 
-static int expand_file(struct expansion *expansion, const char *path,
+static int expand_file(struct include_expansion *expansion, const char *path,
                        struct source_location include_location, unsigned depth)
 {
     CLEANUP(file_free)
@@ -144,19 +145,19 @@ static int expand_file(struct expansion *expansion, const char *path,
     if (expansion->total_bytes > SETTINGS_TEXT_BYTES_MAX)
         return report_error(expansion, include_location,
                             "@include: all files together exceed 1048576 bytes");
-    return expand_bytes(expansion, &file, path, depth);
+    return scan_file_content(expansion, &file, path, depth);
 }
 
-static int expand_main_file(struct expansion *expansion)
+static int expand_main_file(struct include_expansion *expansion)
 {
-    const struct source_location whole_file = {expansion->main_path, 0};
+    const struct source_location file_location = {expansion->main_path, 0};
 
-    expansion->parts =
-        arena_allocate(expansion->arena, PARTS_MAX, sizeof(struct settings_text_part));
-    if (!expansion->parts)
-        return report_error(expansion, whole_file, "cannot be read: no memory");
-    begin_part(expansion, expansion->main_path, 1);
-    const int result = expand_file(expansion, expansion->main_path, whole_file, 0);
+    expansion->segments =
+        arena_allocate(expansion->arena, TEXT_SEGMENTS_MAX, sizeof(struct settings_text_segment));
+    if (!expansion->segments)
+        return report_error(expansion, file_location, "cannot be read: no memory");
+    begin_text_segment(expansion, expansion->main_path, 1);
+    const int result = expand_file(expansion, expansion->main_path, file_location, 0);
     if (result < 0)
         return result;
     if (settings_scan_end(&expansion->scan) == SETTINGS_SCAN_ERROR)
@@ -167,7 +168,7 @@ static int expand_main_file(struct expansion *expansion)
 int settings_text_read(const char *path, struct arena *arena, struct diagnostics *errors,
                        struct settings_text *ret_text)
 {
-    struct expansion expansion = {
+    struct include_expansion expansion = {
         .arena = arena, .errors = errors, .main_path = arena_strdup(arena, path)};
     char *bytes = NULL;
     size_t length_bytes = 0;
@@ -181,8 +182,8 @@ int settings_text_read(const char *path, struct arena *arena, struct diagnostics
     if (fclose(expansion.out) != 0 && result == 0)
         result = -ENOMEM;
     if (result == 0) {
-        *ret_text = (struct settings_text){arena_strdup(arena, bytes), expansion.parts,
-                                           expansion.part_count};
+        *ret_text = (struct settings_text){arena_strdup(arena, bytes), expansion.segments,
+                                           expansion.segment_count};
         result = ret_text->bytes ? 0 : -ENOMEM;
     }
     free(bytes);
@@ -201,9 +202,9 @@ uint32_t settings_text_hash(const struct settings_text *text)
 
 struct source_location settings_text_location(const struct settings_text *text, unsigned line)
 {
-    const struct settings_text_part *part = text->parts;
+    const struct settings_text_segment *segment = text->segments;
 
-    for (size_t i = 1; i < text->part_count && text->parts[i].first_line <= line; i++)
-        part = &text->parts[i];
-    return (struct source_location){part->file, part->file_line + line - part->first_line};
+    for (size_t i = 1; i < text->segment_count && text->segments[i].first_line <= line; i++)
+        segment = &text->segments[i];
+    return (struct source_location){segment->file, segment->file_line + line - segment->first_line};
 }

@@ -16,14 +16,14 @@
 #include "supervisord/settings/syntax/diagnostic.h"
 #include "supervisord/settings/syntax/scan.h"
 
-#define SETTINGS_TEXT_BYTES_MAX    (1024 * 1024) /* Total size of all files. */
-#define SETTINGS_TEXT_DEPTH_MAX    8             /* Maximum nesting of includes. */
-#define SETTINGS_TEXT_INCLUDES_MAX 64
+#define SETTINGS_TEXT_BYTES_MAX         (1024 * 1024) /* Total size of all files. */
+#define SETTINGS_TEXT_INCLUDE_DEPTH_MAX 8             /* Maximum nesting of includes. */
+#define SETTINGS_TEXT_INCLUDES_MAX      64
 
 struct settings_text {
     char *bytes; /* NUL-terminated. */
-    struct settings_text_part *parts;
-    size_t part_count;
+    struct settings_text_segment *segments;
+    size_t segment_count;
 };
 
 /*

@@ -33,7 +33,7 @@ static const uint8_t key[1][32] = {{1, 2, 3}};
 
 struct node {
     struct world world;
-    struct facts facts;
+    struct registry_cache facts;
     struct request_transport *requests;
     struct bundles *bundles;
     struct settings settings;
@@ -143,9 +143,9 @@ static void init_node(struct fixture *fixture, int self)
     if (fixture->port == 0)
         fixture->port = find_free_port(&node->node_settings[0].address);
     snprintf(node->registry.params.name, sizeof(node->registry.params.name), NAME);
-    node->registry.publish = SETTINGS_PUBLISH_WHEN_ALL_AGREE;
+    node->registry.publish_mode = SETTINGS_PUBLISH_WHEN_ALL_AGREE;
     node->registry.start_timeout_ns = TIMEOUT_NS;
-    node->settings = (struct settings){.self = self,
+    node->settings = (struct settings){.self_index = self,
                                        .node_count = NODES,
                                        .nodes = node->node_settings,
                                        .registry_count = 1,

@@ -125,7 +125,7 @@ static struct fixture *fixture_new(void)
         struct node *node = &fixture->nodes[i];
 
         node->fixture = fixture;
-        node->settings = (struct settings){.self = i,
+        node->settings = (struct settings){.self_index = i,
                                            .node_count = NODES,
                                            .nodes = fixture->node_settings,
                                            .cluster.port = fixture->port};

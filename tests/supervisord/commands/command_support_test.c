@@ -37,7 +37,7 @@ static const char configuration[] =
 static struct settings *read_configuration(void)
 {
     struct host_fixture fixture = {.dir = "../../golden/settings"};
-    const struct settings_host host = host_fixture_settings(&fixture);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
     char path[] = "/tmp/regha-support-XXXXXX";
     struct settings *settings = NULL;
     const int fd = mkstemp(path);

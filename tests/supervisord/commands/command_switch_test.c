@@ -96,9 +96,9 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "it does not say that it is eligible");
     n1->status.routers[vrid].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
-    n1->settings.witness = true;
+    n1->settings.is_witness = true;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is a witness");
-    n1->settings.witness = false;
+    n1->settings.is_witness = false;
     n1->status.registry_count = 1;
     n1->status.registries[0].name_hash = peer_status_hash_name("registry");
     n1->status.routers[51].flags = 0;

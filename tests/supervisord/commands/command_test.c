@@ -686,7 +686,7 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     expect("registry registry restart", COMMAND_PENDING, "");
     status->started_ns = fixture->now.ns;
     expect(NULL, COMMAND_PENDING, "");
-    assert_string_equal(fixture->registries[0].settings.ready, override.name);
+    assert_string_equal(fixture->registries[0].settings.readiness_probe, override.name);
     assert_true(operator_disable_probe(&world->operator, & override));
     status->state = REGISTRY_STARTING;
     expect(NULL, COMMAND_PENDING, "");

@@ -75,8 +75,10 @@ static void node_init(struct fixture *fixture, int self, int port)
     struct world *world = &node->core.world;
     struct err err;
 
-    node->settings = (struct settings){
-        .self = self, .node_count = NODES, .nodes = fixture->node_settings, .cluster.port = port};
+    node->settings = (struct settings){.self_index = self,
+                                       .node_count = NODES,
+                                       .nodes = fixture->node_settings,
+                                       .cluster.port = port};
     for (int i = 0; i < NODES; i++) {
         node->nodes[i].settings = fixture->node_settings[i];
         node->nodes[i].is_local = i == self;

@@ -147,7 +147,7 @@ static void test_health_while_registry_starts(void **state)
     expect_issue(2, "registry registry is to run here and is starting");
     registry->status.started_ns = fixture.now.ns - 50 * NS_PER_MS;
     expect_issue(1, "registry registry has been started and does not serve yet");
-    registry->settings.ready[0] = '\0';
+    registry->settings.readiness_probe[0] = '\0';
     expect_issue(1, "does not serve yet");
     registry->status.state = REGISTRY_RUNNING;
     expect_issue(0, NULL);
@@ -375,7 +375,7 @@ static void test_down_if_no_node_can_read_storage(void **state)
         fixture.peers[i].reachable = i == 3;
     expect_issue(1, "probe minio-read (minio, shared) is down");
     /* A witness has no such probe and never holds the address. */
-    fixture.peers[3].settings.witness = true;
+    fixture.peers[3].settings.is_witness = true;
     expect_issue(2, "no node that is heard can read the storage");
     fixture.peers[3].reachable = false;
     expect_issue(2, "no node that is heard can read the storage");
@@ -515,7 +515,7 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
     fixture.peers[3].reachable = true;
     fixture.peers[3].status.settings_hash = 7;
     expect_issue(1, "node n4 runs with another regha.conf than this one");
-    fixture.settings.text_hash = 7;
+    fixture.settings.config_text_hash = 7;
     expect_issue(0, NULL);
     fixture.peers[3].reachable = false;
     fixture.world.started_at = fixture.now; /* Too soon after startup to report. */

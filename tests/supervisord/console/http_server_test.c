@@ -349,7 +349,7 @@ static void test_reload_updates_listeners(void **state)
     other.metrics.port = port; /* In use by the server in the child process. */
     assert_int_equal(http_server_apply_settings(http, &other, &err), -EADDRINUSE);
     assert_non_null(strstr(err.text, "cannot bind metrics to 127.0.0.1 port"));
-    other.self = SETTINGS_NO_NODE;
+    other.self_index = SETTINGS_NO_NODE;
     other.metrics.port = fixture.settings.metrics.port;
     assert_int_equal(http_server_apply_settings(http, &other, &err), 0);
     other.metrics.port = 0;

@@ -18,7 +18,7 @@ static struct metrics_input input;
 static void reset_fixture(void)
 {
     world_fixture_init(&fixture);
-    fixture.settings.metrics.compat = 1;
+    fixture.settings.metrics.compat_mode = 1;
     input = (struct metrics_input){&fixture.world, fixture.now, 25, 1024};
 }
 
@@ -40,7 +40,7 @@ static void test_output_matches_golden_files(void **state)
     (void)state;
     reset_fixture();
     world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
-    fixture.settings.metrics.compat = 0;
+    fixture.settings.metrics.compat_mode = 0;
     text = render_metrics(false);
     golden_check_parts("metrics.txt", text, "# HELP ");
     assert_null(strstr(text, "keepalived"));

@@ -75,9 +75,9 @@ static void test_output_matches_golden_files(void **state)
     show.argument = NULL;
     fixture.settings.breaker = (struct settings_breaker){.connect_timeout_ns = 150 * NS_PER_MS,
                                                          .answer_timeout_ns = 1500 * NS_PER_MS,
-                                                         .silence_ns = 500 * NS_PER_MS,
-                                                         .max_open = 1,
-                                                         .watched_peer_count = 3};
+                                                         .min_host_silence_ns = 500 * NS_PER_MS,
+                                                         .max_blocked_peers = 1,
+                                                         .monitored_peer_count = 3};
     check_golden(&show, SHOW_TOPIC_TIMERS, "timers");
     world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
     check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_refused");
@@ -109,7 +109,7 @@ static void test_shows_unknown_and_empty_state(void **state)
     fixture.world.router_count = fixture.world.registry_count = fixture.world.node_count = 0;
     fixture.world.event_count = 0;
     fixture.world.probes = NULL;
-    fixture.settings.self = SETTINGS_NO_NODE;
+    fixture.settings.self_index = SETTINGS_NO_NODE;
     for (int what = 0; what < SHOW_TOPIC_COUNT; what++) {
         text = render_show(&show, (enum show_topic)what, false, 0);
         assert_true(strlen(text) > 0);

@@ -61,20 +61,20 @@ static void apply_settings(struct fixture *fixture, int settings_index, const ch
     struct settings *settings = &fixture->settings[settings_index];
     struct err err;
 
-    *settings = (struct settings){.self = SETTINGS_NO_NODE, .router_count = 1};
+    *settings = (struct settings){.self_index = SETTINGS_NO_NODE, .router_count = 1};
     settings->routers = fixture->routers;
     settings->router_count += fixture->routers[1].params.name[0] != '\0';
     settings->registries = fixture->registries[settings_index];
     for (; names[settings->registry_count] != '\0'; settings->registry_count++) {
         struct settings_registry *registry = &settings->registries[settings->registry_count];
         snprintf(registry->params.name, REGISTRY_NAME_BYTES, "%c", names[settings->registry_count]);
-        snprintf(registry->follows, VRRP_PARAMS_NAME_BYTES, "vip");
+        snprintf(registry->router_name, VRRP_PARAMS_NAME_BYTES, "vip");
     }
     settings->nodes = fixture->nodes[settings_index];
     for (const char *name = fixture->node_names; name && *name != '\0'; name++)
         snprintf(settings->nodes[settings->node_count++].name, sizeof(settings->nodes->name), "%c",
                  *name);
-    settings->self = fixture->self;
+    settings->self_index = fixture->self;
     assert_int_equal(assemble_state_from_settings(&fixture->core, settings, &err), 0);
 }
 
@@ -121,14 +121,14 @@ static void registry_state_follows_name_across_reload(void **state)
 static void facts_of_unused_file_are_dropped(void **state)
 {
     struct fixture *fixture = *state;
-    struct facts *facts = &fixture->core.registry_cache;
+    struct registry_cache *facts = &fixture->core.registry_cache;
 
     for (int i = 0; i < 2; i++)
         snprintf(facts->entries[i].path, REGISTRY_PATH_BYTES, "/%d.yml", i);
     snprintf(fixture->registries[0][0].params.config_path, REGISTRY_PATH_BYTES, "/1.yml");
     apply_settings(fixture, 0, "a");
-    assert_null(facts_find(facts, "/0.yml"));
-    assert_non_null(facts_find(facts, "/1.yml"));
+    assert_null(registry_cache_find(facts, "/0.yml"));
+    assert_non_null(registry_cache_find(facts, "/1.yml"));
 }
 
 /* A router with IPv4 and IPv6 addresses becomes two routers, of which the first is the leader. */

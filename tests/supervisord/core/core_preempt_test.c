@@ -61,7 +61,7 @@ static int setup(void **state)
     struct err err;
 
     world_fixture_init_healthy(fixture);
-    fixture->settings.policy.forget_ns = FORGET_NS;
+    fixture->settings.policy.failure_lifetime_ns = FORGET_NS;
     fixture->routers[0].settings.params.preempt = true;
     fixture->routers[0].settings.params.preempt_delay_ns = DELAY_NS;
     candidate = 0;
@@ -167,7 +167,7 @@ static void no_preemption_unless_all_conditions_hold(void **state)
     /* With other settings the peer might hand the router straight back. */
     context->fixture.peers[0].status.settings_hash = 7;
     assert_false(hands_over_at(context, 1));
-    context->fixture.peers[0].status.settings_hash = context->fixture.settings.text_hash;
+    context->fixture.peers[0].status.settings_hash = context->fixture.settings.config_text_hash;
     assert_true(hands_over_at(context, 1));
 }
 

@@ -67,7 +67,7 @@ static void expect_reload_rejected(struct core *core, size_t row_index)
     if (!strstr(core->world.reload.errors, rows[row_index].message))
         fail_msg("%s: said %s", rows[row_index].rule, core->world.reload.errors);
     core_recompute_default_settings(core, monotime_now());
-    if (core->world.settings->text_hash != RUNNING_HASH ||
+    if (core->world.settings->config_text_hash != RUNNING_HASH ||
         !strstr(core->settings_postponed_reason, rows[row_index].postponed))
         fail_msg("%s: a registry's change applies it: %s", rows[row_index].rule,
                  core->settings_postponed_reason);
@@ -100,7 +100,7 @@ static void test_pause_survives_wall_clock_jumps(void **unused)
 static void test_rejected_config_is_never_applied(void **unused)
 {
     char dir[] = "/tmp/regha-core.XXXXXX", path[64], policy[64];
-    struct settings running = {.text_hash = RUNNING_HASH};
+    struct settings running = {.config_text_hash = RUNNING_HASH};
     struct core core = {.allowlist_path = policy, .world = {.settings = &running}};
 
     (void)unused;

@@ -194,10 +194,10 @@ static void test_group_merges_inputs_of_members(void **unused)
     struct settings_router *other = &fixture.routers[1].settings;
 
     for (size_t i = 0; i < 2; i++)
-        snprintf(other->requires[i], sizeof(other->requires[i]), "%s",
-                 i == 0 ? leader->requires[0] : fixture.probes.states[1].params.name);
-    other->require_count = 2;
-    snprintf(fixture.registries[0].settings.follows, VRRP_PARAMS_NAME_BYTES, "%s",
+        snprintf(other->required_probes[i], sizeof(other->required_probes[i]), "%s",
+                 i == 0 ? leader->required_probes[0] : fixture.probes.states[1].params.name);
+    other->required_probe_count = 2;
+    snprintf(fixture.registries[0].settings.router_name, VRRP_PARAMS_NAME_BYTES, "%s",
              other->params.name);
     fixture.registries[0].tracked_router = &fixture.routers[1];
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
@@ -206,7 +206,7 @@ static void test_group_merges_inputs_of_members(void **unused)
     fixture.routers[1].leader = &fixture.routers[0];
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.required_probe_count, 2);
-    assert_string_equal(got.required_probe_names[1], other->requires[1]);
+    assert_string_equal(got.required_probe_names[1], other->required_probes[1]);
     assert_int_equal(got.inputs.registry_count, 1);
     assert_ptr_equal(got.registries[0], &fixture.registries[0]);
 }
@@ -284,7 +284,7 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
                        *storage_probe = &fixture.probes.states[1];
     struct world_node *other = &fixture.peers[0];
 
-    assert_string_equal(fixture.routers[0].settings.requires[0], read_probe -> params.name);
+    assert_string_equal(fixture.routers[0].settings.required_probes[0], read_probe->params.name);
     snprintf(read_probe->params.storage_probe_name, sizeof(read_probe->params.storage_probe_name),
              "%s", storage_probe->params.name);
     read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);

@@ -167,7 +167,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing, true, "degraded");
     EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "no cluster key");
     EXPECT_PAUSE_REFUSED(world->nodes[2]->reachable, false, "n3 is not heard");
-    EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.witness, true, "list of nodes");
+    EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.is_witness, true, "list of nodes");
     EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].connected, false, "is away");
     EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
     EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
@@ -201,9 +201,10 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
 
     assert_true(encoded > 0);
     digest_compute(bytes, (size_t)encoded, digest);
-    assert_true(facts_set_running(&core->registry_cache, config, digest, bytes, (size_t)encoded));
+    assert_true(registry_cache_set_active_bundle(&core->registry_cache, config, digest, bytes,
+                                                 (size_t)encoded));
     /* A known digest is not parsed again: these bytes would fail and change the facts. */
-    assert_false(facts_set_running(&core->registry_cache, config, digest, bytes, 1));
+    assert_false(registry_cache_set_active_bundle(&core->registry_cache, config, digest, bytes, 1));
 }
 
 static void second_writer_is_found_through_the_environment(void **state)
@@ -302,7 +303,7 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
     struct gc_broadcast_client client = {.on_done = record_result};
 
     (void)state;
-    world->nodes[3]->settings.witness = false;
+    world->nodes[3]->settings.is_witness = false;
     gc_precondition_fill_request(world, registry, &order);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         record_result(NULL, PENDING);
@@ -321,7 +322,7 @@ static void schedule_hourly(void)
 
     collectors = 0;
     registry->gc = (struct world_gc){.is_running = false};
-    registry->settings.gc = (struct settings_gc){.every_ns = NS_PER_HOUR};
+    registry->settings.gc = (struct settings_gc){.interval_ns = NS_PER_HOUR};
     assert_int_equal(gc_coordinator_new(core, &err), 0);
     gc_coordinator_tick(core, now);
     assert_true(registry->gc.next_run_wall_ns > world->wall_ns);

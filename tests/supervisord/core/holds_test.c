@@ -43,7 +43,7 @@ static void set_registry(struct fixture *fixture, size_t registry_index, const c
 {
     struct settings_registry *settings = &fixture->registries[registry_index].settings;
 
-    snprintf(settings->follows, sizeof(settings->follows), "%s", follows);
+    snprintf(settings->router_name, sizeof(settings->router_name), "%s", follows);
     snprintf(settings->params.listen_address, sizeof(settings->params.listen_address), "%s",
              listen);
 }

@@ -27,10 +27,10 @@ int __wrap_channel_client_send_goal_fd(struct channel_client *client,
 
 static void test_hook_goal_is_sent_before_vrrp_reports(void **unused)
 {
-    static struct settings settings = {.self = SETTINGS_NO_NODE};
+    static struct settings settings = {.self_index = SETTINGS_NO_NODE};
     static struct world_router router = {.settings.params.interface = "eth0"};
     static struct world_registry registry = {
-        .settings = {.on_transition = "/hook", .on_transition_bytes = sizeof("/hook")},
+        .settings = {.hook_paths = "/hook", .hook_paths_bytes = sizeof("/hook")},
         .tracked_router = &router};
     static struct core core;
     struct world_registry *pointer = &registry;

@@ -82,7 +82,7 @@ static void check_row(const struct row *row)
                                       .probe_count = 1,
                                       .nodes = &node,
                                       .node_count = 1,
-                                      .self = row->self ? 0 : SETTINGS_NO_NODE};
+                                      .self_index = row->self ? 0 : SETTINGS_NO_NODE};
     struct fixture fixture = {.answer = {.kind = MAINT_RESULT_NONE}};
     struct server server;
     struct maintenance_query query;

@@ -55,7 +55,7 @@ static struct fixture *fixture_new(int self, char digest)
         fixture->nodes[i].is_local = i == self;
     }
     fixture->settings =
-        (struct settings){.self = self, .node_count = 2, .nodes = fixture->node_settings};
+        (struct settings){.self_index = self, .node_count = 2, .nodes = fixture->node_settings};
     fixture->router.settings.params.vrid = 51;
     fixture->router.settings.params.family = AF_INET;
     snprintf(fixture->registry.settings.params.name, REGISTRY_NAME_BYTES, "registry");
@@ -247,7 +247,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     n1->core.world.operator.mode = OPERATOR_MODE_DRAINED;
     n1->router.eligible = true;
     n1->registry.failed_at.ns = now.ns - 7 * NS_PER_S;
-    snprintf(n1->registry.settings.follows, SETTINGS_NAME_BYTES, "router");
+    snprintf(n1->registry.settings.router_name, SETTINGS_NAME_BYTES, "router");
     n2->registry.settings = n1->registry.settings;
     snprintf(n2->router.settings.params.name, SETTINGS_NAME_BYTES, "router");
     deliver_heartbeat(n1, n2, true);
@@ -305,7 +305,7 @@ static struct max_config *max_config_new(struct fixture *fixture)
         struct world_registry *registry = &max_config->registries[i];
 
         registry->status.state = REGISTRY_RUNNING;
-        snprintf(registry->settings.follows, SETTINGS_NAME_BYTES, "router-%d",
+        snprintf(registry->settings.router_name, SETTINGS_NAME_BYTES, "router-%d",
                  SETTINGS_ROUTERS_MAX);
         snprintf(registry->settings.params.name, REGISTRY_NAME_BYTES, "registry-%zu", i);
     }

@@ -144,7 +144,7 @@ static void set_names(struct fixture *fixture)
 {
     snprintf(fixture->router.settings.params.name, VRRP_PARAMS_NAME_BYTES, "registry");
     snprintf(fixture->registry.settings.params.name, REGISTRY_NAME_BYTES, "registry");
-    snprintf(fixture->registry.settings.follows, VRRP_PARAMS_NAME_BYTES, "registry");
+    snprintf(fixture->registry.settings.router_name, VRRP_PARAMS_NAME_BYTES, "registry");
     snprintf(fixture->launcher_status.name, REGISTRY_NAME_BYTES, "registry");
 }
 
@@ -160,7 +160,7 @@ static int setup(void **ret_fixture)
     snprintf(fixture->path, sizeof(fixture->path), "%s/socket", fixture->dir);
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     set_names(fixture);
-    fixture->settings.self = SETTINGS_NO_NODE; /* No heartbeats. */
+    fixture->settings.self_index = SETTINGS_NO_NODE; /* No heartbeats. */
     core->world.settings = &fixture->settings;
     fixture->routers[0] = &fixture->router;
     fixture->registries[0] = &fixture->registry;
@@ -389,7 +389,7 @@ static void clearing_failures_restores_eligibility(void **state)
     fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
     fixture->router.status.state =
         VRRP_BACKUP; /* An Active node without peers would retry on its own. */
-    fixture->settings.policy.forget_ns = 300 * NS_PER_S;
+    fixture->settings.policy.failure_lifetime_ns = 300 * NS_PER_S;
     fixture->registry.settings.start_timeout_ns = 10 * NS_PER_S;
     fixture->registry.is_config_read = fixture->registry.is_reported = true;
     fixture->registry.status.state = REGISTRY_FAILED;
@@ -489,7 +489,7 @@ static void disabled_probe_is_ignored(void **state)
     struct err err = {""};
 
     assert_int_equal(probe_set_apply_params(core->world.probes, &params, 1, &err), 0);
-    snprintf(fixture->registry.settings.ready, PROBE_NAME_BYTES, "ready");
+    snprintf(fixture->registry.settings.readiness_probe, PROBE_NAME_BYTES, "ready");
     fixture->registry.status.state = REGISTRY_RUNNING;
     fixture->registry.status.pid = 7;
     reconcile_run(core, monotime_now());

@@ -37,8 +37,8 @@ static int setup(void **ret_fixture)
     snprintf(fixture->router.settings.params.name, VRRP_PARAMS_NAME_BYTES, "registry");
     fixture->router.settings.params.family = AF_INET;
     snprintf(fixture->registry.settings.params.name, REGISTRY_NAME_BYTES, "registry");
-    snprintf(fixture->registry.settings.follows, VRRP_PARAMS_NAME_BYTES, "registry");
-    snprintf(fixture->registry.settings.ready, PROBE_NAME_BYTES, "registry-read");
+    snprintf(fixture->registry.settings.router_name, VRRP_PARAMS_NAME_BYTES, "registry");
+    snprintf(fixture->registry.settings.readiness_probe, PROBE_NAME_BYTES, "registry-read");
     fixture->routers[0] = &fixture->router;
     fixture->registries[0] = &fixture->registry;
     world->routers = fixture->routers;

@@ -40,7 +40,7 @@ static int find_address(void *owner, const char *interface, struct address *ret_
 static void find_errors(void *owner, const char *text, FILE *out)
 {
     struct host_fixture fixture = {.dir = "../../golden/settings"};
-    const struct settings_host host = host_fixture_settings(&fixture);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
 
     (void)owner;
     settings_validate_text(text, &host, out);

@@ -27,7 +27,7 @@ static FILE *warnings; /* NULL: they are discarded */
 /* Parses a configuration. Returns NULL if it is rejected; the caller frees the result. */
 static struct settings *parse_settings(const char *text, struct host_fixture *fixture)
 {
-    const struct settings_host host = host_fixture_settings(fixture);
+    const struct settings_host_ops host = host_fixture_settings(fixture);
     char path[] = "/tmp/regha-derive-XXXXXX";
     struct settings *settings = NULL;
     const int fd = mkstemp(path);
@@ -59,7 +59,7 @@ static void test_router_defaults_of_minimal_config(void **state)
     (void)state;
     assert_non_null(settings);
     const struct vrrp_params *params = &settings->routers[0].params;
-    assert_int_equal(settings->self, 0);
+    assert_int_equal(settings->self_index, 0);
     assert_int_equal(params->priority, 150);
     assert_int_equal(settings->nodes[1].priority, 140);
     assert_string_equal(params->interface, "eth0");
@@ -69,8 +69,8 @@ static void test_router_defaults_of_minimal_config(void **state)
     assert_int_equal(params->addresses[0].prefix_bits, 32);
     assert_int_equal(params->transport, VRRP_TRANSPORT_MULTICAST);
     assert_false(params->preempt);
-    assert_int_equal(settings->routers[0].require_count, 1);
-    assert_string_equal(settings->routers[0].requires[0], "registry-read");
+    assert_int_equal(settings->routers[0].required_probe_count, 1);
+    assert_string_equal(settings->routers[0].required_probes[0], "registry-read");
     assert_int_equal(settings->cluster.port, 9652);
     assert_int_equal(settings->metrics.port, 9651);
     settings_free(settings);
@@ -85,17 +85,17 @@ static void test_registry_defaults_of_minimal_config(void **state)
 
     (void)state;
     assert_string_equal(registry->params.name, "registry");
-    assert_string_equal(registry->follows, settings->routers[0].params.name);
+    assert_string_equal(registry->router_name, settings->routers[0].params.name);
     assert_string_equal(registry->user, "docker-registry");
     assert_string_equal(registry->params.listen_address, ":5000");
-    assert_string_equal(registry->ready, "registry-read");
+    assert_string_equal(registry->readiness_probe, "registry-read");
     assert_int_equal(registry->params.argv_bytes, sizeof(argv));
     assert_memory_equal(registry->params.argv, argv, sizeof(argv));
     /* The draintimeout of 20 s plus 5 s. */
     assert_int_equal(registry->params.drain_timeout_ns, 25 * NS_PER_S);
     assert_true(
         registry->params.supports_handover); /* The registry drains and uses the default command. */
-    assert_true(registry->facts_known && registry->secret_derived);
+    assert_true(registry->is_config_parsed && registry->has_generated_secret);
     settings_free(settings);
 }
 
@@ -196,12 +196,12 @@ static void test_probes_are_derived_once_facts_are_known(void **state)
 
     (void)state;
     assert_non_null(settings);
-    assert_false(settings->registries[0].facts_known);
+    assert_false(settings->registries[0].is_config_parsed);
     assert_int_equal(settings->probe_count, 1);
-    assert_int_equal(settings->routers[0].require_count, 1);
-    assert_string_equal(settings->routers[0].requires[0], "port");
+    assert_int_equal(settings->routers[0].required_probe_count, 1);
+    assert_string_equal(settings->routers[0].required_probes[0], "port");
     assert_string_equal(settings->probes[0].storage_probe_name, "");
-    assert_string_equal(settings->registries[0].ready, "");
+    assert_string_equal(settings->registries[0].readiness_probe, "");
     assert_int_equal(settings->registries[0].params.environment_bytes, 0);
     settings_free(settings);
 
@@ -209,8 +209,8 @@ static void test_probes_are_derived_once_facts_are_known(void **state)
     settings = parse_settings(text, &fixture);
     assert_non_null(settings);
     assert_int_equal(settings->probe_count, 8);
-    assert_int_equal(settings->routers[0].require_count, 2);
-    assert_string_equal(settings->routers[0].requires[1], "registry-read");
+    assert_int_equal(settings->routers[0].required_probe_count, 2);
+    assert_string_equal(settings->routers[0].required_probes[1], "registry-read");
     assert_string_equal(settings->probes[0].storage_probe_name, "cluster");
     settings_free(settings);
 }
@@ -246,7 +246,7 @@ static void test_http_secret_is_derived_from_cluster_key(void **state)
         NODES ROUTER "registries = ( { config = \"/etc/docker/registry/proxy.yml\"; } );\n",
         &fixture);
     assert_int_equal(settings->registries[0].params.environment_bytes, 0);
-    assert_false(settings->registries[0].secret_derived);
+    assert_false(settings->registries[0].has_generated_secret);
     settings_free(settings);
 }
 
@@ -314,7 +314,7 @@ static void test_accepts_host_that_is_not_a_node(void **state)
 
     (void)state;
     assert_non_null(settings);
-    assert_int_equal(settings->self, SETTINGS_NO_NODE);
+    assert_int_equal(settings->self_index, SETTINGS_NO_NODE);
     assert_string_equal(settings->routers[0].params.interface, "");
     settings_free(settings);
 }
@@ -393,7 +393,7 @@ static void test_derives_probe_for_each_storage_type(void **state)
 static void test_local_minio_is_probed_at_node_address(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
-    const struct settings_host host = host_fixture_settings(&fixture);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
     struct settings *settings = NULL;
 
     (void)state;
@@ -404,10 +404,10 @@ static void test_local_minio_is_probed_at_node_address(void **state)
     assert_string_equal(find_probe(settings, "minio")->url, "http://10.0.0.11:9000");
     assert_int_equal(find_probe(settings, "minio")->scope, PROBE_SCOPE_LOCAL);
     assert_string_equal(find_probe(settings, "cluster")->url, "http://10.0.0.101:9000");
-    assert_int_equal(settings->routers[0].require_count, 1);
-    assert_string_equal(settings->routers[0].requires[0], "registry-read");
-    assert_int_equal(settings->routers[1].require_count, 1);
-    assert_string_equal(settings->routers[1].requires[0], "minio");
+    assert_int_equal(settings->routers[0].required_probe_count, 1);
+    assert_string_equal(settings->routers[0].required_probes[0], "registry-read");
+    assert_int_equal(settings->routers[1].required_probe_count, 1);
+    assert_string_equal(settings->routers[1].required_probes[0], "minio");
     settings_free(settings);
 }
 
@@ -440,12 +440,12 @@ static void check_watched(const char *text, size_t count, const char *first, uin
 
     assert_non_null(settings);
     const struct settings_breaker *breaker = &settings->breaker;
-    if (breaker->watched_peer_count != count)
-        fail_msg("%s: %zu are watched", text, breaker->watched_peer_count);
+    if (breaker->monitored_peer_count != count)
+        fail_msg("%s: %zu are watched", text, breaker->monitored_peer_count);
     if (count > 0) {
-        assert_string_equal(address_format_host(&breaker->watched_peers[0].address, address),
+        assert_string_equal(address_format_host(&breaker->monitored_peers[0].address, address),
                             first);
-        assert_int_equal(breaker->watched_peers[0].port, port);
+        assert_int_equal(breaker->monitored_peers[0].port, port);
     }
     settings_free(settings);
 }
@@ -498,7 +498,7 @@ static void test_config_hash_ignores_comments(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct settings *other = parse_settings(rows[i].text, &fixture);
-        assert_int_equal(other->text_hash == settings->text_hash, rows[i].is_same);
+        assert_int_equal(other->config_text_hash == settings->config_text_hash, rows[i].is_same);
         settings_free(other);
     }
     settings_free(settings);

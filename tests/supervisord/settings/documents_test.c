@@ -38,7 +38,7 @@ static void write_file(const char *path, const char *text)
 static void check_configuration(const char *where, const char *text)
 {
     struct host_fixture fixture = {.dir = YAML_DIR};
-    const struct settings_host host = host_fixture_settings(&fixture);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
     char path[] = "/tmp/regha-document-XXXXXX", *messages = NULL;
     size_t messages_bytes = 0;
     FILE *out = open_memstream(&messages, &messages_bytes);
@@ -176,7 +176,7 @@ static void unfold(char *text)
 static void check_documented_errors(char *block)
 {
     struct host_fixture fixture = {.dir = YAML_DIR};
-    const struct settings_host host = host_fixture_settings(&fixture);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
     char dir[] = "/tmp/regha-document-XXXXXX", messages[4096] = "";
     char *split = strstr(block, "\n\n");
     struct settings *settings = NULL;

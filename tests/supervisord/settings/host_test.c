@@ -82,26 +82,26 @@ static void test_validates_key_format_and_permissions(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        uint8_t key[HOST_KEY_BYTES] = {0};
+        uint8_t key[HOST_CLUSTER_KEY_BYTES] = {0};
         write_key(*state, rows[i].text, rows[i].mode);
-        const int result = host_read_key(((struct fixture *)*state)->path, key);
+        const int result = host_read_cluster_key(((struct fixture *)*state)->path, key);
         if (result != rows[i].result)
             fail_msg("%s: got %d, want %d", rows[i].rule, result, rows[i].result);
         if (result == 0)
-            assert_true(key[1] == 0x11 && key[HOST_KEY_BYTES - 1] == 0xff);
+            assert_true(key[1] == 0x11 && key[HOST_CLUSTER_KEY_BYTES - 1] == 0xff);
     }
 }
 
 static void test_rejects_key_that_is_not_a_regular_file(void **state)
 {
     const struct fixture *fixture = *state;
-    uint8_t key[HOST_KEY_BYTES];
+    uint8_t key[HOST_CLUSTER_KEY_BYTES];
 
     unlink(fixture->path);
-    assert_int_equal(host_read_key(fixture->path, key), -ENOENT);
-    assert_int_equal(host_read_key(fixture->dir, key), -EINVAL);
+    assert_int_equal(host_read_cluster_key(fixture->path, key), -ENOENT);
+    assert_int_equal(host_read_cluster_key(fixture->dir, key), -EINVAL);
     assert_int_equal(mkfifo(fixture->path, 0600), 0);
-    assert_int_equal(host_read_key(fixture->path, key), -EINVAL);
+    assert_int_equal(host_read_cluster_key(fixture->path, key), -EINVAL);
     unlink(fixture->path);
 }
 
@@ -109,24 +109,24 @@ static void test_rejects_key_that_is_not_a_regular_file(void **state)
 static void test_reads_key_from_systemd_credential(void **state)
 {
     const struct fixture *fixture = *state;
-    uint8_t key[HOST_KEY_BYTES] = {0};
+    uint8_t key[HOST_CLUSTER_KEY_BYTES] = {0};
 
     write_key(fixture, KEY_HEX, 0400);
     setenv("CREDENTIALS_DIRECTORY", fixture->dir, 1);
-    assert_int_equal(host_read_key("/nowhere/cluster.key", key), 0);
+    assert_int_equal(host_read_cluster_key("/nowhere/cluster.key", key), 0);
     assert_int_equal(key[1], 0x11);
-    assert_int_equal(host_read_key("/nowhere/other.key", key), -ENOENT);
+    assert_int_equal(host_read_cluster_key("/nowhere/other.key", key), -ENOENT);
     /* With an ACL, the group bits show the ACL mask. */
     assert_int_equal(chmod(fixture->path, 0440), 0);
-    assert_int_equal(host_read_key("/nowhere/cluster.key", key), 0);
+    assert_int_equal(host_read_cluster_key("/nowhere/cluster.key", key), 0);
     assert_int_equal(chmod(fixture->path, 0444), 0);
-    assert_int_equal(host_read_key("/nowhere/cluster.key", key), -EPERM);
+    assert_int_equal(host_read_cluster_key("/nowhere/cluster.key", key), -EPERM);
     /* With older systemd versions this placeholder is passed if there is no key. */
     unlink(fixture->path);
     write_key(fixture, "none", 0400);
-    assert_int_equal(host_read_key("/nowhere/cluster.key", key), -ENOENT);
+    assert_int_equal(host_read_cluster_key("/nowhere/cluster.key", key), -ENOENT);
     unsetenv("CREDENTIALS_DIRECTORY");
-    assert_int_equal(host_read_key("/nowhere/cluster.key", key), -ENOENT);
+    assert_int_equal(host_read_cluster_key("/nowhere/cluster.key", key), -ENOENT);
 }
 
 static struct address parse_address(const char *text)
@@ -145,17 +145,18 @@ static void test_finds_interface_by_address_and_prefix(void **state)
 
     (void)state;
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
+    const struct settings_host_ops queries = host_get_callbacks(host);
     struct address address = parse_address("127.0.0.1");
-    assert_int_equal(queries.find_address(queries.owner, &address, interface), 0);
+    assert_int_equal(queries.find_interface_by_address(queries.owner, &address, interface), 0);
     assert_string_equal(interface, "lo");
     memset(interface, 0, sizeof(interface));
     address = parse_address("127.9.9.9");
-    assert_int_equal(queries.find_address(queries.owner, &address, interface), -ENOENT);
-    assert_int_equal(queries.find_prefix(queries.owner, &address, interface), 0);
+    assert_int_equal(queries.find_interface_by_address(queries.owner, &address, interface),
+                     -ENOENT);
+    assert_int_equal(queries.find_interface_by_prefix(queries.owner, &address, interface), 0);
     assert_string_equal(interface, "lo");
     address = parse_address("240.0.0.1");
-    assert_int_equal(queries.find_prefix(queries.owner, &address, interface), -ENOENT);
+    assert_int_equal(queries.find_interface_by_prefix(queries.owner, &address, interface), -ENOENT);
     host_free(host);
 }
 
@@ -181,7 +182,7 @@ static void test_validates_password_file(void **state)
     (void)state;
     assert_true(fd >= 0);
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
+    const struct settings_host_ops queries = host_get_callbacks(host);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         assert_int_equal(ftruncate(fd, 0), 0);
         assert_int_equal(pwrite(fd, rows[i].text, strlen(rows[i].text), 0), strlen(rows[i].text));
@@ -206,15 +207,15 @@ static void test_checks_execute_permission_of_user(void **state)
     struct err err;
 
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
+    const struct settings_host_ops queries = host_get_callbacks(host);
     write_key(fixture, "#!/bin/sh\n", 0755);
     assert_int_equal(chmod(fixture->dir, 0755), 0);
-    assert_true(queries.may_run(queries.owner, "nobody", "/bin/true"));
-    assert_true(queries.may_run(queries.owner, "nobody", fixture->path));
+    assert_true(queries.can_user_execute(queries.owner, "nobody", "/bin/true"));
+    assert_true(queries.can_user_execute(queries.owner, "nobody", fixture->path));
     assert_int_equal(chmod(fixture->path, 0700), 0);
-    assert_false(queries.may_run(queries.owner, "nobody", fixture->path));
+    assert_false(queries.can_user_execute(queries.owner, "nobody", fixture->path));
     assert_int_equal(chmod(fixture->path, 0755) | chmod(fixture->dir, 0700), 0);
-    assert_false(queries.may_run(queries.owner, "nobody", fixture->path));
+    assert_false(queries.can_user_execute(queries.owner, "nobody", fixture->path));
     unlink(fixture->path);
     host_free(host);
 }
@@ -226,9 +227,9 @@ static void test_checks_that_probe_files_exist(void **state)
     struct err err;
 
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
-    assert_int_equal(queries.find_file(queries.owner, fixture->dir, &err), 0);
-    assert_int_equal(queries.find_file(queries.owner, fixture->path, &err), -ENOENT);
+    const struct settings_host_ops queries = host_get_callbacks(host);
+    assert_int_equal(queries.check_file_readable(queries.owner, fixture->dir, &err), 0);
+    assert_int_equal(queries.check_file_readable(queries.owner, fixture->path, &err), -ENOENT);
     assert_non_null(strstr(err.text, "cannot be read: No such file"));
     host_free(host);
 }
@@ -240,21 +241,22 @@ static void test_finds_users_binaries_and_sysctls(void **state)
 
     (void)state;
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
-    assert_int_equal(queries.find_user(queries.owner, "root"), -EPERM);
-    assert_int_equal(queries.find_user(queries.owner, "nobody"), 0);
-    assert_int_equal(queries.find_user(queries.owner, "no such user"), -ENOENT);
-    assert_int_equal(queries.find_binary(queries.owner, "/bin/sh"), 0);
-    assert_int_equal(queries.find_binary(queries.owner, "/etc/passwd"), -EACCES);
-    assert_int_equal(queries.find_binary(queries.owner, "/bin"), -EACCES);
-    assert_int_equal(queries.find_binary(queries.owner, "/nowhere"), -ENOENT);
+    const struct settings_host_ops queries = host_get_callbacks(host);
+    assert_int_equal(queries.check_user(queries.owner, "root"), -EPERM);
+    assert_int_equal(queries.check_user(queries.owner, "nobody"), 0);
+    assert_int_equal(queries.check_user(queries.owner, "no such user"), -ENOENT);
+    assert_int_equal(queries.check_executable(queries.owner, "/bin/sh"), 0);
+    assert_int_equal(queries.check_executable(queries.owner, "/etc/passwd"), -EACCES);
+    assert_int_equal(queries.check_executable(queries.owner, "/bin"), -EACCES);
+    assert_int_equal(queries.check_executable(queries.owner, "/nowhere"), -ENOENT);
     char primary_name[IFNAMSIZ] = "";
-    assert_int_equal(queries.find_interface(queries.owner, "lo", primary_name), 0);
+    assert_int_equal(queries.resolve_interface_name(queries.owner, "lo", primary_name), 0);
     assert_string_equal(primary_name, "lo");
-    assert_int_equal(queries.find_interface(queries.owner, "nowhere0", primary_name), -ENODEV);
-    assert_int_equal(queries.find_sysctl(queries.owner, "kernel/ngroups_max"), 65536);
-    assert_int_equal(queries.find_sysctl(queries.owner, "kernel/ostype"), -EINVAL);
-    assert_int_equal(queries.find_sysctl(queries.owner, "nothing"), -ENOENT);
+    assert_int_equal(queries.resolve_interface_name(queries.owner, "nowhere0", primary_name),
+                     -ENODEV);
+    assert_int_equal(queries.read_sysctl(queries.owner, "kernel/ngroups_max"), 65536);
+    assert_int_equal(queries.read_sysctl(queries.owner, "kernel/ostype"), -EINVAL);
+    assert_int_equal(queries.read_sysctl(queries.owner, "nothing"), -ENOENT);
     host_free(host);
 }
 
@@ -267,7 +269,7 @@ static void test_inspects_files_and_registry_binaries(void **state)
     int64_t left_s;
 
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
+    const struct settings_host_ops queries = host_get_callbacks(host);
     const bool is_root = geteuid() == 0;
     assert_int_equal(chmod(fixture->dir, 0755), 0);
     write_key(fixture, "x", 0600);
@@ -280,12 +282,12 @@ static void test_inspects_files_and_registry_binaries(void **state)
     assert_int_equal(
         queries.check_file_as_user(queries.owner, "no such user", fixture->path, &left_s), -ENOSYS);
     /* This program is not a Go binary, and the other file is not a binary at all. */
-    assert_int_equal(queries.find_release(queries.owner, "/proc/self/exe"), 0);
-    assert_int_equal(queries.find_release(queries.owner, fixture->path), 0);
+    assert_int_equal(queries.detect_registry_version(queries.owner, "/proc/self/exe"), 0);
+    assert_int_equal(queries.detect_registry_version(queries.owner, fixture->path), 0);
     write_key(fixture, "x registry/storage/driver/s3-aws.New x", 0600);
-    assert_true(queries.has_driver(queries.owner, fixture->path, "s3"));
-    assert_false(queries.has_driver(queries.owner, fixture->path, "gcs"));
-    assert_true(queries.has_driver(queries.owner, "/nowhere", "gcs"));
+    assert_true(queries.has_storage_driver(queries.owner, fixture->path, "s3"));
+    assert_false(queries.has_storage_driver(queries.owner, fixture->path, "gcs"));
+    assert_true(queries.has_storage_driver(queries.owner, "/nowhere", "gcs"));
     host_free(host);
 }
 
@@ -297,22 +299,22 @@ static void test_reads_registry_facts_from_yaml(void **state)
     struct err err;
 
     assert_int_equal(host_new(&host, &err), 0);
-    const struct settings_host queries = host_settings(host);
+    const struct settings_host_ops queries = host_get_callbacks(host);
     write_key(fixture, "version: 0.1\nstorage: inmemory\nhttp: {addr: \":5000\"}\n", 0644);
     struct registry_params params = {.environment_bytes = 0};
     snprintf(params.config_path, sizeof(params.config_path), "%s", fixture->path);
-    assert_int_equal(queries.find_facts(queries.owner, &params, &facts), 0);
+    assert_int_equal(queries.get_registry_info(queries.owner, &params, &facts), 0);
     assert_int_equal(facts->port, 5000);
-    assert_null(queries.facts_error(queries.owner, fixture->path));
+    assert_null(queries.get_registry_error(queries.owner, fixture->path));
     params = (struct registry_params){.config_path = "/nowhere"};
-    assert_int_equal(queries.find_facts(queries.owner, &params, &facts), -ENOENT);
-    assert_string_equal(queries.facts_error(queries.owner, "/nowhere"),
+    assert_int_equal(queries.get_registry_info(queries.owner, &params, &facts), -ENOENT);
+    assert_string_equal(queries.get_registry_error(queries.owner, "/nowhere"),
                         "cannot be opened: No such file or directory");
     params = (struct registry_params){.config_path = "/"};
-    assert_int_equal(queries.find_facts(queries.owner, &params, &facts), -EISDIR);
-    assert_null(host_owner(host));
-    host_set_owner(host, &err);
-    assert_ptr_equal(host_owner(host), &err);
+    assert_int_equal(queries.get_registry_info(queries.owner, &params, &facts), -EISDIR);
+    assert_null(host_get_user_data(host));
+    host_set_user_data(host, &err);
+    assert_ptr_equal(host_get_user_data(host), &err);
     host_free(host);
     host_free(NULL);
 }

@@ -105,7 +105,7 @@ static void finds_interface_for_address(void **unused)
             struct address address;
 
             assert_int_equal(address_parse(wanted[i].address, &address), 0);
-            const int found = networks_find_prefix(networks, &address, interface);
+            const int found = networks_find_interface_by_prefix(networks, &address, interface);
             if (found != (wanted[i].interface ? 0 : -ENOENT) ||
                 strcmp(interface, wanted[i].interface ? wanted[i].interface : "") != 0)
                 fail_msg("%s: got \"%s\"", wanted[i].address, interface);
@@ -123,11 +123,12 @@ static void virtual_addresses_do_not_change_hash(void **unused)
     (void)unused;
     assert_int_equal(networks_hash(without_vips), networks_hash(with_vips));
     assert_int_equal(address_parse("10.0.0.100", &address), 0);
-    assert_int_equal(networks_find_address(with_vips, &address, interface),
+    assert_int_equal(networks_find_interface_by_address(with_vips, &address, interface),
                      0); /* The address itself is still found. */
-    assert_int_equal(networks_find_address(without_vips, &address, interface), -ENOENT);
+    assert_int_equal(networks_find_interface_by_address(without_vips, &address, interface),
+                     -ENOENT);
     assert_int_equal(address_parse("10.0.0.12", &address), 0);
-    assert_int_equal(networks_find_address(with_vips, &address, interface), 0);
+    assert_int_equal(networks_find_interface_by_address(with_vips, &address, interface), 0);
     assert_string_equal(interface, "eth0");
     networks_free(without_vips);
     networks_free(with_vips);

@@ -50,7 +50,7 @@ static int row_fails(const struct row *row)
 
     snprintf(params.url, sizeof(params.url), "%s", row->url);
     assert_int_equal(address_parse(row->address, &address), 0);
-    const bool is_redirected = probe_retarget_to(&params, &address, &redirected);
+    const bool is_redirected = probe_retarget_to_address(&params, &address, &redirected);
     if (is_redirected != (row->expected_url != NULL))
         return 1;
     return is_redirected &&

@@ -35,7 +35,7 @@ struct parsed {
 static struct parsed parse_settings(const char *text)
 {
     struct parsed parsed = {.fixture = {.dir = "."}};
-    const struct settings_host host = host_fixture_settings(&parsed.fixture);
+    const struct settings_host_ops host = host_fixture_settings(&parsed.fixture);
     char path[] = "/tmp/regha-family-XXXXXX";
     const int fd = mkstemp(path);
     size_t size;
@@ -317,7 +317,7 @@ static void test_port_list_names_both_multicast_groups(void **state)
 
     (void)state;
     assert_non_null(out);
-    settings_write_ports(parsed.settings, out);
+    settings_write_firewall_ports(parsed.settings, out);
     fclose(out);
     assert_non_null(strstr(text, "between the nodes and to 224.0.0.18 and to ff02::12: VRRP"));
     free(text);

@@ -68,8 +68,8 @@ static void init_valid_settings(struct fixture *fixture)
                                    .argv = "/bin/registry",
                                    .argv_bytes = sizeof("/bin/registry"),
                                    .restart_policy = {.first_delay_ns = 1, .max_delay_ns = 1}},
-                        .follows = "b",
-                        .ready = "read",
+                        .router_name = "b",
+                        .readiness_probe = "read",
                         .user = "registry"}},
     };
     for (size_t i = 0; i < PROBES; i++)
@@ -84,8 +84,8 @@ static void init_valid_settings(struct fixture *fixture)
         params->foreign_count = 1;
         params->foreign[0] = ipv4(1);
     }
-    fixture->routers[0].require_count = 1;
-    memcpy(fixture->routers[0].requires[0], "live", sizeof("live"));
+    fixture->routers[0].required_probe_count = 1;
+    memcpy(fixture->routers[0].required_probes[0], "live", sizeof("live"));
     fixture->settings.nodes = fixture->nodes;
     fixture->settings.routers = fixture->routers;
     fixture->settings.probes = fixture->probes;
@@ -135,11 +135,11 @@ static void same_vrid_without_interfaces(struct fixture *fixture)
     fixture->routers[1].params.vrid = fixture->routers[0].params.vrid;
 }
 
-static struct settings_priority crossed[] = {{"n1", 100}, {"n2", 150}};
-static struct settings_priority equal[] = {{"n1", 120}, {"n2", 120}};
-static struct settings_priority same_as_other_node[] = {{"n1", 140}};
-static struct settings_priority of_unknown_node[] = {{"n9", 100}};
-static struct settings_priority twice[] = {{"n1", 100}, {"n1", 101}};
+static struct settings_priority_override crossed[] = {{"n1", 100}, {"n2", 150}};
+static struct settings_priority_override equal[] = {{"n1", 120}, {"n2", 120}};
+static struct settings_priority_override same_as_other_node[] = {{"n1", 140}};
+static struct settings_priority_override of_unknown_node[] = {{"n9", 100}};
+static struct settings_priority_override twice[] = {{"n1", 100}, {"n1", 101}};
 
 #define PRIORITIES(name)                                                                           \
     static void priorities_##name(struct fixture *fixture)                                         \
@@ -226,8 +226,8 @@ static void group_of_two_intervals(struct fixture *fixture)
         2 * fixture->routers[0].params.advert_interval_ns;
 }
 
-#define MANY_ROUTERS (SETTINGS_GROUP_REQUIRES_MAX / SETTINGS_REQUIRES_MAX + 2)
-#define MANY_PROBES  (SETTINGS_GROUP_REQUIRES_MAX + 1)
+#define MANY_ROUTERS (SETTINGS_GROUP_REQUIRED_PROBES_MAX / SETTINGS_REQUIRED_PROBES_MAX + 2)
+#define MANY_PROBES  (SETTINGS_GROUP_REQUIRED_PROBES_MAX + 1)
 
 /*
  * Spreads `count` required probes over the routers of one group. The last router requires the first
@@ -241,25 +241,26 @@ static void require_many(struct fixture *fixture, size_t count)
     memset(routers, 0, sizeof(routers));
     memset(probes, 0, sizeof(probes));
     for (size_t i = 0; i < count; i++) {
-        struct settings_router *router = &routers[i / SETTINGS_REQUIRES_MAX];
+        struct settings_router *router = &routers[i / SETTINGS_REQUIRED_PROBES_MAX];
 
         probes[i] = fixture->probes[2];
         snprintf(probes[i].name, sizeof(probes[i].name), "p%zu", i);
-        memcpy(router->requires[router->require_count++], probes[i].name, PROBE_NAME_BYTES);
+        memcpy(router->required_probes[router->required_probe_count++], probes[i].name,
+               PROBE_NAME_BYTES);
     }
     for (size_t i = 0; i < MANY_ROUTERS; i++) {
         const struct settings_router saved = routers[i];
 
         routers[i] = fixture->routers[0];
-        routers[i].require_count = saved.require_count;
-        memcpy(routers[i].requires, saved.requires, sizeof(saved.requires));
+        routers[i].required_probe_count = saved.required_probe_count;
+        memcpy(routers[i].required_probes, saved.required_probes, sizeof(saved.required_probes));
         routers[i].params.name[0] = (char)('a' + i);
         routers[i].params.vrid = (uint8_t)(i + 1);
         routers[i].params.addresses[0] = ipv4((uint8_t)(100 + i));
         routers[i].params.group[0] = 'g';
     }
-    routers[MANY_ROUTERS - 1].require_count = 1;
-    memcpy(routers[MANY_ROUTERS - 1].requires[0], "p0", 3);
+    routers[MANY_ROUTERS - 1].required_probe_count = 1;
+    memcpy(routers[MANY_ROUTERS - 1].required_probes[0], "p0", 3);
     fixture->settings.routers = routers;
     fixture->settings.router_count = MANY_ROUTERS;
     fixture->settings.probes = probes;
@@ -269,12 +270,12 @@ static void require_many(struct fixture *fixture, size_t count)
 
 static void group_of_many_probes(struct fixture *fixture)
 {
-    require_many(fixture, SETTINGS_GROUP_REQUIRES_MAX);
+    require_many(fixture, SETTINGS_GROUP_REQUIRED_PROBES_MAX);
 }
 
 static void group_of_too_many_probes(struct fixture *fixture)
 {
-    require_many(fixture, SETTINGS_GROUP_REQUIRES_MAX + 1);
+    require_many(fixture, SETTINGS_GROUP_REQUIRED_PROBES_MAX + 1);
 }
 
 static void no_link_local(struct fixture *fixture)
@@ -343,7 +344,7 @@ static void unicast_without_peers(struct fixture *fixture)
 
 static void only_witnesses(struct fixture *fixture)
 {
-    fixture->nodes[0].witness = fixture->nodes[1].witness = true;
+    fixture->nodes[0].is_witness = fixture->nodes[1].is_witness = true;
 }
 
 static void duplicate_priority(struct fixture *fixture)
@@ -363,12 +364,12 @@ static void short_guard(struct fixture *fixture)
 
 static void unknown_probe(struct fixture *fixture)
 {
-    SET(fixture->routers[0].requires[0], "lives");
+    SET(fixture->routers[0].required_probes[0], "lives");
 }
 
 static void unknown_ready(struct fixture *fixture)
 {
-    SET(fixture->registries[0].ready, "ready");
+    SET(fixture->registries[0].readiness_probe, "ready");
 }
 
 static void required_probe_is_shared(struct fixture *fixture)
@@ -378,12 +379,12 @@ static void required_probe_is_shared(struct fixture *fixture)
 
 static void unknown_router(struct fixture *fixture)
 {
-    SET(fixture->registries[0].follows, "c");
+    SET(fixture->registries[0].router_name, "c");
 }
 
 static void no_router(struct fixture *fixture)
 {
-    SET(fixture->registries[0].follows, "");
+    SET(fixture->registries[0].router_name, "");
 }
 
 static void probe_depends_on_itself(struct fixture *fixture)
@@ -782,14 +783,14 @@ static void hook_user_is_root(struct fixture *fixture)
 
 static void hook_path_with_space(struct fixture *fixture)
 {
-    SET(fixture->settings.hooks.on_transition, "/a b");
-    fixture->settings.hooks.on_transition_bytes = sizeof("/a b");
+    SET(fixture->settings.hooks.hook_paths, "/a b");
+    fixture->settings.hooks.hook_paths_bytes = sizeof("/a b");
 }
 
 static void registry_hook_path_with_space(struct fixture *fixture)
 {
-    SET(fixture->registries[0].on_transition, "/a b");
-    fixture->registries[0].on_transition_bytes = sizeof("/a b");
+    SET(fixture->registries[0].hook_paths, "/a b");
+    fixture->registries[0].hook_paths_bytes = sizeof("/a b");
 }
 
 static void registry_user_is_root(struct fixture *fixture)
@@ -817,7 +818,7 @@ static void too_many_shared_probes(struct fixture *fixture)
 
 static void max_open_without_drive_counts(struct fixture *fixture)
 {
-    fixture->settings.breaker.max_open = 2;
+    fixture->settings.breaker.max_blocked_peers = 2;
 }
 
 static void only_one_drive_count(struct fixture *fixture)
@@ -839,7 +840,7 @@ static void answer_timeout_too_short(struct fixture *fixture)
 
 static void max_open_with_drive_counts(struct fixture *fixture)
 {
-    fixture->settings.breaker.max_open = 2;
+    fixture->settings.breaker.max_blocked_peers = 2;
     fixture->settings.breaker.drives_per_set = 16;
     fixture->settings.breaker.drives_per_node = 2;
 }
@@ -847,7 +848,7 @@ static void max_open_with_drive_counts(struct fixture *fixture)
 static void unknown_probe_beside_unnamed_one(struct fixture *fixture)
 {
     SET(fixture->probes[2].name, "");
-    SET(fixture->routers[0].requires[0], "lost");
+    SET(fixture->routers[0].required_probes[0], "lost");
 }
 
 #define NO_FAULT SETTINGS_FAULT_NONE

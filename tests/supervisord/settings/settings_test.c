@@ -34,7 +34,7 @@
 static char *read_and_capture_output(const char *path, struct host_fixture *fixture,
                                      struct settings **ret_settings)
 {
-    const struct settings_host host = host_fixture_settings(fixture);
+    const struct settings_host_ops host = host_fixture_settings(fixture);
     char *output = NULL;
     size_t output_bytes = 0;
     FILE *out = open_memstream(&output, &output_bytes);
@@ -133,10 +133,10 @@ static void check_same_router(const struct settings_router *a, const struct sett
     assert_memory_equal(a->priorities, b->priorities, a->priority_count * sizeof(*a->priorities));
     memcpy(&one, a, sizeof(one));
     memcpy(&other, b, sizeof(other));
-    assert_memory_equal(a->ports, b->ports, a->port_count * sizeof(*a->ports));
-    one.ports = other.ports = NULL;
+    assert_memory_equal(a->lb_ports, b->lb_ports, a->lb_port_count * sizeof(*a->lb_ports));
+    one.lb_ports = other.lb_ports = NULL;
     one.priorities = other.priorities = NULL;
-    one.interface_guessed = other.interface_guessed = false;
+    one.is_interface_guessed = other.is_interface_guessed = false;
     assert_memory_equal(&one, &other, sizeof(one));
 }
 
@@ -146,7 +146,7 @@ static void check_same(const struct settings *a, const struct settings *b)
     assert_memory_equal(&a->policy, &b->policy, sizeof(a->policy));
     assert_memory_equal(&a->control, &b->control, sizeof(a->control));
     assert_memory_equal(&a->metrics, &b->metrics, sizeof(a->metrics));
-    assert_int_equal(a->self, b->self);
+    assert_int_equal(a->self_index, b->self_index);
     assert_int_equal(a->node_count, b->node_count);
     assert_int_equal(a->router_count, b->router_count);
     assert_int_equal(a->probe_count, b->probe_count);
@@ -199,14 +199,14 @@ static void test_key_descriptions_match_golden_file(void **state)
     FILE *out = open_memstream(&output, &output_bytes);
 
     (void)state;
-    settings_describe(out);
+    settings_write_key_reference(out);
     fclose(out);
     check_golden("keys.expected", output);
     free(output);
 }
 
 /* Defaults are strings too, so each must be a valid value of its key. */
-static void check_defaults(const struct key *keys)
+static void check_defaults(const struct config_key *keys)
 {
     static union {
         struct settings settings;
@@ -215,15 +215,15 @@ static void check_defaults(const struct key *keys)
         struct probe_params probe;
     } scratch;
 
-    for (const struct key *key = keys; key->name; key++) {
+    for (const struct config_key *key = keys; key->name; key++) {
         if (key->members)
             check_defaults(key->members);
         if (!key->default_text || key->kind == KEY_KIND_GROUP)
             continue;
         memset(&scratch, 0, sizeof(scratch));
-        const bool stored = key->arity == KEY_ARITY_ONE
-                                ? key_store(key, key->default_text, &scratch)
-                                : key_append(key, key->default_text, &scratch);
+        const bool stored = key->arity == KEY_ARITY_SINGLE_VALUE
+                                ? key_parse_and_store(key, key->default_text, &scratch)
+                                : key_list_append(key, key->default_text, &scratch);
         if (!stored)
             fail_msg("the default %s of %s is not allowed", key->default_text, key->name);
         assert_non_null(key->help);
@@ -233,7 +233,7 @@ static void check_defaults(const struct key *keys)
 static void test_every_default_is_valid(void **state)
 {
     (void)state;
-    check_defaults(settings_keys_root());
+    check_defaults(settings_keys_get_root_table());
 }
 
 struct output_row {
@@ -412,7 +412,7 @@ static void test_derived_secret_is_not_printed(void **state)
     static const char name[] = "REGISTRY_HTTP_SECRET=";
 
     (void)state;
-    assert_true(settings->registries[0].secret_derived);
+    assert_true(settings->registries[0].has_generated_secret);
     assert_memory_equal(params->environment, name, sizeof(name) - 1);
     assert_int_equal(params->environment_bytes, sizeof(name) + 64);
     assert_null(strstr(output, params->environment + sizeof(name) - 1));
@@ -430,12 +430,12 @@ static void test_writes_launcher_policy_and_port_list(void **state)
     FILE *out = fmemopen(text, sizeof(text), "w");
 
     (void)state;
-    settings_write_policy(settings, out);
+    settings_write_allowlist(settings, out);
     fclose(out);
     assert_string_equal(text, "# name user binary\n"
                               "registry docker-registry /usr/bin/docker-registry\n");
     out = fmemopen(text, sizeof(text), "w");
-    settings_write_ports(settings, out);
+    settings_write_firewall_ports(settings, out);
     fclose(out);
     check_golden("ports.expected", text);
     free(output);
@@ -446,7 +446,7 @@ static void test_writes_launcher_policy_and_port_list(void **state)
 static void test_validates_config_string(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
-    const struct settings_host host = host_fixture_settings(&fixture);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
     char *output = NULL;
     size_t output_bytes = 0;
     FILE *out = open_memstream(&output, &output_bytes);

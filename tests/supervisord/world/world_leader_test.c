@@ -52,7 +52,8 @@ static void fixture_init(const struct row *row)
         snprintf(params->name, sizeof(params->name), "%s", row->routers[i].name);
         snprintf(params->group, sizeof(params->group), "%s", row->routers[i].group);
     }
-    snprintf(fixture.registry.settings.follows, sizeof(fixture.registry.settings.follows), "d");
+    snprintf(fixture.registry.settings.router_name, sizeof(fixture.registry.settings.router_name),
+             "d");
     world_leader_assign(&fixture.world);
 }
 

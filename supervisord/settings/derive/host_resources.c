@@ -6,13 +6,14 @@
 
 #include "probes/message.h"
 
-static void check_interface(struct derive *derive, const char *interface)
+static void check_interface(struct derive_context *derive, const char *interface)
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     char name[IFNAMSIZ];
 
-    if (!origin_is_explicit(derive->settings->origins, interface) || !host->find_interface ||
-        host->find_interface(host->owner, interface, name) == 0)
+    if (!origin_is_set_in_file(derive->settings->origins, interface) ||
+        !host->resolve_interface_name ||
+        host->resolve_interface_name(host->owner, interface, name) == 0)
         return;
     derive_warn(derive, interface, "there is no interface %s on this host", interface);
 }
@@ -21,13 +22,13 @@ static void check_interface(struct derive *derive, const char *interface)
  * Warns if the program at `path` is missing or the hook user may not run it. `field` is the setting
  * that the warning refers to.
  */
-static void check_program(struct derive *derive, const char *path, const char *field)
+static void check_program(struct derive_context *derive, const char *path, const char *field)
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     const char *const user = derive->settings->hooks.user;
-    const int r = host->find_binary(host->owner, path);
+    const int r = host->check_executable(host->owner, path);
 
-    if (r == 0 && (!host->may_run || host->may_run(host->owner, user, path)))
+    if (r == 0 && (!host->can_user_execute || host->can_user_execute(host->owner, user, path)))
         return;
     if (r == 0)
         derive_warn(derive, field,
@@ -38,28 +39,29 @@ static void check_program(struct derive *derive, const char *path, const char *f
         derive_warn(derive, field, "%s is no program that this user may run", path);
 }
 
-static void check_hooks(struct derive *derive, const char *paths, size_t paths_bytes)
+static void check_hooks(struct derive_context *derive, const char *paths, size_t paths_bytes)
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
         check_program(derive, paths + i, paths + i);
 }
 
-void derive_missing_warn(struct derive *derive)
+void derive_host_resources_check(struct derive_context *derive)
 {
     const struct settings *settings = derive->settings;
 
-    if (settings->self == SETTINGS_NO_NODE || settings->nodes[settings->self].witness)
+    if (settings->self_index == SETTINGS_NO_NODE ||
+        settings->nodes[settings->self_index].is_witness)
         return;
-    check_interface(derive, settings->nodes[settings->self].interface);
-    check_hooks(derive, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+    check_interface(derive, settings->nodes[settings->self_index].interface);
+    check_hooks(derive, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct settings_router *router = &settings->routers[i];
         check_interface(derive, router->params.interface);
-        check_hooks(derive, router->on_transition, router->on_transition_bytes);
+        check_hooks(derive, router->hook_paths, router->hook_paths_bytes);
     }
     for (size_t i = 0; i < settings->registry_count; i++)
-        check_hooks(derive, settings->registries[i].on_transition,
-                    settings->registries[i].on_transition_bytes);
+        check_hooks(derive, settings->registries[i].hook_paths,
+                    settings->registries[i].hook_paths_bytes);
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (probe->type == PROBE_TYPE_EXEC && probe_request_validate_url(probe) == NULL)

@@ -9,36 +9,37 @@
 #include "base/net/url.h"
 #include "supervisord/settings/derive/derive.h"
 
-#define STORAGE_PREFIX "docker/registry/v2/"
+#define REGISTRY_OBJECT_KEY_PREFIX "docker/registry/v2/"
 /* The S3 object that the registry itself reads for a request for regha/any:latest. */
-#define READ_OBJECT_KEY STORAGE_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
+#define READ_PROBE_OBJECT_KEY                                                                      \
+    REGISTRY_OBJECT_KEY_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
 /*
  * The S3 object for the write probe. It is outside "blobs" and "repositories", the only subtrees
  * that a registry reads.
  */
-#define WRITE_OBJECT_KEY STORAGE_PREFIX "regha/write"
+#define WRITE_PROBE_OBJECT_KEY REGISTRY_OBJECT_KEY_PREFIX "regha/write"
 
-#define READ_TIMEOUT_NS   (2 * NS_PER_S) /* Equal to the default timeout of a registry probe. */
-#define WRITE_INTERVAL_NS (5 * NS_PER_S)
+#define READ_PROBE_TIMEOUT_NS   (2 * NS_PER_S) /* Equal to the default timeout of a registry probe. */
+#define WRITE_PROBE_INTERVAL_NS (5 * NS_PER_S)
 
-static const char origin_registry_config[] = "the registry's configuration";
-static const char origin_write_interval[] = "how soon it is told that pushes fail";
-static const char origin_read_timeout[] = "what a read from the registry may take";
+static const char config_origin_text[] = "the registry's configuration";
+static const char write_interval_origin_text[] = "how soon it is told that pushes fail";
+static const char read_timeout_origin_text[] = "what a read from the registry may take";
 
 /*
  * Formats the URL of the S3 endpoint. If config.yml sets none, uses the regional host name of
  * Amazon S3.
  */
-static bool format_storage_url(const struct registry_info *facts, char url[PROBE_URL_BYTES])
+static bool format_storage_url(const struct registry_info *info, char url[PROBE_URL_BYTES])
 {
-    const bool is_china = strncmp(facts->region, "cn-", 3) == 0;
+    const bool is_aws_china_region = strncmp(info->region, "cn-", 3) == 0;
     struct url parsed_url;
 
-    if (facts->s3_url[0] == '\0')
-        snprintf(url, PROBE_URL_BYTES, "https://s3.%.64s.amazonaws.com%s", facts->region,
-                 is_china ? ".cn" : "");
+    if (info->s3_url[0] == '\0')
+        snprintf(url, PROBE_URL_BYTES, "https://s3.%.64s.amazonaws.com%s", info->region,
+                 is_aws_china_region ? ".cn" : "");
     else
-        snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, facts->s3_url);
+        snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, info->s3_url);
     return url_parse(url, &parsed_url) == URL_OK && parsed_url.scheme[0] == 'h';
 }
 
@@ -56,7 +57,7 @@ static bool format_object_key(const char *root, const char *key, char text[PROBE
 }
 
 /* Another registry may use the same storage, so an equivalent probe may already exist. */
-static const struct probe_params *find_equivalent_probe(const struct derive *derive,
+static const struct probe_params *find_equivalent_probe(const struct derive_context *derive,
                                                         const struct probe_params *probe)
 {
     for (size_t i = 0; i < derive->settings->probe_count; i++) {
@@ -69,14 +70,15 @@ static const struct probe_params *find_equivalent_probe(const struct derive *der
     return NULL;
 }
 
-static void record_bucket_origins(struct derive *derive, const struct probe_params *added_probe)
+static void record_bucket_origins(struct derive_context *derive,
+                                  const struct probe_params *added_probe)
 {
     static const char *const names[] = {"bucket", "region", "read_key", "keys_of"};
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        derive_record_origin(derive, added_probe, names[i], origin_registry_config);
+        derive_record_origin(derive, added_probe, names[i], config_origin_text);
     if (added_probe->bucket.write_key[0])
-        derive_record_origin(derive, added_probe, "write_key", origin_registry_config);
+        derive_record_origin(derive, added_probe, "write_key", config_origin_text);
 }
 
 /* Validates the probe's settings, using dummy values for those that get their defaults later. */
@@ -93,28 +95,28 @@ static bool is_valid_probe(const struct probe_params *probe)
  * Returns true if config.yml sets a region. Distribution 3 needs none with a custom endpoint, but
  * the S3 probe always needs one.
  */
-static bool is_region_name(const char *region)
+static bool is_region_set(const char *region)
 {
     return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_GO_NIL_STRING) != 0;
 }
 
 static bool make_bucket_probe(const struct settings_registry *registry,
-                              const struct registry_info *facts, struct probe_params *ret_probe)
+                              const struct registry_info *info, struct probe_params *ret_probe)
 {
-    struct probe_params probe = {.name = DERIVE_BUCKET_PROBE,
+    struct probe_params probe = {.name = BUCKET_READ_PROBE_NAME,
                                  .type = PROBE_TYPE_S3,
                                  .scope = PROBE_SCOPE_SHARED,
-                                 .tls_verify = facts->s3_tls_verify,
-                                 .timeout_ns = READ_TIMEOUT_NS};
+                                 .tls_verify = info->s3_tls_verify,
+                                 .timeout_ns = READ_PROBE_TIMEOUT_NS};
 
-    snprintf(probe.bucket.name, sizeof(probe.bucket.name), "%s", facts->bucket);
+    snprintf(probe.bucket.name, sizeof(probe.bucket.name), "%s", info->bucket);
     snprintf(probe.bucket.region, sizeof(probe.bucket.region), "%.*s",
              (int)sizeof(probe.bucket.region) - 1,
-             is_region_name(facts->region) ? facts->region : "us-east-1");
+             is_region_set(info->region) ? info->region : "us-east-1");
     snprintf(probe.registry_config_path, sizeof(probe.registry_config_path), "%s",
              registry->params.config_path);
-    if (!facts->is_storage_accessible || !format_storage_url(facts, probe.url) ||
-        !format_object_key(facts->root_directory, READ_OBJECT_KEY, probe.bucket.read_key) ||
+    if (!info->is_storage_accessible || !format_storage_url(info, probe.url) ||
+        !format_object_key(info->root_directory, READ_PROBE_OBJECT_KEY, probe.bucket.read_key) ||
         !is_valid_probe(&probe))
         return false;
     *ret_probe = probe;
@@ -125,51 +127,51 @@ static bool make_bucket_probe(const struct settings_registry *registry,
  * Adds a separate probe that tests writes to the bucket. It runs only on the node that runs the
  * registry.
  */
-static void add_write_probe(struct derive *derive, const struct settings_registry *registry,
-                            const struct registry_info *facts,
-                            const struct probe_params *read_probe)
+static void add_write_probe(struct derive_context *derive, const struct settings_registry *registry,
+                            const struct registry_info *info, const struct probe_params *read_probe)
 {
     struct probe_params probe = *read_probe;
 
-    if (facts->readonly ||
-        !format_object_key(facts->root_directory, WRITE_OBJECT_KEY, probe.bucket.write_key))
+    if (info->readonly ||
+        !format_object_key(info->root_directory, WRITE_PROBE_OBJECT_KEY, probe.bucket.write_key))
         return;
-    snprintf(probe.name, sizeof(probe.name), DERIVE_BUCKET_WRITE_PROBE);
+    snprintf(probe.name, sizeof(probe.name), BUCKET_WRITE_PROBE_NAME);
     probe.timeout_ns = 0;
-    probe.interval_ns = WRITE_INTERVAL_NS;
+    probe.interval_ns = WRITE_PROBE_INTERVAL_NS;
     const struct probe_params *added_probe =
         derive_probes_add_for_registry(derive, registry, &probe);
     record_bucket_origins(derive, added_probe);
-    derive_record_origin(derive, added_probe, "interval", origin_write_interval);
+    derive_record_origin(derive, added_probe, "interval", write_interval_origin_text);
 }
 
 /*
  * Returns false, with a warning, if regha cannot read the CA file for S3. The bucket is then not
  * probed, because the probe would wrongly report it as down.
  */
-static bool can_verify_certificate(struct derive *derive, const struct settings_registry *registry,
-                                   const struct registry_info *facts)
+static bool can_verify_certificate(struct derive_context *derive,
+                                   const struct settings_registry *registry,
+                                   const struct registry_info *info)
 {
-    const struct settings_host *host = derive->host;
+    const struct settings_host_ops *host = derive->host;
     struct err err;
 
-    if (facts->ca_file[0] == '\0' || !facts->s3_tls_verify || !host->find_file ||
-        strncmp(facts->s3_url, "http://", strlen("http://")) == 0 ||
-        host->find_file(host->owner, facts->ca_file, &err) == 0)
+    if (info->ca_file[0] == '\0' || !info->s3_tls_verify || !host->check_file_readable ||
+        strncmp(info->s3_url, "http://", strlen("http://")) == 0 ||
+        host->check_file_readable(host->owner, info->ca_file, &err) == 0)
         return true;
     derive_warn(derive, registry->params.config_path, "bucket %s is not probed: CA file %s",
-                facts->bucket, err.text);
+                info->bucket, err.text);
     return false;
 }
 
-static const char *add_bucket_probes(struct derive *derive,
+static const char *add_bucket_probes(struct derive_context *derive,
                                      const struct settings_registry *registry,
-                                     const struct registry_info *facts)
+                                     const struct registry_info *info)
 {
     struct probe_params probe;
 
-    if (!make_bucket_probe(registry, facts, &probe) ||
-        !can_verify_certificate(derive, registry, facts))
+    if (!make_bucket_probe(registry, info, &probe) ||
+        !can_verify_certificate(derive, registry, info))
         return "";
     const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
     if (existing_probe)
@@ -177,25 +179,25 @@ static const char *add_bucket_probes(struct derive *derive,
     const struct probe_params *added_probe =
         derive_probes_add_for_registry(derive, registry, &probe);
     record_bucket_origins(derive, added_probe);
-    derive_record_origin(derive, added_probe, "timeout", origin_read_timeout);
-    add_write_probe(derive, registry, facts, &probe);
+    derive_record_origin(derive, added_probe, "timeout", read_timeout_origin_text);
+    add_write_probe(derive, registry, info, &probe);
     return added_probe->name;
 }
 
-static const char *add_dir_probe(struct derive *derive, const struct settings_registry *registry,
-                                 const struct registry_info *facts)
+static const char *add_dir_probe(struct derive_context *derive,
+                                 const struct settings_registry *registry,
+                                 const struct registry_info *info)
 {
     struct probe_params probe = {.type = PROBE_TYPE_FILE,
                                  .scope = PROBE_SCOPE_SHARED,
                                  .tls_verify = true,
                                  .file.require_space = true,
-                                 .timeout_ns = READ_TIMEOUT_NS,
-                                 .interval_ns = WRITE_INTERVAL_NS,
-                                 .name = DERIVE_DIR_PROBE};
+                                 .timeout_ns = READ_PROBE_TIMEOUT_NS,
+                                 .interval_ns = WRITE_PROBE_INTERVAL_NS,
+                                 .name = STORAGE_DIR_PROBE_NAME};
 
-    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", facts->root_directory);
-    if (!facts->is_storage_accessible || length >= (int)sizeof(probe.url) ||
-        !is_valid_probe(&probe))
+    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", info->root_directory);
+    if (!info->is_storage_accessible || length >= (int)sizeof(probe.url) || !is_valid_probe(&probe))
         return "";
     const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
     if (existing_probe)
@@ -203,13 +205,13 @@ static const char *add_dir_probe(struct derive *derive, const struct settings_re
     const struct probe_params *added_probe =
         derive_probes_add_for_registry(derive, registry, &probe);
     derive_record_origin(derive, added_probe, "room", "what a push needs");
-    derive_record_origin(derive, added_probe, "timeout", origin_read_timeout);
-    derive_record_origin(derive, added_probe, "interval", origin_write_interval);
+    derive_record_origin(derive, added_probe, "timeout", read_timeout_origin_text);
+    derive_record_origin(derive, added_probe, "interval", write_interval_origin_text);
     return added_probe->name;
 }
 
 /* If regha.conf has an s3 probe, the operator has chosen how to monitor the bucket. */
-static bool has_configured_s3_probe(const struct derive *derive)
+static bool has_configured_s3_probe(const struct derive_context *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
         if (derive->settings->probes[i].type == PROBE_TYPE_S3)
@@ -217,13 +219,14 @@ static bool has_configured_s3_probe(const struct derive *derive)
     return false;
 }
 
-const char *derive_store_add(struct derive *derive, const struct settings_registry *registry,
-                             const struct registry_info *facts)
+const char *derive_storage_probes_add(struct derive_context *derive,
+                                      const struct settings_registry *registry,
+                                      const struct registry_info *info)
 {
     if (has_configured_s3_probe(derive))
         return "";
-    if (strncmp(facts->storage_driver, "s3", 2) == 0)
-        return add_bucket_probes(derive, registry, facts);
-    return strcmp(facts->storage_driver, "filesystem") == 0 ? add_dir_probe(derive, registry, facts)
-                                                            : "";
+    if (strncmp(info->storage_driver, "s3", 2) == 0)
+        return add_bucket_probes(derive, registry, info);
+    return strcmp(info->storage_driver, "filesystem") == 0 ? add_dir_probe(derive, registry, info)
+                                                           : "";
 }

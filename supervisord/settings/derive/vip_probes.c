@@ -7,16 +7,16 @@
 #include "supervisord/settings/keys.h"
 #include "supervisord/settings/model/probe_retarget.h"
 
-#define VIP_PROBE_SUFFIX "-vip"
-#define INTERVAL_NS      (5 * NS_PER_S)
-#define RISE             1
-#define FALL             2
+#define VIP_PROBE_SUFFIX      "-vip"
+#define VIP_PROBE_INTERVAL_NS (5 * NS_PER_S)
+#define VIP_PROBE_RISE_COUNT  1
+#define VIP_PROBE_FALL_COUNT  2
 
-static const struct vrrp_params *find_followed_router(const struct settings *settings,
+static const struct vrrp_params *find_registry_router(const struct settings *settings,
                                                       const struct settings_registry *registry)
 {
     for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, registry->follows) == 0 &&
+        if (strcmp(settings->routers[i].params.name, registry->router_name) == 0 &&
             settings->routers[i].params.address_count > 0)
             return &settings->routers[i].params;
     return NULL;
@@ -26,7 +26,8 @@ static const struct probe_params *find_readiness_probe(const struct settings *se
                                                        const struct settings_registry *registry)
 {
     for (size_t i = 0; i < settings->probe_count; i++)
-        if (registry->ready[0] != '\0' && strcmp(settings->probes[i].name, registry->ready) == 0)
+        if (registry->readiness_probe[0] != '\0' &&
+            strcmp(settings->probes[i].name, registry->readiness_probe) == 0)
             return &settings->probes[i];
     return NULL;
 }
@@ -35,13 +36,14 @@ static const struct probe_params *find_readiness_probe(const struct settings *se
  * Records where each value of the VIP probe comes from, for the configuration dump. Most values are
  * inherited from the registry's readiness probe.
  */
-static void record_origins(struct derive *derive, const struct probe_params *probe,
-                           const struct probe_params *readiness_probe)
+static void record_vip_probe_origins(struct derive_context *derive,
+                                     const struct probe_params *probe,
+                                     const struct probe_params *readiness_probe)
 {
     static const char *const keys[] = {"url", "interval", "rise", "fall", "scope"};
 
-    for (const struct key *key = settings_keys_probe; key->name; key++)
-        if (derive_is_set(derive, (const char *)readiness_probe + key->offset) &&
+    for (const struct config_key *key = settings_keys_probe_table; key->name; key++)
+        if (derive_is_field_set(derive, (const char *)readiness_probe + key->offset) &&
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
             derive_record_origin(derive, probe, key->name, readiness_probe->name);
     if (probe->test_pull)
@@ -56,19 +58,19 @@ static void record_origins(struct derive *derive, const struct probe_params *pro
  * Adds a probe that checks the registry at its virtual address, unless regha.conf already has a
  * probe of that name.
  */
-static void add_vip_probe(struct derive *derive, struct settings_registry *registry)
+static void add_vip_probe(struct derive_context *derive, struct settings_registry *registry)
 {
     struct settings *settings = derive->settings;
-    const struct vrrp_params *router = find_followed_router(settings, registry);
+    const struct vrrp_params *router = find_registry_router(settings, registry);
     const struct probe_params *readiness_probe = find_readiness_probe(settings, registry);
-    const int name_max = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
+    const int max_name_length = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
     struct probe_params probe;
 
     if (!router || !readiness_probe ||
-        !probe_retarget_to(readiness_probe, vrrp_params_client_address(router), &probe))
+        !probe_retarget_to_address(readiness_probe, vrrp_params_client_address(router), &probe))
         return;
     memset(probe.name, 0, sizeof(probe.name));
-    snprintf(probe.name, sizeof(probe.name), "%.*s%s", name_max, registry->params.name,
+    snprintf(probe.name, sizeof(probe.name), "%.*s%s", max_name_length, registry->params.name,
              VIP_PROBE_SUFFIX);
     memcpy(registry->vip_probe, probe.name, sizeof(registry->vip_probe));
     if (derive_has_probe(derive, probe.name))
@@ -81,17 +83,18 @@ static void add_vip_probe(struct derive *derive, struct settings_registry *regis
         memcpy(probe.server_name, readiness_probe->server_name, sizeof(probe.server_name));
     probe.test_pull = probe.type == PROBE_TYPE_REGISTRY;
     probe.scope = PROBE_SCOPE_SHARED;
-    probe.interval_ns = INTERVAL_NS;
+    probe.interval_ns = VIP_PROBE_INTERVAL_NS;
     probe.timeout_ns = readiness_probe->timeout_ns;
-    probe.rise = RISE;
-    probe.fall = FALL;
-    const struct origin *registry_origin = origin_find(settings->origins, registry, ORIGIN_GROUP);
-    record_origins(derive,
-                   derive_append_probe(derive, &probe, registry_origin, readiness_probe->name),
-                   readiness_probe);
+    probe.rise = VIP_PROBE_RISE_COUNT;
+    probe.fall = VIP_PROBE_FALL_COUNT;
+    const struct value_origin *registry_origin =
+        origin_find(settings->origins, registry, ORIGIN_KIND_GROUP);
+    record_vip_probe_origins(
+        derive, derive_append_probe(derive, &probe, registry_origin, readiness_probe->name),
+        readiness_probe);
 }
 
-void derive_clients_add(struct derive *derive)
+void derive_vip_probes_add(struct derive_context *derive)
 {
     struct settings *settings = derive->settings;
 

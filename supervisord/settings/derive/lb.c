@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "supervisord/settings/model/router_family.h"
+
+static bool is_duplicate_lb_port(const struct settings *settings,
+                                 const struct settings_lb_port *lb_port)
+{
+    for (size_t i = 0; i < settings->lb_port_count; i++)
+        if (settings->lb_ports[i].port == lb_port->port &&
+            strcmp(settings->lb_ports[i].router, lb_port->router) == 0)
+            return true;
+    return false;
+}
+
+/*
+ * Adds the load-balanced port once for each address family of the virtual router. Returns NULL, or
+ * the reason why the port was not added.
+ */
+static const char *add_lb_port(struct settings *settings, const struct settings_router *router,
+                               struct settings_lb_port *lb_port)
+{
+    const size_t initial_count = settings->lb_port_count;
+
+    memcpy(lb_port->router, router->params.name, sizeof(lb_port->router));
+    if (is_duplicate_lb_port(settings, lb_port))
+        return "its port is shared out already at this virtual router";
+    for (size_t i = 0; i < ROUTER_FAMILY_COUNT && settings->node_count >= 2; i++) {
+        lb_port->family = (uint8_t)router_families[i];
+        if (router_family_count_addresses(&router->params, lb_port->family) == 0)
+            continue;
+        if (settings->lb_port_count == SETTINGS_LB_PORTS_MAX) {
+            settings->lb_port_count = initial_count;
+            return "at most 8 ports are shared out, each family counted";
+        }
+        settings->lb_ports[settings->lb_port_count++] = *lb_port;
+    }
+    return NULL;
+}
+
+/*
+ * Returns the reason why the registry cannot be load-balanced, or NULL if any node can serve any
+ * request. With filesystem storage, an explicit `share = true` declares that all nodes mount the
+ * same directory.
+ */
+static const char *find_load_balancing_problem(const struct registry_info *info, bool is_explicit)
+{
+    if (info->is_pull_through_cache)
+        return "it is a pull-through cache, and each of those expires what it fetched by itself";
+    if (strcmp(info->storage_driver, "inmemory") == 0)
+        return "it stores in its own memory";
+    if (strcmp(info->storage_driver, "filesystem") == 0 && !is_explicit)
+        return "it stores on a local disk; write share = true if all nodes mount that folder";
+    if (info->host[0] != '\0' && strcmp(info->host, "0.0.0.0") != 0 &&
+        strcmp(info->host, "::") != 0)
+        return "it listens at one address only; leave the host out of its http.addr";
+    return NULL;
+}
+
+static const char *add_registry_port(struct settings *settings,
+                                     const struct settings_registry *registry, uint16_t port)
+{
+    struct settings_lb_port lb_port = {.port = port};
+
+    memcpy(lb_port.registry, registry->params.name, sizeof(lb_port.registry));
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
+            return add_lb_port(settings, &settings->routers[i], &lb_port);
+    return NULL; /* The unknown router is reported elsewhere. */
+}
+
+/*
+ * Disables the registry's in-memory blob descriptor cache. The launcher applies this when it starts
+ * the registry, so the configuration bundle stays identical to that of older regha versions.
+ */
+static void disable_blob_descriptor_cache(struct derive_context *derive,
+                                          struct settings_registry *registry)
+{
+    registry->is_cache_disabled = true;
+    derive_warn(derive, registry->params.config_path,
+                "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
+                "would offer blobs deleted through another node: remove storage.cache or use redis",
+                registry->params.config_path);
+}
+
+void derive_lb_add_registry_port(struct derive_context *derive, struct settings_registry *registry,
+                                 const struct registry_info *info)
+{
+    const bool is_explicit = derive_is_field_set(derive, &registry->is_load_balanced);
+
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE && registry->is_load_balanced)
+        derive_report_error(derive, &registry->is_load_balanced, "needs mode = \"active-active\"");
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE || (is_explicit && !registry->is_load_balanced) ||
+        derive->settings->node_count < 2)
+        return;
+    const char *reason = find_load_balancing_problem(info, is_explicit);
+    reason = reason ? reason : add_registry_port(derive->settings, registry, info->port);
+    if (reason)
+        derive_warn(derive, registry->params.config_path,
+                    "%s is not shared out, so the Active node answers all clients: %s",
+                    registry->params.config_path, reason);
+    else if (info->has_inmemory_cache)
+        disable_blob_descriptor_cache(derive, registry);
+    if (is_explicit)
+        return;
+    registry->is_load_balanced = !reason;
+    derive_record_origin(derive, registry, "share", registry->params.config_path);
+}
+
+/*
+ * Returns the reason why the named probe cannot serve as the health check of a load-balanced port.
+ * Returns NULL if the probe is suitable or may still be derived.
+ */
+static const char *validate_lb_health_probe(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (strcmp(settings->probes[i].name, name) == 0)
+            return settings->probes[i].scope == PROBE_SCOPE_LOCAL
+                       ? NULL
+                       : "must have scope = \"local\", for it says whether this node serves";
+    return derive_probes_may_be_added_later(settings, name) ? NULL : "is no probe's name";
+}
+
+static void add_configured_lb_port(struct derive_context *derive,
+                                   const struct settings_router *router,
+                                   const struct settings_lb_port_config *port)
+{
+    struct settings_lb_port lb_port = {.port = (uint16_t)port->port};
+
+    if (port->port == 0 || port->probe[0] == '\0') /* The parser has already reported an error. */
+        return;
+    const char *reason = validate_lb_health_probe(derive->settings, port->probe);
+    if (reason)
+        derive_report_error(derive, port->probe, "\"%s\" %s", port->probe, reason);
+    memcpy(lb_port.probe, port->probe, sizeof(lb_port.probe));
+    reason = add_lb_port(derive->settings, router, &lb_port);
+    if (reason)
+        derive_report_error(derive, &port->port, "is one too many: %s", reason);
+}
+
+void derive_lb_add_configured_ports(struct derive_context *derive)
+{
+    const struct settings *settings = derive->settings;
+
+    for (size_t router_index = 0; router_index < settings->router_count; router_index++)
+        for (size_t i = 0; i < settings->routers[router_index].lb_port_count; i++)
+            add_configured_lb_port(derive, &settings->routers[router_index],
+                                   &settings->routers[router_index].lb_ports[i]);
+}
