@@ -19,7 +19,7 @@ target_link_libraries(import_reader PUBLIC base supervisord_pure)
 # regha_layer(DIRECTORY LIBRARY...): a library of the sources in DIRECTORY that no other library has.
 get_target_property(elsewhere supervisord_pure SOURCES)
 list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/reach.c)
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/tcp_probe.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/message.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/console/manual/main.c)
 function(regha_layer directory)
@@ -33,7 +33,7 @@ regha_layer(distribution PkgConfig::YAML PkgConfig::SODIUM)
 regha_layer(settings distribution probe_credential PkgConfig::LIBCONFIG PkgConfig::SODIUM)
 regha_layer(cluster settings PkgConfig::SODIUM)
 # The part of setup/ that reghad links.
-add_library(setup_reach STATIC setup/reach.c)
+add_library(setup_reach STATIC setup/tcp_probe.c)
 target_link_libraries(setup_reach PUBLIC base)
 # The part of gc/ that reghad links.
 add_library(gc_message STATIC gc/message.c)

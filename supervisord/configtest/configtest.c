@@ -9,7 +9,7 @@
 #include "supervisord/configtest/storage.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/setup/reach.h"
+#include "supervisord/setup/tcp_probe.h"
 
 /* Limits the run time, because checking whether an address is in use may take half a second. */
 #define VIP_CONFLICT_CHECKS_MAX 4
@@ -81,8 +81,8 @@ static bool is_any_peer_listening(const struct settings *settings)
 {
     for (int i = 0; i < (int)settings->node_count; i++)
         if (i != settings->self_index &&
-            setup_reach_check(&settings->nodes[i].address, (uint16_t)settings->cluster.port) ==
-                SETUP_REACH_LISTENS)
+            setup_tcp_probe_connect(&settings->nodes[i].address,
+                                    (uint16_t)settings->cluster.port) == SETUP_TCP_PROBE_CONNECTED)
             return true;
     return false;
 }
@@ -96,7 +96,8 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
     return !address_is_link_local(address) &&
            host->find_interface_by_address(host->owner, address, interface) < 0 &&
            host->find_interface_by_prefix(host->owner, address, interface) == 0 &&
-           setup_reach_check(address, (uint16_t)settings->cluster.port) != SETUP_REACH_NO_RESPONSE;
+           setup_tcp_probe_connect(address, (uint16_t)settings->cluster.port) !=
+               SETUP_TCP_PROBE_NO_RESPONSE;
 }
 
 /*

@@ -7,7 +7,7 @@
 #include "base/net/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/setup/reach.h"
+#include "supervisord/setup/tcp_probe.h"
 
 static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3_config)
 {
@@ -89,7 +89,7 @@ static void check_local_s3_storage(const struct settings *settings,
         url_parse(registry_info->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
         host->find_interface_by_address(host->owner, &address, interface) < 0)
         return;
-    if (setup_reach_check(&address, url.port) == SETUP_REACH_LISTENS)
+    if (setup_tcp_probe_connect(&address, url.port) == SETUP_TCP_PROBE_CONNECTED)
         warn_if_bucket_unreadable(settings, registry, err);
     else
         fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",

@@ -7,38 +7,42 @@
 #define LOWERCASE_LETTERS "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS            "0123456789"
 
-static void fill_if_empty(char *text, const char *other, size_t size_bytes)
+static void fill_if_empty(char *text, const char *default_text, size_t size_bytes)
 {
     if (text[0] == '\0')
-        memcpy(text, other, size_bytes);
+        memcpy(text, default_text, size_bytes);
 }
 
-void setup_answers_fill_missing(struct setup_answers *answers, const struct setup_answers *other)
+void setup_answers_fill_missing(struct setup_answers *answers, const struct setup_answers *defaults)
 {
     if (answers->node_count == 0) {
-        answers->node_count = other->node_count;
-        memcpy(answers->nodes, other->nodes, sizeof(answers->nodes));
+        answers->node_count = defaults->node_count;
+        memcpy(answers->nodes, defaults->nodes, sizeof(answers->nodes));
     }
     /*
      * Copy the secret key only if the access keys match, because MinIO would reject it with another
      * access key.
      */
-    if (answers->access_key[0] == '\0' || strcmp(answers->access_key, other->access_key) == 0)
-        fill_if_empty(answers->secret_key, other->secret_key, sizeof(answers->secret_key));
-    fill_if_empty(answers->access_key, other->access_key, sizeof(answers->access_key));
-    fill_if_empty(answers->address, other->address, sizeof(answers->address));
-    fill_if_empty(answers->vrid, other->vrid, sizeof(answers->vrid));
-    fill_if_empty(answers->port, other->port, sizeof(answers->port));
-    fill_if_empty(answers->endpoint, other->endpoint, sizeof(answers->endpoint));
-    fill_if_empty(answers->region, other->region, sizeof(answers->region));
-    fill_if_empty(answers->bucket, other->bucket, sizeof(answers->bucket));
-    fill_if_empty(answers->certificate, other->certificate, sizeof(answers->certificate));
-    fill_if_empty(answers->private_key, other->private_key, sizeof(answers->private_key));
+    if (answers->access_key[0] == '\0' || strcmp(answers->access_key, defaults->access_key) == 0)
+        fill_if_empty(answers->secret_key, defaults->secret_key, sizeof(answers->secret_key));
+    fill_if_empty(answers->access_key, defaults->access_key, sizeof(answers->access_key));
+    fill_if_empty(answers->virtual_address, defaults->virtual_address,
+                  sizeof(answers->virtual_address));
+    fill_if_empty(answers->vrid, defaults->vrid, sizeof(answers->vrid));
+    fill_if_empty(answers->port, defaults->port, sizeof(answers->port));
+    fill_if_empty(answers->minio_url, defaults->minio_url, sizeof(answers->minio_url));
+    fill_if_empty(answers->region, defaults->region, sizeof(answers->region));
+    fill_if_empty(answers->bucket, defaults->bucket, sizeof(answers->bucket));
+    fill_if_empty(answers->certificate_path, defaults->certificate_path,
+                  sizeof(answers->certificate_path));
+    fill_if_empty(answers->private_key_path, defaults->private_key_path,
+                  sizeof(answers->private_key_path));
 }
 
-bool setup_answers_have_same_cluster(const struct setup_answers *a, const struct setup_answers *b)
+bool setup_answers_have_same_regha_config(const struct setup_answers *a,
+                                          const struct setup_answers *b)
 {
-    if (a->node_count != b->node_count || strcmp(a->address, b->address) != 0 ||
+    if (a->node_count != b->node_count || strcmp(a->virtual_address, b->virtual_address) != 0 ||
         strcmp(a->vrid, b->vrid) != 0)
         return false;
     for (size_t i = 0; i < a->node_count; i++)
@@ -48,13 +52,14 @@ bool setup_answers_have_same_cluster(const struct setup_answers *a, const struct
     return true;
 }
 
-bool setup_answers_have_same_registry(const struct setup_answers *a, const struct setup_answers *b)
+bool setup_answers_have_same_registry_config(const struct setup_answers *a,
+                                             const struct setup_answers *b)
 {
-    return strcmp(a->endpoint, b->endpoint) == 0 && strcmp(a->region, b->region) == 0 &&
+    return strcmp(a->minio_url, b->minio_url) == 0 && strcmp(a->region, b->region) == 0 &&
            strcmp(a->bucket, b->bucket) == 0 && strcmp(a->port, b->port) == 0 &&
            strcmp(a->access_key, b->access_key) == 0 && strcmp(a->secret_key, b->secret_key) == 0 &&
-           strcmp(a->certificate, b->certificate) == 0 &&
-           strcmp(a->private_key, b->private_key) == 0;
+           strcmp(a->certificate_path, b->certificate_path) == 0 &&
+           strcmp(a->private_key_path, b->private_key_path) == 0;
 }
 
 const char *setup_answers_validate_bucket(const char *name)
@@ -70,7 +75,7 @@ const char *setup_answers_validate_bucket(const char *name)
     return NULL;
 }
 
-const char *setup_answers_validate_key(const char *key)
+const char *setup_answers_validate_s3_key(const char *key)
 {
     if (key[0] == '\0')
         return "is empty";
@@ -90,7 +95,8 @@ static unsigned parse_number(const char *digits, size_t *ret_length)
     return number;
 }
 
-static void write_host(char host[64], const char *pattern, size_t prefix_bytes, unsigned number)
+static void format_expanded_host(char host[64], const char *pattern, size_t prefix_bytes,
+                                 unsigned number)
 {
     const char *tail = strchr(pattern, '}') + 1;
 
@@ -99,10 +105,11 @@ static void write_host(char host[64], const char *pattern, size_t prefix_bytes, 
 }
 
 /* Expands a single host, or a range such as "10.0.0.{11...14}". */
-static size_t expand_hosts(const char *pattern, size_t length, char hosts[][64], size_t max_count)
+static size_t expand_host_pattern(const char *pattern, size_t length, char hosts[][64],
+                                  size_t max_count)
 {
     const size_t prefix_bytes = strcspn(pattern, "{");
-    size_t digits, last_digits;
+    size_t first_length, last_length;
 
     if (length == 0 || length >= 64 || max_count == 0)
         return 0;
@@ -111,25 +118,25 @@ static size_t expand_hosts(const char *pattern, size_t length, char hosts[][64],
         memcpy(hosts[0], pattern, length);
         return 1;
     }
-    const unsigned first = parse_number(pattern + prefix_bytes + 1, &digits);
-    if (digits == 0 || strncmp(pattern + prefix_bytes + 1 + digits, "...", 3) != 0)
+    const unsigned first = parse_number(pattern + prefix_bytes + 1, &first_length);
+    if (first_length == 0 || strncmp(pattern + prefix_bytes + 1 + first_length, "...", 3) != 0)
         return 0;
-    const unsigned last = parse_number(pattern + prefix_bytes + 4 + digits, &last_digits);
-    if (last_digits == 0 || pattern[prefix_bytes + 4 + digits + last_digits] != '}' ||
+    const unsigned last = parse_number(pattern + prefix_bytes + 4 + first_length, &last_length);
+    if (last_length == 0 || pattern[prefix_bytes + 4 + first_length + last_length] != '}' ||
         last < first || last - first >= max_count)
         return 0;
     for (unsigned number = first; number <= last; number++)
-        write_host(hosts[number - first], pattern, prefix_bytes, number);
+        format_expanded_host(hosts[number - first], pattern, prefix_bytes, number);
     return last - first + 1;
 }
 
-size_t setup_answers_expand_hosts(const char *volumes, char hosts[][64], size_t max_count)
+size_t setup_answers_expand_minio_hosts(const char *volumes, char hosts[][64], size_t max_count)
 {
     size_t count = 0;
 
     for (const char *p = strstr(volumes, "://"); p; p = strstr(p, "://")) {
         p += 3;
-        count += expand_hosts(p, strcspn(p, ":/ "), hosts + count, max_count - count);
+        count += expand_host_pattern(p, strcspn(p, ":/ "), hosts + count, max_count - count);
     }
     return count;
 }

@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #define SETUP_ANSWERS_NODES_MAX    32
-#define SETUP_ANSWERS_SECRET_BYTES 129
+#define SETUP_ANSWERS_S3_KEY_BYTES 129
 
 struct setup_answers {
     size_t node_count;
@@ -20,27 +20,30 @@ struct setup_answers {
         char name[32];
         char address[64];
     } nodes[SETUP_ANSWERS_NODES_MAX];
-    char address[64]; /* The virtual IP address, which clients connect to. */
+    char virtual_address[64]; /* The virtual IP address, which clients connect to. */
     char vrid[4];
     char port[6];
-    char endpoint[256]; /* MinIO's URL, such as "http://127.0.0.1:9000". */
+    char minio_url[256]; /* MinIO's URL, such as "http://127.0.0.1:9000". */
     char region[32];
     char bucket[64];
-    char access_key[SETUP_ANSWERS_SECRET_BYTES];
-    char secret_key[SETUP_ANSWERS_SECRET_BYTES];
+    char access_key[SETUP_ANSWERS_S3_KEY_BYTES];
+    char secret_key[SETUP_ANSWERS_S3_KEY_BYTES];
     /* Paths of the registry's TLS files; "" for plain HTTP. */
-    char certificate[256], private_key[256];
+    char certificate_path[256], private_key_path[256];
 };
 
 /* Fills in the values that are still empty from `other`. */
-void setup_answers_fill_missing(struct setup_answers *answers, const struct setup_answers *other);
+void setup_answers_fill_missing(struct setup_answers *answers,
+                                const struct setup_answers *defaults);
 
 /*
  * Return true if `a` and `b` agree in the values for regha.conf (first function) or for the
  * registry's config.yml (second function).
  */
-bool setup_answers_have_same_cluster(const struct setup_answers *a, const struct setup_answers *b);
-bool setup_answers_have_same_registry(const struct setup_answers *a, const struct setup_answers *b);
+bool setup_answers_have_same_regha_config(const struct setup_answers *a,
+                                          const struct setup_answers *b);
+bool setup_answers_have_same_registry_config(const struct setup_answers *a,
+                                             const struct setup_answers *b);
 
 /*
  * Returns what is wrong with a bucket name, or NULL. Source: Amazon S3, "General purpose bucket
@@ -49,12 +52,12 @@ bool setup_answers_have_same_registry(const struct setup_answers *a, const struc
 const char *setup_answers_validate_bucket(const char *name);
 
 /* Returns what is wrong with an access key or secret key, or NULL. */
-const char *setup_answers_validate_key(const char *key);
+const char *setup_answers_validate_s3_key(const char *key);
 
 /*
  * Expands up to `max_count` hosts from MinIO's MINIO_VOLUMES;
  * "http://10.0.0.{11...14}:9000/srv/d{1...4}" yields four. Returns their number, which may be 0.
  */
-size_t setup_answers_expand_hosts(const char *volumes, char hosts[][64], size_t max_count);
+size_t setup_answers_expand_minio_hosts(const char *volumes, char hosts[][64], size_t max_count);
 
 #endif

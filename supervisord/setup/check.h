@@ -11,8 +11,8 @@
  */
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err);
-int setup_check_address(const struct setup_machine *machine, struct setup_answers *answers,
-                        struct err *err);
+int setup_check_virtual_address(const struct setup_machine *machine, struct setup_answers *answers,
+                                struct err *err);
 int setup_check_options(const struct setup_machine *machine, struct setup_answers *answers,
                         struct err *err);
 

@@ -43,7 +43,7 @@ static int run_command(const char *line, int silenced_fd)
     return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
 }
 
-static int run_checked(const char *line, struct err *err)
+static int run_expecting_success(const char *line, struct err *err)
 {
     const int status = run_command(line, STDOUT_FILENO);
 
@@ -59,10 +59,10 @@ int setup_command_run_systemctl(const char *verb, const char *unit, struct err *
     char line[128];
 
     snprintf(line, sizeof(line), "systemctl --quiet %s %s", verb, unit);
-    return run_checked(line, err);
+    return run_expecting_success(line, err);
 }
 
-bool setup_command_query_unit(const char *query, const char *unit)
+bool setup_command_check_unit_state(const char *query, const char *unit)
 {
     char line[128];
 
@@ -83,5 +83,5 @@ int setup_command_run_reghactl(const char *args, struct err *err)
     if (r < 0)
         return r;
     snprintf(line, sizeof(line), "%s %s", program, args);
-    return run_checked(line, err);
+    return run_expecting_success(line, err);
 }

@@ -13,7 +13,7 @@ int setup_command_run_systemctl(const char *verb, const char *unit, struct err *
 /*
  * Returns the result of a systemctl query such as is-active or is-enabled; false without systemd.
  */
-bool setup_command_query_unit(const char *query, const char *unit);
+bool setup_command_check_unit_state(const char *query, const char *unit);
 
 /* Returns true if this machine was booted with systemd. */
 bool setup_command_has_systemd(void);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* Appends a single-quoted YAML string. A quote in the value is doubled. */
-static void add_quoted(struct strbuf *text, const char *value)
+static void append_yaml_string(struct strbuf *text, const char *value)
 {
     strbuf_add(text, "'");
     for (; *value; value++)
@@ -14,7 +14,7 @@ static void add_quoted(struct strbuf *text, const char *value)
 
 void setup_config_format_registry(const struct setup_answers *answers, struct strbuf *text)
 {
-    const bool secure = strncmp(answers->endpoint, "https:", 6) == 0;
+    const bool is_https = strncmp(answers->minio_url, "https:", 6) == 0;
 
     strbuf_add_all(
         text,
@@ -28,13 +28,13 @@ void setup_config_format_registry(const struct setup_answers *answers, struct st
         "storage:\n"
         "  s3:\n"
         "    regionendpoint: ",
-        answers->endpoint, "\n    region: ", answers->region, "\n    bucket: ", NULL);
-    add_quoted(text, answers->bucket);
+        answers->minio_url, "\n    region: ", answers->region, "\n    bucket: ", NULL);
+    append_yaml_string(text, answers->bucket);
     strbuf_add_all(text, "\n    accesskey: ", NULL);
-    add_quoted(text, answers->access_key);
+    append_yaml_string(text, answers->access_key);
     strbuf_add_all(text, "\n    secretkey: ", NULL);
-    add_quoted(text, answers->secret_key);
-    strbuf_add_all(text, "\n    secure: ", secure ? "true" : "false",
+    append_yaml_string(text, answers->secret_key);
+    strbuf_add_all(text, "\n    secure: ", is_https ? "true" : "false",
                    "\n"
                    "    v4auth: true\n"
                    "    forcepathstyle: true\n"
@@ -45,11 +45,11 @@ void setup_config_format_registry(const struct setup_answers *answers, struct st
                    "http:\n"
                    "  addr: :",
                    answers->port, "\n", NULL);
-    if (answers->certificate[0] != '\0') {
+    if (answers->certificate_path[0] != '\0') {
         strbuf_add_all(text, "  tls:\n    certificate: ", NULL);
-        add_quoted(text, answers->certificate);
+        append_yaml_string(text, answers->certificate_path);
         strbuf_add_all(text, "\n    key: ", NULL);
-        add_quoted(text, answers->private_key);
+        append_yaml_string(text, answers->private_key_path);
         strbuf_add_all(text, "\n", NULL);
     }
     strbuf_add_all(text,
@@ -71,7 +71,7 @@ void setup_config_format_regha(const struct setup_answers *answers, struct strbu
                        answers->nodes[i].address,
                        i + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
     strbuf_add_all(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
-                   answers->address,
+                   answers->virtual_address,
                    "\" ); } );\n"
                    "registries = ( { config = \"" SETUP_CONFIG_REGISTRY_PATH
                    "\"; mode = \"active-active\"; } );\n",
@@ -81,18 +81,20 @@ void setup_config_format_regha(const struct setup_answers *answers, struct strbu
 static void copy_unquoted(const char *source, size_t length, char *ret_value, size_t size_bytes)
 {
     const char quote = length > 1 && strchr("'\"", source[0]) ? source[0] : '\0';
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     if (quote != '\0' && source[length - 1] != quote)
         return;
-    for (size_t i = quote != '\0'; i < length - (quote != '\0') && used + 1 < size_bytes; i++) {
+    for (size_t i = quote != '\0'; i < length - (quote != '\0') && used_bytes + 1 < size_bytes;
+         i++) {
         i += quote == '\'' && source[i] == '\'';
-        ret_value[used++] = source[i];
+        ret_value[used_bytes++] = source[i];
     }
-    ret_value[used] = '\0';
+    ret_value[used_bytes] = '\0';
 }
 
-void setup_config_find_value(const char *yaml, const char *key, char *ret_value, size_t size_bytes)
+void setup_config_find_yaml_value(const char *yaml, const char *key, char *ret_value,
+                                  size_t size_bytes)
 {
     const size_t key_length = strlen(key);
 
@@ -112,13 +114,13 @@ void setup_config_find_value(const char *yaml, const char *key, char *ret_value,
 static void format_host_port(const struct setup_answers *answers, char host_port[80])
 {
     struct strbuf text = strbuf_from_buffer(host_port, 80);
-    const bool is_ipv6 = strchr(answers->address, ':') != NULL;
+    const bool is_ipv6 = strchr(answers->virtual_address, ':') != NULL;
 
-    strbuf_add_all(&text, is_ipv6 ? "[" : "", answers->address, is_ipv6 ? "]:" : ":", answers->port,
-                   NULL);
+    strbuf_add_all(&text, is_ipv6 ? "[" : "", answers->virtual_address, is_ipv6 ? "]:" : ":",
+                   answers->port, NULL);
 }
 
-static void add_insecure_instructions(const char *host_port, struct strbuf *text)
+static void add_plain_http_instructions(const char *host_port, struct strbuf *text)
 {
     strbuf_add_all(
         text,
@@ -160,13 +162,13 @@ static void add_ca_instructions(const char *host_port, struct strbuf *text)
         NULL);
 }
 
-void setup_config_add_client_instructions(const struct setup_answers *answers, bool tls,
+void setup_config_add_client_instructions(const struct setup_answers *answers, bool has_tls,
                                           struct strbuf *text)
 {
     char host_port[80];
 
     format_host_port(answers, host_port);
-    (tls ? add_ca_instructions : add_insecure_instructions)(host_port, text);
+    (has_tls ? add_ca_instructions : add_plain_http_instructions)(host_port, text);
     strbuf_add_all(text,
                    "Then, from any of them:\n"
                    "\n"
@@ -176,14 +178,14 @@ void setup_config_add_client_instructions(const struct setup_answers *answers, b
                    "/library/debian\n  docker pull ", host_port, "/library/debian\n", NULL);
 }
 
-void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self,
-                                        const char *join_path, const char *sudo,
+void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self_index,
+                                        const char *join_path, const char *sudo_prefix,
                                         struct strbuf *text)
 {
-    if (answers->node_count < 2 || self == answers->node_count)
+    if (answers->node_count < 2 || self_index == answers->node_count)
         return;
     strbuf_add_all(text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
-                   answers->nodes[self].address, ":", join_path, " . && ", sudo,
+                   answers->nodes[self_index].address, ":", join_path, " . && ", sudo_prefix,
                    "reghactl setup --join join\n\n"
                    "(That file holds secrets. It is gone with the next start of this machine.)\n\n",
                    NULL);

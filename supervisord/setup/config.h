@@ -31,18 +31,19 @@ void setup_config_format_regha(const struct setup_answers *answers, struct strbu
  * Finds the first "KEY: VALUE" line at any depth of a registry's configuration, and stores the
  * value without quotes. Stores "" if there is none, or if it does not fit or is not a simple value.
  */
-void setup_config_find_value(const char *yaml, const char *key, char *ret_value, size_t size_bytes);
+void setup_config_find_yaml_value(const char *yaml, const char *key, char *ret_value,
+                                  size_t size_bytes);
 
 /* Appends the instructions for clients. `tls` is true if the registry has a certificate. */
-void setup_config_add_client_instructions(const struct setup_answers *answers, bool tls,
+void setup_config_add_client_instructions(const struct setup_answers *answers, bool has_tls,
                                           struct strbuf *text);
 
 /*
  * Appends the instructions for the other nodes, which copy the file `join_path` from the node with
  * index `self`. `sudo` is the command prefix, "sudo " or "". Appends nothing for a single node.
  */
-void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self,
-                                        const char *join_path, const char *sudo,
+void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self_index,
+                                        const char *join_path, const char *sudo_prefix,
                                         struct strbuf *text);
 
 #endif

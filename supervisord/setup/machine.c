@@ -15,8 +15,8 @@
 #include "supervisord/setup/nodes.h"
 
 /* The environment file of the systemd unit in MinIO's packages. */
-#define MINIO_FILE  "/etc/default/minio"
-#define MINIO_BYTES 65536
+#define MINIO_ENV_FILE_PATH      "/etc/default/minio"
+#define MINIO_ENV_FILE_BYTES_MAX 65536
 
 static void copy_from_settings(const struct settings *settings, struct setup_answers *answers)
 {
@@ -30,7 +30,7 @@ static void copy_from_settings(const struct settings *settings, struct setup_ans
         snprintf(node->name, sizeof(node->name), "%s", settings->nodes[i].name);
         address_format_host(&settings->nodes[i].address, node->address);
     }
-    address_format_host(vrrp_params_client_address(router), answers->address);
+    address_format_host(vrrp_params_client_address(router), answers->virtual_address);
     snprintf(answers->vrid, sizeof(answers->vrid), "%u", router->vrid);
 }
 
@@ -40,14 +40,15 @@ static void copy_from_settings(const struct settings *settings, struct setup_ans
  */
 static void read_regha_config(struct setup_machine *machine)
 {
-    const char *const given_text = machine->given_files->contents[SETUP_PART_REGHA];
+    const char *const supplied_text = machine->supplied_files->contents[SETUP_FILE_REGHA_CONFIG];
     struct settings *settings;
     FILE *null_stream = fopen("/dev/null", "w");
     char path[64] = SETUP_CONFIG_REGHA_PATH;
 
     CLEANUP(cleanup_close)
-    int fd = given_text ? memfd_create("regha.conf", MFD_CLOEXEC) : -1;
-    if (given_text && write(fd, given_text, strlen(given_text)) == (ssize_t)strlen(given_text))
+    int fd = supplied_text ? memfd_create("regha.conf", MFD_CLOEXEC) : -1;
+    if (supplied_text &&
+        write(fd, supplied_text, strlen(supplied_text)) == (ssize_t)strlen(supplied_text))
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (null_stream &&
         settings_read(path, &machine->host_ops, null_stream, null_stream, &settings) == 0) {
@@ -92,9 +93,9 @@ static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
     const struct registry_config_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
     struct registry_storage storage;
     const struct s3_config *file = &storage.s3;
-    struct err unused;
+    struct err ignored_err;
     const bool differs =
-        registry_yaml_resolve(&source, NULL, &storage, &unused) < 0 ||
+        registry_yaml_resolve(&source, NULL, &storage, &ignored_err) < 0 ||
         strcmp(file->endpoint, s3->endpoint) != 0 || strcmp(file->region, s3->region) != 0 ||
         strcmp(file->bucket, s3->bucket) != 0 || strcmp(file->access_key, s3->access_key) != 0 ||
         strcmp(file->secret_key, s3->secret_key) != 0 ||
@@ -107,32 +108,33 @@ static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
 static void read_registry_config(struct setup_machine *machine)
 {
     const struct registry_params *params = &machine->registry;
-    const char *const given_text = machine->given_files->contents[SETUP_PART_REGISTRY];
+    const char *const supplied_text = machine->supplied_files->contents[SETUP_FILE_REGISTRY_CONFIG];
     struct setup_answers *answers = &machine->configured_values;
     struct registry_storage storage;
-    struct registry_info facts;
-    struct err unused;
+    struct registry_info info;
+    struct err ignored_err;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
 
-    if (file_read(SETUP_CONFIG_REGISTRY_PATH, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
-        host_parse_registry_config(params, file.bytes, &facts, NULL, &unused) >= 0)
-        machine->has_local_images = strcmp(facts.storage_driver, "filesystem") == 0;
-    const char *const yaml = given_text ? given_text : file.bytes;
-    if (!yaml || host_parse_registry_config(params, yaml, &facts, &storage, &unused) < 0)
+    if (file_read(SETUP_CONFIG_REGISTRY_PATH, REGISTRY_YAML_BYTES_MAX, &file, &ignored_err) == 0 &&
+        host_parse_registry_config(params, file.bytes, &info, NULL, &ignored_err) >= 0)
+        machine->has_local_images = strcmp(info.storage_driver, "filesystem") == 0;
+    const char *const yaml = supplied_text ? supplied_text : file.bytes;
+    if (!yaml || host_parse_registry_config(params, yaml, &info, &storage, &ignored_err) < 0)
         return;
-    machine->has_tls = facts.uses_tls;
+    machine->has_tls = info.uses_tls;
     if (storage.driver != REGISTRY_STORAGE_S3)
         return;
-    snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.s3_url);
-    snprintf(answers->bucket, sizeof(answers->bucket), "%s", facts.bucket);
-    snprintf(answers->port, sizeof(answers->port), "%u", facts.port);
+    snprintf(answers->minio_url, sizeof(answers->minio_url), "%s", info.s3_url);
+    snprintf(answers->bucket, sizeof(answers->bucket), "%s", info.bucket);
+    snprintf(answers->port, sizeof(answers->port), "%u", info.port);
     copy_s3_settings(&storage.s3, answers);
     machine->has_storage_overrides = is_s3_overridden(yaml, &storage.s3);
     explicit_bzero(&storage, sizeof(storage));
-    setup_config_find_value(yaml, "certificate", answers->certificate,
-                            sizeof(answers->certificate));
-    setup_config_find_value(yaml, "key", answers->private_key, sizeof(answers->private_key));
+    setup_config_find_yaml_value(yaml, "certificate", answers->certificate_path,
+                                 sizeof(answers->certificate_path));
+    setup_config_find_yaml_value(yaml, "key", answers->private_key_path,
+                                 sizeof(answers->private_key_path));
 }
 
 /* The configuration of a distributed MinIO lists all its nodes. */
@@ -140,11 +142,11 @@ static void read_minio_config(struct setup_answers *answers)
 {
     char hosts[SETUP_ANSWERS_NODES_MAX][64], node_list[SETUP_ANSWERS_NODES_MAX * 64] = "",
                                                                                  line[4096] = "";
-    struct err unused;
+    struct err ignored_err;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
 
-    if (file_read(MINIO_FILE, MINIO_BYTES, &file, &unused) < 0)
+    if (file_read(MINIO_ENV_FILE_PATH, MINIO_ENV_FILE_BYTES_MAX, &file, &ignored_err) < 0)
         return;
     const char *volumes = strstr(file.bytes, "\nMINIO_VOLUMES=");
     if (!volumes && strncmp(file.bytes, "MINIO_VOLUMES=", 14) == 0)
@@ -152,12 +154,12 @@ static void read_minio_config(struct setup_answers *answers)
     if (!volumes)
         return;
     snprintf(line, sizeof(line), "%.*s", (int)strcspn(volumes + 1, "\n"), volumes + 1);
-    const size_t count = setup_answers_expand_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
+    const size_t count = setup_answers_expand_minio_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
     struct strbuf text = strbuf_from_buffer(node_list, sizeof(node_list));
     for (size_t i = 0; i < count; i++)
         strbuf_add_all(&text, hosts[i], " ", NULL);
     /* Fails harmlessly if MinIO uses host names instead of addresses. */
-    (void)setup_nodes_parse(node_list, answers, &unused);
+    (void)setup_nodes_parse(node_list, answers, &ignored_err);
 }
 
 /*
@@ -183,14 +185,14 @@ static void guess_local_node(struct setup_answers *answers)
     freeifaddrs(list);
 }
 
-int setup_machine_inspect(struct setup_machine *machine, const struct setup_parts *given,
-                          struct err *err)
+int setup_machine_inspect(struct setup_machine *machine,
+                          const struct setup_node_files *supplied_files, struct err *err)
 {
     *machine = (struct setup_machine){
-        .given_files = given,
+        .supplied_files = supplied_files,
         .guessed_values = {.vrid = "51",
                            .port = "5000",
-                           .endpoint = "http://127.0.0.1:9000",
+                           .minio_url = "http://127.0.0.1:9000",
                            .region = "us-east-1",
                            .bucket = "registry"},
     };

@@ -7,10 +7,10 @@
 
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/answers.h"
-#include "supervisord/setup/parts.h"
+#include "supervisord/setup/node_files.h"
 
 struct setup_machine {
-    const struct setup_parts *given_files; /* Files named by command-line options. */
+    const struct setup_node_files *supplied_files; /* Files named by command-line options. */
     struct host *host;
     /*
      * Callbacks through which the settings parser queries `host`. They do not read the registry's
@@ -31,8 +31,8 @@ struct setup_machine {
     bool has_tls;          /* The existing registry has a TLS certificate. */
 };
 
-int setup_machine_inspect(struct setup_machine *machine, const struct setup_parts *given,
-                          struct err *err);
+int setup_machine_inspect(struct setup_machine *machine,
+                          const struct setup_node_files *supplied_files, struct err *err);
 void setup_machine_free(struct setup_machine *machine);
 
 #endif

@@ -12,9 +12,9 @@
 #include "supervisord/setup/nodes.h"
 #include "supervisord/setup/setup.h"
 
-#define EXIT_USAGE         2
-#define SECRET_KEY_ENV_VAR "REGHA_SECRET_KEY"
-#define SECRET_BYTES       4096
+#define EXIT_USAGE            2
+#define SECRET_KEY_ENV_VAR    "REGHA_SECRET_KEY"
+#define SECRET_FILE_BYTES_MAX 4096
 
 static const char usage[] =
     "usage: reghactl setup [OPTION...]\n"
@@ -51,7 +51,7 @@ enum long_option {
     OPTION_JOIN,
 };
 
-static int usage_error(const char *text)
+static int report_usage_error(const char *text)
 {
     fprintf(stderr, "reghactl setup: %s\n", text);
     return EXIT_USAGE;
@@ -60,8 +60,8 @@ static int usage_error(const char *text)
 static int copy_argument(const char *value, char *field, size_t size_bytes)
 {
     if (strlen(value) >= size_bytes || value[0] == '\0')
-        return usage_error(value[0] ? "a value is too long; see --help"
-                                    : "a value is empty; see --help");
+        return report_usage_error(value[0] ? "a value is too long; see --help"
+                                           : "a value is empty; see --help");
     memcpy(field, value, strlen(value) + 1);
     return 0;
 }
@@ -71,26 +71,27 @@ static int store_secret(const char *text, struct setup_answers *answers)
     const size_t length = strcspn(text, "\r\n");
 
     if (length == 0 || length >= sizeof(answers->secret_key))
-        return usage_error("the secret key is empty or too long");
+        return report_usage_error("the secret key is empty or too long");
     memcpy(answers->secret_key, text, length);
     return 0;
 }
 
 static int read_secret(const char *path, struct setup_answers *answers)
 {
-    char line[SETUP_ANSWERS_SECRET_BYTES + 1] = "";
+    char line[SETUP_ANSWERS_S3_KEY_BYTES + 1] = "";
     struct file file = {.bytes = NULL};
     struct err err;
     int status;
 
     if (strcmp(path, "-") == 0)
         return store_secret(fgets(line, sizeof(line), stdin) ? line : "", answers);
-    if (file_read(path, SECRET_BYTES, &file, &err) < 0) {
+    if (file_read(path, SECRET_FILE_BYTES_MAX, &file, &err) < 0) {
         fprintf(stderr, "reghactl setup: %s %s\n", path, err.text);
         return EXIT_FAILURE;
     }
     if (file.stat.st_mode & (S_IRWXG | S_IRWXO))
-        status = usage_error("others may read the file of the secret key: chmod 600 it first");
+        status =
+            report_usage_error("others may read the file of the secret key: chmod 600 it first");
     else
         status = store_secret(file.bytes, answers);
     file_free(&file);
@@ -101,7 +102,7 @@ static int parse_nodes(const char *value, struct setup_answers *answers)
 {
     struct err err;
 
-    return setup_nodes_parse(value, answers, &err) < 0 ? usage_error(err.text) : 0;
+    return setup_nodes_parse(value, answers, &err) < 0 ? report_usage_error(err.text) : 0;
 }
 
 /* Handles the options that name files. */
@@ -111,16 +112,16 @@ static int handle_file_option(int option, struct setup_options *options)
     case 'f':
         return read_secret(optarg, &options->answers);
     case OPTION_CERTIFICATE:
-        options->certificate = optarg;
+        options->certificate_path = optarg;
         return 0;
     case OPTION_PRIVATE_KEY:
-        options->private_key = optarg;
+        options->private_key_path = optarg;
         return 0;
     case OPTION_JOIN:
         options->join_path = optarg;
         return 0;
     default:
-        return usage_error("see --help");
+        return report_usage_error("see --help");
     }
 }
 
@@ -131,13 +132,13 @@ static int handle_option(int option, struct setup_options *options)
 
     switch (option) {
     case 'a':
-        return copy_argument(optarg, answers->address, sizeof(answers->address));
+        return copy_argument(optarg, answers->virtual_address, sizeof(answers->virtual_address));
     case 'n':
         return parse_nodes(optarg, answers);
     case 'k':
         return copy_argument(optarg, answers->access_key, sizeof(answers->access_key));
     case 'm':
-        return copy_argument(optarg, answers->endpoint, sizeof(answers->endpoint));
+        return copy_argument(optarg, answers->minio_url, sizeof(answers->minio_url));
     case 'b':
         return copy_argument(optarg, answers->bucket, sizeof(answers->bucket));
     case 'p':
@@ -188,7 +189,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
            (option = getopt_long(argc, argv, "a:n:k:f:m:b:p:yhV", long_options, NULL)) >= 0)
         status = handle_option(option, options);
     if (status == 0 && optind < argc)
-        status = usage_error("it takes options alone; see --help");
+        status = report_usage_error("it takes options alone; see --help");
     return status;
 }
 
@@ -205,7 +206,7 @@ int main(int argc, char **argv)
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
     if (geteuid() != 0)
-        return usage_error("be root: it writes to /etc, and reads secrets there") - 1;
+        return report_usage_error("be root: it writes to /etc, and reads secrets there") - 1;
     umask(022);
     if (setup_run(&options, &err) == 0)
         return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -8,7 +8,7 @@
 #include "base/macro.h"
 #include "base/net/address.h"
 
-#define SEPARATORS ", "
+#define NODE_LIST_SEPARATORS ", "
 
 static int parse_node(const char *token, size_t length, struct setup_answers_node *node,
                       struct err *err)
@@ -37,8 +37,9 @@ int setup_nodes_parse(const char *text, struct setup_answers *answers, struct er
     struct setup_answers_node nodes[SETUP_ANSWERS_NODES_MAX] = {{.name = ""}};
     size_t count = 0;
 
-    for (const char *p = text + strspn(text, SEPARATORS); *p; p += strspn(p, SEPARATORS)) {
-        const size_t length = strcspn(p, SEPARATORS);
+    for (const char *p = text + strspn(text, NODE_LIST_SEPARATORS); *p;
+         p += strspn(p, NODE_LIST_SEPARATORS)) {
+        const size_t length = strcspn(p, NODE_LIST_SEPARATORS);
         if (count == SETUP_ANSWERS_NODES_MAX)
             return err_set(err, EINVAL, "there are more than %d nodes", SETUP_ANSWERS_NODES_MAX);
         const int r = parse_node(p, length, &nodes[count++], err);
@@ -63,20 +64,23 @@ void setup_nodes_format(const struct setup_answers *answers, char *text, size_t 
                                  answers->nodes[i].address);
 }
 
-static const char *find_known_name(const struct setup_answers *known, const char *address)
+static const char *find_configured_name(const struct setup_answers *configured_values,
+                                        const char *address)
 {
-    for (size_t i = 0; i < known->node_count; i++)
-        if (strcmp(known->nodes[i].address, address) == 0)
-            return known->nodes[i].name;
+    for (size_t i = 0; i < configured_values->node_count; i++)
+        if (strcmp(configured_values->nodes[i].address, address) == 0)
+            return configured_values->nodes[i].name;
     return "";
 }
 
-void setup_nodes_assign_names(struct setup_answers *answers, const struct setup_answers *known)
+void setup_nodes_assign_names(struct setup_answers *answers,
+                              const struct setup_answers *configured_values)
 {
     for (size_t i = 0; i < answers->node_count; i++) {
         struct setup_answers_node *node = &answers->nodes[i];
         if (node->name[0] == '\0')
-            snprintf(node->name, sizeof(node->name), "%s", find_known_name(known, node->address));
+            snprintf(node->name, sizeof(node->name), "%s",
+                     find_configured_name(configured_values, node->address));
         if (node->name[0] == '\0')
             snprintf(node->name, sizeof(node->name), "n%zu", i + 1);
     }

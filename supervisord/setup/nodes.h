@@ -19,6 +19,7 @@ void setup_nodes_format(const struct setup_answers *answers, char *text, size_t 
  * Gives each unnamed node a name: that of the node with the same address in `known`, or else n1,
  * n2, ... by position.
  */
-void setup_nodes_assign_names(struct setup_answers *answers, const struct setup_answers *known);
+void setup_nodes_assign_names(struct setup_answers *answers,
+                              const struct setup_answers *configured_values);
 
 #endif

@@ -10,20 +10,20 @@
 
 struct setup_plan {
     bool create_bucket, create_cluster_key;
-    struct setup_plan_part {
+    struct setup_plan_file {
         const char *text; /* Content of the file; NULL if setup does not manage it. */
         /*
          * Whether to write the file, and whether that replaces an existing file with other content.
          */
         bool must_write, replaces_existing;
-    } parts[SETUP_PART_COUNT];
+    } files[SETUP_FILE_KIND_COUNT];
     /* Disable the registry's own systemd service, which would occupy the port. */
-    bool disable_registry;
+    bool disable_registry_unit;
     /* Systemctl verb for reghad: "enable --now", "restart" or "reload"; NULL for none. */
-    const char *reghad_action;
-    bool publish_config; /* Publish the new registry configuration to all nodes. */
+    const char *reghad_systemctl_verb;
+    bool publish_registry_config; /* Publish the new registry configuration to all nodes. */
     /* Push an empty image for the registry probe to read, once the registry responds. */
-    bool push_image;
+    bool push_probe_image;
     char registry_config[SETUP_CONFIG_BYTES],
         regha_config[SETUP_CONFIG_BYTES]; /* Generated contents of the two configuration files. */
 };
@@ -42,8 +42,8 @@ int setup_plan_make(const struct setup_machine *machine, const struct setup_answ
 void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active, bool is_join);
 
 /* Prints one line per change and returns the number of changes. */
-size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine *machine,
-                       const struct setup_answers *answers, FILE *out);
+size_t setup_plan_print(const struct setup_plan *plan, const struct setup_machine *machine,
+                        const struct setup_answers *answers, FILE *out);
 
 /* Applies the changes, printing each one when it is done. Stops at the first failure. */
 int setup_plan_apply(const struct setup_plan *plan, const struct setup_answers *answers, FILE *out,

@@ -65,11 +65,11 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo) == 0;
     printf("%s: ", prompt);
     fflush(stdout);
-    const bool is_read = echo_disabled && read_line(answer, size_bytes);
+    const bool has_read_line = echo_disabled && read_line(answer, size_bytes);
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved_termios);
     sigaction(SIGINT, &old_action, NULL);
     putchar('\n');
-    return is_read;
+    return has_read_line;
 }
 
 bool setup_prompt_confirm(const char *prompt)

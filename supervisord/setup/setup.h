@@ -15,7 +15,7 @@ struct setup_options {
     const char
         *join_path; /* Join file from another node, which supplies all values; otherwise NULL. */
     /* Paths of the registry's TLS files; NULL keeps the current TLS configuration. */
-    const char *certificate, *private_key;
+    const char *certificate_path, *private_key_path;
     bool assume_yes; /* Never prompt. */
     bool dry_run;    /* Only list the changes. */
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/store.h"
+#include "supervisord/setup/http.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -9,28 +9,29 @@
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
 
-#define TIMEOUT_S         20L
+#define REQUEST_TIMEOUT_S 20L
 #define CONNECT_TIMEOUT_S 5L
-#define TEST_BODY         "regha setup\n"
-#define TEST_OBJECT       "regha/setup"
+#define TEST_OBJECT_BODY  "regha setup\n"
+#define TEST_OBJECT_KEY   "regha/setup"
 
 /*
  * The image for probes to pull is as small as possible: it has no layers, and its only blob is this
  * empty configuration.
  */
-#define IMAGE_CONFIG  "{}"
-#define CONFIG_DIGEST "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
-#define UPLOAD_PATH   "v2/regha/any/blobs/uploads/"
-#define BLOB_HEADER   "Content-Type: application/octet-stream"
-#define IMAGE_TYPE    "application/vnd.oci.image.manifest.v1+json"
-#define IMAGE_PATH    "v2/regha/any/manifests/latest"
-#define INDEX_TYPE    "application/vnd.oci.image.index.v1+json"
-#define IMAGE_MANIFEST                                                                             \
-    "{\"schemaVersion\":2,\"mediaType\":\"" IMAGE_TYPE "\",\"layers\":[],\"config\":{\"size\":2,"  \
+#define PROBE_IMAGE_CONFIG       "{}"
+#define CONFIG_DIGEST            "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
+#define BLOB_UPLOAD_PATH         "v2/regha/any/blobs/uploads/"
+#define BLOB_CONTENT_TYPE_HEADER "Content-Type: application/octet-stream"
+#define OCI_MANIFEST_TYPE        "application/vnd.oci.image.manifest.v1+json"
+#define PROBE_MANIFEST_PATH      "v2/regha/any/manifests/latest"
+#define OCI_INDEX_TYPE           "application/vnd.oci.image.index.v1+json"
+#define PROBE_IMAGE_MANIFEST                                                                       \
+    "{\"schemaVersion\":2,\"mediaType\":\"" OCI_MANIFEST_TYPE                                      \
+    "\",\"layers\":[],\"config\":{\"size\":2,"                                                     \
     "\"mediaType\":\"application/vnd.oci.image.config.v1+json\",\"digest\":\"" CONFIG_DIGEST       \
     "\"}}"
 #define ACCEPT_HEADER                                                                              \
-    "Accept: " INDEX_TYPE ", application/vnd.oci.image.manifest.v1+json, "                         \
+    "Accept: " OCI_INDEX_TYPE ", application/vnd.oci.image.manifest.v1+json, "                     \
     "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \
     "application/vnd.docker.distribution.manifest.v2+json"
 
@@ -67,7 +68,7 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
 
     snprintf(line, sizeof(line), "%.*s", (int)(size * count), bytes);
     line[strcspn(line, "\r\n")] = '\0';
-    const char *path = strstr(line, UPLOAD_PATH);
+    const char *path = strstr(line, BLOB_UPLOAD_PATH);
     if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
         snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" CONFIG_DIGEST, path,
                  strchr(path, '?') ? '&' : '?');
@@ -89,81 +90,81 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
  * Prepares a signed S3 request, with the same settings that the registry will get from the
  * generated config.yml.
  */
-static int prepare_signed_request(CURL *easy, const struct request *request,
+static int prepare_signed_request(CURL *curl, const struct request *request,
                                   struct curl_slist **headers, struct err *err)
 {
     const struct setup_answers *answers = request->answers;
     struct s3_config config = {.object_acl = "private", .storage_class = "STANDARD"};
 
-    snprintf(config.endpoint, sizeof(config.endpoint), "%s", answers->endpoint);
+    snprintf(config.endpoint, sizeof(config.endpoint), "%s", answers->minio_url);
     snprintf(config.region, sizeof(config.region), "%s", answers->region);
     snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
     snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
     snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
-    const int r = s3_prepare_request(easy, &config, request->s3, headers, err);
+    const int r = s3_prepare_request(curl, &config, request->s3, headers, err);
     explicit_bzero(&config, sizeof(config));
     return r;
 }
 
-static int prepare_unsigned_request(CURL *easy, const struct request *request,
+static int prepare_unsigned_request(CURL *curl, const struct request *request,
                                     struct curl_slist **headers, struct err *err)
 {
     char url[1536];
 
-    snprintf(url, sizeof(url), "%s/%s", request->answers->endpoint, request->path);
-    curl_easy_setopt(easy, CURLOPT_URL, url);
+    snprintf(url, sizeof(url), "%s/%s", request->answers->minio_url, request->path);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
     if (request->body) {
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(request->body));
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request->body);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)strlen(request->body));
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body);
     }
-    curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
-    curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     if (!request->header)
         return 0;
     /* Skip certificate verification for the registry, because these requests carry no secret. */
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
     *headers = curl_slist_append(NULL, request->header);
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers);
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, *headers);
     return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
 }
 
-static int run_transfer(CURL *easy, const char *endpoint, struct reply *reply, struct err *err)
+static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, struct err *err)
 {
-    char detail[CURL_ERROR_SIZE] = "";
+    char curl_error[CURL_ERROR_SIZE] = "";
 
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT, TIMEOUT_S);
-    curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, reply);
-    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, reply);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, detail);
-    const CURLcode code = curl_easy_perform(easy);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, NULL);
-    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &reply->status);
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, REQUEST_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, reply);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, reply);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, curl_error);
+    const CURLcode code = curl_easy_perform(curl);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
     if (code == CURLE_OK)
         return 0;
     return err_set(err, EHOSTUNREACH, "no MinIO answers at %s: %.120s", endpoint,
-                   detail[0] ? detail : curl_easy_strerror(code));
+                   curl_error[0] ? curl_error : curl_easy_strerror(code));
 }
 
 static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
 {
-    CURL *easy = curl_easy_init();
+    CURL *curl = curl_easy_init();
     struct curl_slist *headers = NULL;
 
     *ret_reply = (struct reply){.status = 0};
-    if (!easy)
+    if (!curl)
         return err_set(err, ENOMEM, "out of memory");
-    int r = request->s3 ? prepare_signed_request(easy, request, &headers, err)
-                        : prepare_unsigned_request(easy, request, &headers, err);
+    int r = request->s3 ? prepare_signed_request(curl, request, &headers, err)
+                        : prepare_unsigned_request(curl, request, &headers, err);
     if (r == 0)
-        r = run_transfer(easy, request->answers->endpoint, ret_reply, err);
-    curl_easy_cleanup(easy);
+        r = run_transfer(curl, request->answers->minio_url, ret_reply, err);
+    curl_easy_cleanup(curl);
     curl_slist_free_all(headers);
     return r;
 }
@@ -176,8 +177,7 @@ static bool has_s3_error_code(const struct reply *reply, const char *code)
 }
 
 /* Sets `err` to the reason why a signed request was refused. */
-static int explain_refusal(const struct request *request, const struct reply *reply,
-                           struct err *err)
+static int set_s3_error(const struct request *request, const struct reply *reply, struct err *err)
 {
     const struct setup_answers *answers = request->answers;
 
@@ -185,7 +185,7 @@ static int explain_refusal(const struct request *request, const struct reply *re
         return err_set(err, EACCES, "the secret key is wrong: it is not that of access key %s",
                        answers->access_key);
     if (has_s3_error_code(reply, "InvalidAccessKeyId"))
-        return err_set(err, EACCES, "MinIO at %s knows no access key %s", answers->endpoint,
+        return err_set(err, EACCES, "MinIO at %s knows no access key %s", answers->minio_url,
                        answers->access_key);
     if (has_s3_error_code(reply, "AccessDenied"))
         return err_set(err, EACCES,
@@ -203,12 +203,12 @@ static int explain_refusal(const struct request *request, const struct reply *re
         return err_set(
             err, EAGAIN,
             "MinIO at %s is there and cannot serve yet: are enough of its nodes started?",
-            answers->endpoint);
-    return err_set(err, EIO, "MinIO at %s answers %s of %s with status %ld", answers->endpoint,
+            answers->minio_url);
+    return err_set(err, EIO, "MinIO at %s answers %s of %s with status %ld", answers->minio_url,
                    request->method, request->path, reply->status);
 }
 
-int setup_store_check_endpoint(const struct setup_answers *answers, struct err *err)
+int setup_http_check_minio_alive(const struct setup_answers *answers, struct err *err)
 {
     const struct request request = {answers, "GET", "minio/health/live", NULL, NULL, NULL};
     struct reply reply;
@@ -219,10 +219,10 @@ int setup_store_check_endpoint(const struct setup_answers *answers, struct err *
     return err_set(err, EPROTO,
                    "the server at %s is no MinIO, or not its API's port: status %ld for "
                    "/minio/health/live",
-                   answers->endpoint, reply.status);
+                   answers->minio_url, reply.status);
 }
 
-int setup_store_test_read(const struct setup_answers *answers, struct err *err)
+int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
     const struct s3_request list = {"GET", .query = {{"list-type", "2"}, {"max-keys", "1"}}};
@@ -235,87 +235,89 @@ int setup_store_test_read(const struct setup_answers *answers, struct err *err)
         return r;
     if (reply.status == 200 || has_s3_error_code(&reply, "NoSuchBucket"))
         return reply.status == 200;
-    return explain_refusal(&request, &reply, err);
+    return set_s3_error(&request, &reply, err);
 }
 
-int setup_store_make_bucket(const struct setup_answers *answers, struct err *err)
+int setup_http_create_bucket(const struct setup_answers *answers, struct err *err)
 {
-    const struct s3_request create = {.method = "PUT"};
-    const struct request request = {answers, create.method, answers->bucket, .s3 = &create};
+    const struct s3_request put_bucket = {.method = "PUT"};
+    const struct request request = {answers, put_bucket.method, answers->bucket, .s3 = &put_bucket};
     struct reply reply;
     const int r = perform_request(&request, &reply, err);
 
     if (r < 0 || reply.status == 200 || has_s3_error_code(&reply, "BucketAlreadyOwnedByYou"))
         return r;
-    return explain_refusal(&request, &reply, err);
+    return set_s3_error(&request, &reply, err);
 }
 
-int setup_store_test_write(const struct setup_answers *answers, struct err *err)
+int setup_http_check_bucket_writable(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct s3_request put_object = {"PUT", TEST_OBJECT, .body = TEST_BODY},
-                            delete_object = {"DELETE", .key = TEST_OBJECT};
+    const struct s3_request put_object = {"PUT", TEST_OBJECT_KEY, .body = TEST_OBJECT_BODY},
+                            delete_object = {"DELETE", .key = TEST_OBJECT_KEY};
     const struct request put_request = {answers, put_object.method, path, .s3 = &put_object};
     const struct request delete_request = {answers, delete_object.method, path,
                                            .s3 = &delete_object};
     struct reply reply;
 
-    snprintf(path, sizeof(path), "%s/" TEST_OBJECT, answers->bucket);
+    snprintf(path, sizeof(path), "%s/" TEST_OBJECT_KEY, answers->bucket);
     int r = perform_request(&put_request, &reply, err);
     if (r == 0 && reply.status != 200)
-        r = explain_refusal(&put_request, &reply, err);
+        r = set_s3_error(&put_request, &reply, err);
     if (r == 0)
         r = perform_request(&delete_request, &reply, err);
     if (r == 0 && reply.status != 204)
-        r = explain_refusal(&delete_request, &reply, err);
+        r = set_s3_error(&delete_request, &reply, err);
     return r;
 }
 
 /* Returns the status code of the response from the registry at `url`, or 0 if there was none. */
-static long request_registry(const char *url, struct request request, struct reply *ret_reply)
+static long send_registry_request(const char *url, struct request request, struct reply *ret_reply)
 {
     struct setup_answers answers = {.node_count = 0};
     struct err unused;
 
     request.answers = &answers;
-    snprintf(answers.endpoint, sizeof(answers.endpoint), "%s", url);
+    snprintf(answers.minio_url, sizeof(answers.minio_url), "%s", url);
     return perform_request(&request, ret_reply, &unused) == 0 ? ret_reply->status : 0;
 }
 
-bool setup_store_registry_responds(const char *url)
+bool setup_http_is_registry_responding(const char *url)
 {
     struct reply reply;
 
-    return request_registry(
+    return send_registry_request(
                url, (struct request){.method = "GET", .path = "v2/", .header = ACCEPT_HEADER},
                &reply) > 0;
 }
 
-static bool push_config(const char *url)
+static bool push_image_config_blob(const char *url)
 {
     struct reply start_reply = {.status = 0}, finish_reply;
     const struct request start_upload = {
-        .method = "POST", .path = UPLOAD_PATH, .body = "", .header = BLOB_HEADER};
+        .method = "POST", .path = BLOB_UPLOAD_PATH, .body = "", .header = BLOB_CONTENT_TYPE_HEADER};
     const struct request finish_upload = {.method = "PUT",
                                           .path = start_reply.upload_path,
-                                          .body = IMAGE_CONFIG,
-                                          .header = BLOB_HEADER};
+                                          .body = PROBE_IMAGE_CONFIG,
+                                          .header = BLOB_CONTENT_TYPE_HEADER};
 
-    return request_registry(url, start_upload, &start_reply) == 202 &&
-           request_registry(url, finish_upload, &finish_reply) == 201;
+    return send_registry_request(url, start_upload, &start_reply) == 202 &&
+           send_registry_request(url, finish_upload, &finish_reply) == 201;
 }
 
-int setup_store_push_probe_image(const char *url)
+int setup_http_push_probe_image(const char *url)
 {
     const struct request get_request = {
-        .method = "GET", .path = IMAGE_PATH, .header = ACCEPT_HEADER};
+        .method = "GET", .path = PROBE_MANIFEST_PATH, .header = ACCEPT_HEADER};
     const struct request put_request = {.method = "PUT",
-                                        .path = IMAGE_PATH,
-                                        .body = IMAGE_MANIFEST,
-                                        .header = "Content-Type: " IMAGE_TYPE};
+                                        .path = PROBE_MANIFEST_PATH,
+                                        .body = PROBE_IMAGE_MANIFEST,
+                                        .header = "Content-Type: " OCI_MANIFEST_TYPE};
     struct reply reply;
 
-    if (request_registry(url, get_request, &reply) == 200)
+    if (send_registry_request(url, get_request, &reply) == 200)
         return 0;
-    return push_config(url) && request_registry(url, put_request, &reply) == 201 ? 1 : -EACCES;
+    return push_image_config_blob(url) && send_registry_request(url, put_request, &reply) == 201
+               ? 1
+               : -EACCES;
 }

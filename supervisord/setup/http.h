@@ -6,32 +6,32 @@
  * Unless noted otherwise, the functions return 0, or a negative errno with the cause in `err`.
  * Messages never contain a secret.
  */
-#ifndef SUPERVISORD_SETUP_STORE_H
-#define SUPERVISORD_SETUP_STORE_H
+#ifndef SUPERVISORD_SETUP_HTTP_H
+#define SUPERVISORD_SETUP_HTTP_H
 
 #include "base/err.h"
 #include "supervisord/setup/answers.h"
 
 /* Checks that MinIO responds at the endpoint. Needs no credentials. */
-int setup_store_check_endpoint(const struct setup_answers *answers, struct err *err);
+int setup_http_check_minio_alive(const struct setup_answers *answers, struct err *err);
 
 /* Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not. */
-int setup_store_test_read(const struct setup_answers *answers, struct err *err);
+int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err);
 
-int setup_store_make_bucket(const struct setup_answers *answers, struct err *err);
+int setup_http_create_bucket(const struct setup_answers *answers, struct err *err);
 
 /* Writes a small object and deletes it again. */
-int setup_store_test_write(const struct setup_answers *answers, struct err *err);
+int setup_http_check_bucket_writable(const struct setup_answers *answers, struct err *err);
 
 /*
  * Returns true if the registry at `url` sends any HTTP response. Its certificate is not verified.
  */
-bool setup_store_registry_responds(const char *url);
+bool setup_http_is_registry_responding(const char *url);
 
 /*
  * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
  * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
  */
-int setup_store_push_probe_image(const char *url);
+int setup_http_push_probe_image(const char *url);
 
 #endif
