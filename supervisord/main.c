@@ -183,7 +183,7 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
         systemd_notify_ready(&daemon->core.service_manager);
         return;
     }
-    daemon->core.world.stopping = true;
+    daemon->core.world.is_stopping = true;
     systemd_notify_stopping(&daemon->core.service_manager);
     loop_stop(daemon->loop, 0);
 }

@@ -169,7 +169,7 @@ static struct blob *read_bundle(struct agreement *agreement,
         return NULL;
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
     if (!blob) {
-        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_STORED]++;
+        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_ON_DISK]++;
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     }
     return blob;
@@ -287,7 +287,7 @@ void agreement_begin_proposal(struct agreement *agreement,
                               uid_t uid, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
+    struct world_bundle_publish_attempt *attempt = &agreement->registry->bundle.publish_attempt;
     const unsigned long long generation = version->generation;
 
     bundle_consensus_begin_ballot(&state->ballot, state->consensus.node_count, version);
@@ -314,7 +314,7 @@ void agreement_begin_proposal(struct agreement *agreement,
 void agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
                             struct monotime now)
 {
-    struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
+    struct world_bundle_publish_attempt *attempt = &agreement->registry->bundle.publish_attempt;
     /* Log only once, because the proposal is retried. */
     const bool is_repeat = strcmp(attempt->message, message) == 0;
 

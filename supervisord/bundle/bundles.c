@@ -288,7 +288,7 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
         agreement_commit_bundle(agreement, &version, blob, now);
     else
-        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_FETCHED]++;
+        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_FETCH]++;
     blob_unref(blob);
 }
 
@@ -383,7 +383,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
             agreement_find_bundle(agreement, agreement->state.own_report.last_vote.digest) != NULL,
         .auto_publish = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
-        .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
+        .is_paused = operator_is_paused(&bundles->world->overrides, bundles->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
         .should_run_registry = registry->should_run,
         .running_bundle_digest = registry->status.pid != 0 ? registry->status.digest : "",
@@ -491,7 +491,7 @@ static bool update_running_config(const struct agreement *agreement, const char 
     const bool use_active_bundle =
         blob && (registry->is_config_read
                      ? strcmp(state->own_report.files_digest, state->active_version.digest) != 0
-                     : world_has_bad_config(registry));
+                     : world_has_bad_registry_config(registry));
 
     return !bundle_step_is_restart_pending(state, running_digest) &&
            registry_cache_set_active_bundle(
@@ -509,7 +509,7 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
     const struct bundle_step_state *state = &agreement->state;
     const struct world_bundle *bundle_status = &agreement->registry->bundle;
     const bool confirmation_changed =
-        bundle_status->is_confirmed != state->is_confirmed_by_majority;
+        bundle_status->is_confirmed_by_majority != state->is_confirmed_by_majority;
 
     if (state->active_version.generation > 0 &&
         (confirmation_changed || bundle_status->generation == 0))
@@ -518,7 +518,8 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
                       "generation %llu is %s by a majority",
                       (unsigned long long)state->active_version.generation,
                       state->is_confirmed_by_majority ? "confirmed" : "not confirmed");
-    return confirmation_changed || bundle_status->is_ready != state->is_active_version_known ||
+    return confirmation_changed ||
+           bundle_status->is_start_bundle_known != state->is_active_version_known ||
            bundle_status->generation != state->active_version.generation ||
            strcmp(bundle_status->digest, state->active_version.digest) != 0;
 }

@@ -93,7 +93,7 @@ static size_t yaml_key_length(const char *line)
 
 static bool is_safe_to_show(const char *line, size_t length)
 {
-    return !redact_is_secret(line, length) && !memchr(line, '@', length) &&
+    return !redact_is_secret_name(line, length) && !memchr(line, '@', length) &&
            !memchr(line, '{', length);
 }
 

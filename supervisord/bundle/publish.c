@@ -122,7 +122,7 @@ int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid,
     if (!agreement->state.own_report.lacks_vote_record)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
     if (agreement->bundles->blocked_reason || agreement->state.has_save_failed)
-        return err_set(err, EPERM, "%s", registry->bundle.issue);
+        return err_set(err, EPERM, "%s", registry->bundle.replication_issue);
     const int r = check_majority(order, err);
     if (r < 0)
         return r;

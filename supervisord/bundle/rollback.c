@@ -6,7 +6,7 @@
 
 #include "base/bundle.h"
 #include "supervisord/bundle/diff.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 /* Whether the registry replied, but with an error. */
 static bool is_error_reply(const struct probe_state *probe)
@@ -36,7 +36,7 @@ static bool is_registry_down(const struct world *world, const struct world_regis
     const struct monotime started_at = {registry->status.started_ns};
 
     return probe->health == PROBE_DOWN && probe->failure_started_at.ns != 0 &&
-           (world_ready_serves(world, registry) ||
+           (world_readiness_has_passed_probe(world, registry) ||
             monotime_since(started_at, now) >= registry->settings.start_timeout_ns);
 }
 
@@ -64,14 +64,14 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
     const struct world *world = agreement->bundles->world;
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
-    const struct probe_state *probe = world_ready_probe(world, registry);
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
     const bool was_probed = probe && probe->started_at.ns > status->started_ns;
-    const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
+    const struct probe_state *bucket = world_readiness_find_bucket_probe(world, registry);
     struct bundle_trial_inputs inputs = {
         .is_registry_state_known =
-            registry->is_reported && world->processes[WORLD_PROCESS_LAUNCHER].connected,
-        .has_become_ready = status->pid != 0 && world_ready_is_alive(registry) &&
-                            world_ready_serves(world, registry),
+            registry->has_launcher_status && world->processes[WORLD_PROCESS_LAUNCHER].is_connected,
+        .has_become_ready = status->pid != 0 && world_readiness_is_registry_alive(registry) &&
+                            world_readiness_has_passed_probe(world, registry),
         .has_probe_error = status->pid != 0 && was_probed && is_error_reply(probe),
         .is_probe_inconclusive = status->state == REGISTRY_RUNNING && was_probed &&
                                  probe->outcome == PROBE_OUTCOME_UNKNOWN,
@@ -90,10 +90,11 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
 static const struct probe_state *find_failing_probe(const struct world *world,
                                                     const struct world_registry *registry)
 {
-    const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
+    const struct probe_state *bucket = world_readiness_find_bucket_probe(world, registry);
 
-    return bucket && world_ready_serves(world, registry) ? bucket
-                                                         : world_ready_probe(world, registry);
+    return bucket && world_readiness_has_passed_probe(world, registry)
+               ? bucket
+               : world_readiness_find_probe(world, registry);
 }
 
 /*
@@ -129,7 +130,7 @@ void bundle_rollback_begin(struct agreement *agreement,
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
 
     if (!blob) {
-        agreement->registry->bundle.attempt.generation = version->generation;
+        agreement->registry->bundle.publish_attempt.generation = version->generation;
         agreement_end_proposal(agreement, false, err.text, now);
         return;
     }

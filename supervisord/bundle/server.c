@@ -50,7 +50,8 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
     const bool is_accepted =
         result == BUNDLE_CONSENSUS_VOTE_YES || result == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 
-    agreement->registry->bundle.offer_counts[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
+    agreement->registry->bundle
+        .offer_result_counts[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
     if (bundle_consensus_is_same_version(&agreement->logged_offer, offer) &&
         agreement->logged_offer_result == result)
         return;
@@ -80,7 +81,7 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
         return -ENOMEM;
     if (strcmp(blob->digest, offer->version.digest) != 0 ||
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) < 0) {
-        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_OFFERED]++;
+        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_OFFER]++;
         return -EPROTO;
     }
     if (agreement->state.has_save_failed)

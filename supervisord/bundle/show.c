@@ -15,7 +15,7 @@ static void count_nodes_with_other_binary(const struct agreement *agreement,
 
     memcpy(bundle_status->binary_digest, agreement->registry->status.binary_digest,
            sizeof(bundle_status->binary_digest));
-    bundle_status->other_binary_count = 0;
+    bundle_status->binary_mismatch_count = 0;
     for (size_t i = 0; i < order->node_count; i++) {
         const struct bundle_consensus_report *report = &order->reports[i];
 
@@ -23,9 +23,9 @@ static void count_nodes_with_other_binary(const struct agreement *agreement,
             bundle_status->binary_digest[0] == '\0' ||
             strcmp(report->binary_digest, bundle_status->binary_digest) == 0)
             continue;
-        bundle_status->other_binary_count++;
-        snprintf(bundle_status->other_binary_node, sizeof(bundle_status->other_binary_node), "%s",
-                 agreement->bundles->world->nodes[i]->settings.name);
+        bundle_status->binary_mismatch_count++;
+        snprintf(bundle_status->binary_mismatch_node, sizeof(bundle_status->binary_mismatch_node),
+                 "%s", agreement->bundles->world->nodes[i]->settings.name);
     }
 }
 
@@ -85,27 +85,28 @@ void bundle_show_update(struct agreement *agreement)
     const struct bundle_step_state *state = &agreement->state;
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
-    bundle_status->can_agree = !agreement->bundles->blocked_reason;
-    bundle_status->is_ready = state->is_active_version_known;
-    bundle_status->is_confirmed = state->is_confirmed_by_majority;
+    bundle_status->is_consensus_possible = !agreement->bundles->blocked_reason;
+    bundle_status->is_start_bundle_known = state->is_active_version_known;
+    bundle_status->is_confirmed_by_majority = state->is_confirmed_by_majority;
     bundle_status->generation = state->active_version.generation;
     memcpy(bundle_status->digest, state->active_version.digest, sizeof(bundle_status->digest));
-    memcpy(bundle_status->files_digest, state->own_report.files_digest,
-           sizeof(bundle_status->files_digest));
+    memcpy(bundle_status->local_files_digest, state->own_report.files_digest,
+           sizeof(bundle_status->local_files_digest));
     bundle_status->differs_from_local_files =
-        bundle_status->digest[0] != '\0' && bundle_status->files_digest[0] != '\0' &&
-        strcmp(bundle_status->digest, bundle_status->files_digest) != 0;
+        bundle_status->digest[0] != '\0' && bundle_status->local_files_digest[0] != '\0' &&
+        strcmp(bundle_status->digest, bundle_status->local_files_digest) != 0;
     count_nodes_with_other_binary(agreement, bundle_status);
     bundle_status->lacks_vote_record = state->own_report.lacks_vote_record;
     bundle_status->undecided_generation =
         bundle_consensus_undecided_version(&state->consensus).generation;
     bundle_status->reachable_count = bundle_consensus_count_reachable(&state->consensus);
     bundle_status->node_count = state->consensus.node_count;
-    bundle_status->mismatched_nodes = 0;
+    bundle_status->node_list_mismatch_count = 0;
     for (size_t i = 0; i < state->consensus.node_count; i++)
-        bundle_status->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;
-    bundle_status->trial = state->own_report.trial;
-    bundle_status->trial.state = (uint8_t)bundle_trial_state(&state->own_report);
-    bundle_status->is_unwritable = agreement->disk_error_message[0] != '\0';
-    describe_replication_problem(agreement, bundle_status->issue, sizeof(bundle_status->issue));
+        bundle_status->node_list_mismatch_count += agreement->bundles->peers[i].node_list_differs;
+    bundle_status->verification = state->own_report.trial;
+    bundle_status->verification.state = (uint8_t)bundle_trial_state(&state->own_report);
+    bundle_status->is_dir_unwritable = agreement->disk_error_message[0] != '\0';
+    describe_replication_problem(agreement, bundle_status->replication_issue,
+                                 sizeof(bundle_status->replication_issue));
 }

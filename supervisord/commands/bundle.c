@@ -77,7 +77,7 @@ static int poll_publish_result(struct command_call *call)
 
     if (!registry)
         return WORLD_RESULT_FAILED;
-    const struct world_bundle_attempt *publish_attempt = &registry->bundle.attempt;
+    const struct world_bundle_publish_attempt *publish_attempt = &registry->bundle.publish_attempt;
     const unsigned long long generation = publish_attempt->generation;
     if (publish_attempt->is_running)
         return COMMAND_PENDING;

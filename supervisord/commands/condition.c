@@ -3,7 +3,7 @@
 
 #include "base/duration.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 /*
  * Longest timeout that the "wait" command accepts. It also limits how long the connection of a
@@ -34,8 +34,8 @@ static const char *check_router_state(const struct world *world, const char *nam
         if (strcmp(router->settings.params.name, name) != 0 || !*ret_is_met)
             continue;
         current_state =
-            router->is_reported ? vrrp_message_state_name(router->status.state) : "unknown";
-        *ret_is_met = router->is_reported && router->status.state == state;
+            router->has_vrrp_status ? vrrp_message_state_name(router->status.state) : "unknown";
+        *ret_is_met = router->has_vrrp_status && router->status.state == state;
     }
     return current_state;
 }
@@ -59,9 +59,10 @@ static const char *check_registry_ready(const struct world *world, const char *n
 
     if (!registry)
         return NULL;
-    *ret_is_met = registry->is_reported && world_ready_is_alive(registry) &&
-                  world_ready_serves(world, registry);
-    return registry->is_reported ? registry_message_state_name(registry->status.state) : "unknown";
+    *ret_is_met = registry->has_launcher_status && world_readiness_is_registry_alive(registry) &&
+                  world_readiness_has_passed_probe(world, registry);
+    return registry->has_launcher_status ? registry_message_state_name(registry->status.state)
+                                         : "unknown";
 }
 
 static const char *check_probe_up(const struct world *world, const char *name, bool *ret_is_met)
@@ -69,7 +70,7 @@ static const char *check_probe_up(const struct world *world, const char *name, b
     const struct probe_state *probe = world->probes ? probe_set_find(world->probes, name) : NULL;
 
     *ret_is_met = probe && probe->health == PROBE_UP;
-    return probe ? world_ready_health_name(world, probe) : NULL;
+    return probe ? world_readiness_probe_health_name(world, probe) : NULL;
 }
 
 static const char *check_node_reachable(const struct world *world, const char *name,
@@ -77,7 +78,7 @@ static const char *check_node_reachable(const struct world *world, const char *n
 {
     const struct world_node *node = world_find_node(world, name);
 
-    *ret_is_met = node && (node->is_local || node->reachable);
+    *ret_is_met = node && (node->is_local || node->is_reachable);
     return node ? "silent" : NULL;
 }
 

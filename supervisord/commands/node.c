@@ -18,7 +18,7 @@
  */
 static int poll_operator_state_saved(struct command_call *call)
 {
-    if (!call->context->core->world.operator_unsaved)
+    if (!call->context->core->world.has_unsaved_overrides)
         return WORLD_RESULT_DONE;
     if (!monotime_reached(call->pending.deadline, call->now))
         return COMMAND_PENDING;
@@ -123,7 +123,7 @@ static bool can_drain(struct command_call *call)
     for (size_t i = 0; i < core->world.router_count; i++) {
         const struct world_router *router = core->world.routers[i];
 
-        if (router->leader != router || !router->is_reported ||
+        if (router->group_leader != router || !router->has_vrrp_status ||
             router->status.state != VRRP_ACTIVE ||
             core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, call->now) >= 0)
             continue;
@@ -139,7 +139,7 @@ static bool can_drain(struct command_call *call)
 static const struct world_router *find_active_router(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++)
-        if (world->routers[i]->is_reported &&
+        if (world->routers[i]->has_vrrp_status &&
             (world->routers[i]->status.state == VRRP_ACTIVE ||
              handover_is_in_progress(&world->routers[i]->handover)))
             return world->routers[i];
@@ -150,7 +150,7 @@ static const struct world_router *find_active_router(const struct world *world)
 static const struct world_registry *find_running_registry(const struct world *world)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world->registries[i]->is_reported && world->registries[i]->status.pid != 0)
+        if (world->registries[i]->has_launcher_status && world->registries[i]->status.pid != 0)
             return world->registries[i];
     return NULL;
 }
@@ -173,13 +173,13 @@ static int report_drain_complete(struct command_call *call)
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;
-        if (world->routers[i]->is_reported)
+        if (world->routers[i]->has_vrrp_status)
             fprintf(call->out, "virtual router %s is held by %s\n", status->name,
                     status->active.family != 0 ? address_format_host(&status->active, address)
                                                : "nobody that is heard");
     }
     return command_call_finish(call, WORLD_RESULT_DONE, "%s after %s; reghactl ready ends it",
-                               operator_mode_name(world->operator.mode),
+                               operator_mode_name(world->overrides.mode),
                                command_call_format_elapsed(call, duration));
 }
 
@@ -189,12 +189,12 @@ static int poll_drain_progress(struct command_call *call)
     const struct world_router *failed_router = find_failed_handover(world, call->started_at);
     const struct world_router *active_router = find_active_router(world);
     const struct world_registry *running_registry = find_running_registry(world);
-    const struct world_share *draining_port = lb_ports_find_draining_port(world, NULL);
+    const struct world_lb_port *draining_port = lb_ports_find_draining_port(world, NULL);
 
-    if (world->operator.mode == OPERATOR_MODE_READY)
+    if (world->overrides.mode == OPERATOR_MODE_READY)
         return command_call_finish(call, WORLD_RESULT_FAILED,
                                    "somebody said that this node is ready");
-    if (failed_router && !world->operator_forced) {
+    if (failed_router && !world->is_override_forced) {
         core_operator_set_mode(call->context->core, call->previous_node_mode, call->uid,
                                call->previous_mode_flags, call->now);
         return command_call_finish(call, WORLD_RESULT_FAILED, "%s; this node stays as it was: %s",
@@ -206,7 +206,7 @@ static int poll_drain_progress(struct command_call *call)
                  "connections at port %u go on", draining_port->settings.port);
         return COMMAND_PENDING;
     }
-    if (!active_router && !running_registry && !world->operator_unsaved)
+    if (!active_router && !running_registry && !world->has_unsaved_overrides)
         return report_drain_complete(call);
     snprintf(call->pending.description, sizeof(call->pending.description), "%s %s",
              active_router      ? active_router->settings.params.name
@@ -223,17 +223,17 @@ static int wait_until_drained(struct command_call *call)
     const struct world *world = &call->context->core->world;
     int64_t longest_drain_ns = 0;
 
-    call->previous_node_mode = world->operator.mode;
+    call->previous_node_mode = world->overrides.mode;
     call->previous_mode_flags =
-        (world->operator.mode_is_transient ? CORE_OPERATOR_MODE_UNTIL_RESTART : 0) |
-        (world->operator_forced ? CORE_OPERATOR_MODE_FORCED : 0);
+        (world->overrides.mode_is_transient ? CORE_OPERATOR_MODE_UNTIL_RESTART : 0) |
+        (world->is_override_forced ? CORE_OPERATOR_MODE_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
         const int64_t registry_drain_ns =
             registry->start_timeout_ns + registry->params.drain_timeout_ns;
         longest_drain_ns = MAX(registry_drain_ns, longest_drain_ns);
     }
-    if (world->share_count > 0)
+    if (world->lb_count > 0)
         longest_drain_ns += world->settings->policy.lb_drain_timeout_ns;
     return command_call_set_pending(
         call, poll_drain_progress, longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS, "it is handed over");
@@ -251,7 +251,7 @@ static int start_drain(struct command_call *call, enum operator_mode mode, unsig
 int command_node_drain(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const enum operator_mode mode = world->operator.mode;
+    const enum operator_mode mode = world->overrides.mode;
     unsigned flags;
 
     if (!parse_drain_flags(call, &flags))
@@ -270,26 +270,26 @@ int command_node_drain(struct command_call *call)
 
 static int poll_minio_maintenance_query(struct command_call *call)
 {
-    const struct maint_result *reply = &call->context->core->world.maint_result;
+    const struct minio_maint_check *reply = &call->context->core->world.minio_maint_check;
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
-    if (reply->kind == MAINT_RESULT_PENDING && !monotime_reached(call->pending.deadline, call->now))
+    if (reply->kind == MINIO_MAINT_PENDING && !monotime_reached(call->pending.deadline, call->now))
         return COMMAND_PENDING;
-    if (reply->kind == MAINT_RESULT_QUORUM_NEEDED)
+    if (reply->kind == MINIO_MAINT_WOULD_LOSE_QUORUM)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "MinIO needs this node for its quorum (%s); --force goes on",
                                    detail);
-    if (reply->kind == MAINT_RESULT_HEALING)
+    if (reply->kind == MINIO_MAINT_DRIVES_HEALING)
         return command_call_finish(
             call, WORLD_RESULT_PRECONDITION_UNMET,
             "MinIO heals drives, and until they are whole no node should leave "
             "(%s); --force goes on",
             detail);
-    if (reply->kind == MAINT_RESULT_NO_SERVER)
+    if (reply->kind == MINIO_MAINT_NO_SERVER_CONFIGURED)
         fputs("MinIO was not asked: no probe of it is configured\n", call->out);
-    else if (reply->kind == MAINT_RESULT_ABSENT)
+    else if (reply->kind == MINIO_MAINT_NO_LOCAL_SERVER)
         fprintf(call->out, "MinIO was not asked: it is not on this node (%s)\n", detail);
-    else if (reply->kind == MAINT_RESULT_ALLOWED)
+    else if (reply->kind == MINIO_MAINT_ALLOWED)
         fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
     else
         return command_call_finish(

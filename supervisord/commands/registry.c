@@ -3,7 +3,7 @@
 
 #include "supervisord/commands/table.h"
 #include "supervisord/core/operator.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 #define RESTART_TIMEOUT_MARGIN_NS      (5 * NS_PER_S)
 #define STATE_CHANGE_TIMEOUT_MARGIN_NS (45 * NS_PER_S)
@@ -40,7 +40,7 @@ static int poll_restart_progress(struct command_call *call)
         return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s failed: %s", name,
                                    registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
-        !world_ready_serves(world, registry))
+        !world_readiness_has_passed_probe(world, registry))
         return report_progress(call, registry);
     return command_call_finish(
         call, WORLD_RESULT_DONE, "registry %s runs again as process %lld, ready after %s", name,
@@ -52,13 +52,13 @@ static int restart_registry(struct command_call *call, const struct world_regist
     struct core *core = call->context->core;
     struct err err;
 
-    if (!core->world.processes[WORLD_PROCESS_LAUNCHER].connected)
+    if (!core->world.processes[WORLD_PROCESS_LAUNCHER].is_connected)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "regha-launcher is away; see journalctl -u regha-launcher");
     if (!registry->should_run)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "registry %s is not to run on this node: %s",
-                                   registry->settings.params.name, registry->reason);
+                                   registry->settings.params.name, registry->decision_reason);
     if (core_operator_restart_registry(core, registry->settings.params.name, &err) < 0)
         return command_call_finish(call, WORLD_RESULT_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_restart_progress, RESTART_TIMEOUT_MARGIN_NS);
@@ -74,18 +74,18 @@ static int poll_state_change(struct command_call *call)
     if (!registry)
         return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s is gone",
                                    call->arguments[0]);
-    const bool is_in_desired_state = registry->should_run
-                                         ? registry->status.state == REGISTRY_RUNNING &&
-                                               registry->status.readonly == registry->readonly &&
-                                               world_ready_serves(world, registry)
-                                         : registry->status.pid == 0;
-    if (!is_in_desired_state || world->operator_unsaved)
+    const bool is_in_desired_state =
+        registry->should_run ? registry->status.state == REGISTRY_RUNNING &&
+                                   registry->status.readonly == registry->should_be_readonly &&
+                                   world_readiness_has_passed_probe(world, registry)
+                             : registry->status.pid == 0;
+    if (!is_in_desired_state || world->has_unsaved_overrides)
         return report_progress(call, registry);
-    return command_call_finish(call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
-                               registry->settings.params.name,
-                               registry->should_run ? "running" : "stopped",
-                               registry->readonly ? ", read-only" : "",
-                               command_call_format_elapsed(call, duration), registry->reason);
+    return command_call_finish(
+        call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
+        registry->settings.params.name, registry->should_run ? "running" : "stopped",
+        registry->should_be_readonly ? ", read-only" : "",
+        command_call_format_elapsed(call, duration), registry->decision_reason);
 }
 
 int command_registry_run_action(struct command_call *call)
@@ -128,7 +128,7 @@ int command_registry_clear_failures(struct command_call *call)
         return WORLD_RESULT_USAGE_ERROR;
     core_operator_clear_failures(core, name, call->uid);
     return command_call_finish(call, WORLD_RESULT_DONE, "what failed here is forgotten%s",
-                               operator_is_paused(&core->world.operator, core->world.wall_ns)
+                               operator_is_paused(&core->world.overrides, core->world.wall_ns)
                                    ? "; this node is judged anew after the pause"
                                    : "");
 }

@@ -7,7 +7,7 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/candidate.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 /* Time after a handover within which the target node must report that its registries serve. */
 #define TAKEOVER_CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
@@ -64,7 +64,7 @@ static struct world_router *find_sync_group_leader(const struct world *world, co
 {
     const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
 
-    return router ? router->leader : NULL;
+    return router ? router->group_leader : NULL;
 }
 
 /*
@@ -79,7 +79,7 @@ static const char *format_sync_group_phrase(const struct world *world,
 
     text[0] = '\0';
     for (size_t i = 0; i < world->router_count; i++)
-        if (world->routers[i]->leader == router &&
+        if (world->routers[i]->group_leader == router &&
             strcmp(world->routers[i]->settings.params.name, params->name) != 0)
             snprintf(text, SYNC_GROUP_PHRASE_BYTES, ", with its group %s,", params->group);
     return text;
@@ -110,7 +110,7 @@ static int find_active_node(const struct world *world, const struct world_router
 
         if (router->status.state == VRRP_ACTIVE
                 ? node->is_local
-                : world_node_sends_from(node, &router->status.active))
+                : world_node_has_source_address(node, &router->status.active))
             return (int)i;
     }
     return -1;
@@ -170,7 +170,7 @@ static bool would_preempt_after_handover(const struct world *world,
 {
     int64_t delay_ns;
 
-    return world_leader_preempts(world, router, &delay_ns) &&
+    return world_sync_group_may_preempt(world, router, &delay_ns) &&
            router->settings.params.priority > node_priority(router, world->nodes[target]);
 }
 
@@ -221,7 +221,7 @@ static int hand_over_active_router(struct command_call *call, struct world_route
         return command_call_finish(call, WORLD_RESULT_DONE, "%s holds virtual router %s already",
                                    world->nodes[request->target_node]->settings.name,
                                    request->router_name);
-    if (operator_is_paused(&world->operator, world->wall_ns) && !request->is_forced)
+    if (operator_is_paused(&world->overrides, world->wall_ns) && !request->is_forced)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "this node is paused: nothing changes by itself; see resume");
     const int target = choose_handover_target(call, router, request);
@@ -295,7 +295,8 @@ static bool is_takeover_confirmed(const struct world *world, const struct world_
     const int active_node = find_active_node(world, router);
 
     return active_node >= 0 && world->nodes[active_node] == node &&
-           (router->handover.is_forced || world_candidate_is_ready(world, router, node));
+           (router->handover.is_forced ||
+            world_candidate_has_ready_registries(world, router, node));
 }
 
 static int report_handover_failure(struct command_call *call, const struct world_router *router)

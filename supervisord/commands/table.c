@@ -118,9 +118,9 @@ static int run_nagios_check(struct command_call *call)
     health_list_issues(world, call->now, store_worst_issue, &worst_issue);
     for (size_t i = 0; i < world->router_count; i++)
         active_count +=
-            world->routers[i]->is_reported && world->routers[i]->status.state == VRRP_ACTIVE;
+            world->routers[i]->has_vrrp_status && world->routers[i]->status.state == VRRP_ACTIVE;
     return command_call_finish(call, health_level, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
-                               state_names[health_level], world_role_name(world),
+                               state_names[health_level], world_overall_state_name(world),
                                worst_issue.message[0] ? ": " : "", worst_issue.message,
                                active_count, world->router_count);
 }

@@ -17,7 +17,7 @@ void advert_sources_add_to_status(const struct world *world, struct peer_status 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.source;
 
-        is_complete &= world->routers[i]->is_reported;
+        is_complete &= world->routers[i]->has_vrrp_status;
         if (source->family == 0 || status_has_source_address(status, source))
             continue;
         is_complete &= status->advert_source_count < PEER_STATUS_ADVERT_SOURCES_MAX;
@@ -71,7 +71,7 @@ void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_
 
         if (!node->is_local && !node->settings.is_witness)
             are_all_sources_known &=
-                allow_node_source_addresses(params, &node->status) && node->reachable;
+                allow_node_source_addresses(params, &node->status) && node->is_reachable;
     }
     params->accept_any_source &= !are_all_sources_known;
 }

@@ -10,7 +10,7 @@
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/core/handover/vip_probe.h"
 #include "supervisord/settings/model/router_family.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 /*
  * Frees the routers, registries and nodes of `world` that are not also in `kept_world`. Registries
@@ -190,8 +190,8 @@ static void copy_sync_group_state(const struct world *next_world)
     for (size_t i = 0; i < next_world->router_count; i++) {
         struct world_router *router = next_world->routers[i];
 
-        if (router->leader && router->leader != router)
-            router->role_memory = router->leader->role_memory;
+        if (router->group_leader && router->group_leader != router)
+            router->role_memory = router->group_leader->role_memory;
         router->role_memory.has_failure_expired = false;
         /* The index of the responsible probe or registry may be invalid under the new settings. */
         router->role_memory.last_verdict.cause_index = -1;
@@ -209,14 +209,14 @@ static void apply_router_settings(const struct settings *settings, struct world 
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
                                       &object_settings))
                 next_world->routers[count++]->settings = object_settings;
-    world_leader_assign(next_world);
+    world_sync_group_assign_leaders(next_world);
     assign_vrid_aliases(next_world);
     for (size_t i = 0; i < next_world->router_count; i++) {
         struct world_router *router = next_world->routers[i];
 
         if (has_node_list_changed)
             abort_handover(router, "the configuration names other nodes now");
-        if (router->leader != router)
+        if (router->group_leader != router)
             abort_handover(router, "the configuration has it in another group now");
     }
 }
@@ -244,7 +244,7 @@ static void apply_node_settings(const struct settings *settings, struct world *n
 
         node->settings = settings->nodes[i];
         node->is_local = (int)i == settings->self_index;
-        node->reachable = node->is_local || node->reachable;
+        node->is_reachable = node->is_local || node->is_reachable;
     }
 }
 
@@ -312,7 +312,7 @@ int assemble_state_from_settings(struct core *core, struct settings *settings, s
     world->registry_count = next_world.registry_count;
     world->nodes = next_world.nodes;
     world->node_count = next_world.node_count;
-    world->waiting_for_address = settings->self_index == SETTINGS_NO_NODE;
+    world->is_waiting_for_node_address = settings->self_index == SETTINGS_NO_NODE;
     log_set_node(
         settings->self_index == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self_index].name);
     return 0;

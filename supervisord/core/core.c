@@ -121,8 +121,8 @@ static void record_reload_result(struct core *core, bool succeeded, struct monot
         WORLD_EVENT_RELOAD, succeeded ? LOG_LEVEL_INFO : LOG_LEVEL_ERR, core->world.settings_path,
         "", succeeded ? "applied" : "refused"};
 
-    reload->attempts++;
-    reload->failures += !succeeded;
+    reload->attempt_count++;
+    reload->failure_count += !succeeded;
     reload->last_succeeded = succeeded;
     reload->last_wall_ns = wall_clock_ns();
     journal_add(&core->world, now, &entry, "%s",
@@ -250,12 +250,13 @@ static void notify_systemd_status(struct core *core)
 
     for (size_t i = 0; i < world->registry_count; i++)
         running_count += world->registries[i]->status.state == REGISTRY_RUNNING;
-    if (world->waiting_for_address)
+    if (world->is_waiting_for_node_address)
         systemd_notify_status(&core->service_manager,
                               "waits: none of the nodes' addresses is on this host");
     else
         systemd_notify_status(&core->service_manager, "%s, %zu of %zu registries running",
-                              world_role_name(world), running_count, world->registry_count);
+                              world_overall_state_name(world), running_count,
+                              world->registry_count);
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
@@ -384,8 +385,8 @@ static void init_runtime_state(struct core *core, const char *path)
     core->world.started_at = core->probes_started_at;
     core->world.started_wall_ns = core->world.wall_ns = wall_clock_ns();
     core->world.reload.last_succeeded = true;
-    core->world.processes[WORLD_PROCESS_REGHAD].connected = true;
-    core->world.processes[WORLD_PROCESS_REGHAD].changed_at = core->probes_started_at;
+    core->world.processes[WORLD_PROCESS_REGHAD].is_connected = true;
+    core->world.processes[WORLD_PROCESS_REGHAD].connection_changed_at = core->probes_started_at;
 }
 
 static void dispatch_peer_request(void *owner, const struct incoming_request *call,
@@ -463,7 +464,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
         settings_free(settings);
         return r;
     }
-    maintenance_query_init(&core->maintenance_query, loop, &core->world.maint_result);
+    maintenance_query_init(&core->maintenance_query, loop, &core->world.minio_maint_check);
     saved_rules_init(&core->world.saved_rules, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
     peers_read_cluster_key(core);

@@ -103,7 +103,7 @@ static bool build_router_hook_goal(const struct core *core, const struct world_r
     append_hook_programs(ret_goal, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", router->settings.params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
-             vrrp_message_reason_name(router->last_reason));
+             vrrp_message_reason_name(router->last_transition_reason));
     return ret_goal->programs_bytes > 0;
 }
 
@@ -131,7 +131,7 @@ static bool build_registry_hook_goal(const struct world *world,
  * (0 or 1), or -1 if the channel is lost.
  */
 static int send_hook_goal(struct core *core, const struct registry_hook_goal *goal,
-                          struct world_hooks *hooks, bool send_all)
+                          struct world_hook_dispatch *hooks, bool send_all)
 {
     if (!send_all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
         return 0;
@@ -149,10 +149,10 @@ static int send_registry_hook_goals(struct core *core, bool send_all)
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
-        struct world_hooks *hooks = &registry->hooks;
+        struct world_hook_dispatch *hooks = &registry->hooks;
         struct registry_hook_goal goal;
 
-        if (registry->is_reported)
+        if (registry->has_launcher_status)
             hook_state_update_registry(&hooks->state, (enum registry_state)registry->status.state,
                                        registry->status.started_ns);
         const int added_count = build_registry_hook_goal(&core->world, registry, &goal)
@@ -171,13 +171,13 @@ int hooks_send_goals(struct core *core, bool send_all)
 
     for (size_t i = 0; sent_count >= 0 && i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
-        struct world_hooks *hooks = &router->hooks;
+        struct world_hook_dispatch *hooks = &router->hooks;
         struct registry_hook_goal goal;
 
         if (is_second_of_dual_stack_pair(router, &core->world))
             continue; /* The hooks of a dual-stack router run only for its first address family. */
         hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
-                                 router->is_decided);
+                                 router->is_initial_state_known);
         const int added_count = build_router_hook_goal(core, router, &goal)
                                     ? send_hook_goal(core, &goal, hooks, send_all)
                                     : 0;

@@ -12,8 +12,8 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     struct core *core = owner;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", "not kept"};
 
-    core->world.operator_unsaved = result < 0;
-    core->world.operator_state_lost &= result < 0;
+    core->world.has_unsaved_overrides = result < 0;
+    core->world.are_saved_overrides_lost &= result < 0;
     if (result < 0)
         journal_add(&core->world, now, &entry,
                     "operator commands cannot be written to %s and would be lost at a "
@@ -26,8 +26,8 @@ static void save_overrides(struct core *core, struct monotime now)
     core->is_dirty = true;
     if (!core->override_file.loop)
         return;
-    core->world.operator_unsaved = true;
-    override_file_schedule_write(&core->override_file, &core->world.operator, now);
+    core->world.has_unsaved_overrides = true;
+    override_file_schedule_write(&core->override_file, &core->world.overrides, now);
 }
 
 void core_operator_load_overrides(struct core *core, const char *path)
@@ -41,18 +41,18 @@ void core_operator_load_overrides(struct core *core, const char *path)
     override_file_init(&core->override_file, core->loop, path);
     core->override_file.on_done = handle_save_result;
     core->override_file.owner = core;
-    world->operator_state_lost = override_file_read(path, &world->operator, & err) < 0;
-    if (world->operator_state_lost)
+    world->are_saved_overrides_lost = override_file_read(path, &world->overrides, &err) < 0;
+    if (world->are_saved_overrides_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
     /* A transient operator mode ends when reghad restarts. */
-    if (world->operator.mode_is_transient)
-        world->operator.mode = OPERATOR_MODE_READY;
-    world->operator.mode_is_transient = false;
+    if (world->overrides.mode_is_transient)
+        world->overrides.mode = OPERATOR_MODE_READY;
+    world->overrides.mode_is_transient = false;
 }
 
 void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
 {
-    struct operator_overrides *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.overrides;
     const int64_t wall_offset_ns = wall_ns - now.ns,
                   jump_ns = wall_offset_ns - core->wall_clock_offset_ns;
     const bool clock_was_set =
@@ -74,11 +74,11 @@ void core_operator_fini(struct core *core)
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
                             struct monotime now)
 {
-    struct operator_overrides *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.overrides;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "",
                                         operator_mode_name(state->mode), operator_mode_name(mode)};
 
-    core->world.operator_forced = flags & CORE_OPERATOR_MODE_FORCED;
+    core->world.is_override_forced = flags & CORE_OPERATOR_MODE_FORCED;
     state->mode_is_transient =
         (flags & CORE_OPERATOR_MODE_UNTIL_RESTART) && mode != OPERATOR_MODE_READY;
     state->mode = mode;
@@ -94,7 +94,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
 
 void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now)
 {
-    struct operator_overrides *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.overrides;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "", "",
                                         until_wall_ns != 0 ? "paused" : "resumed"};
 
@@ -117,7 +117,7 @@ get_or_add_registry_override(struct core *core, const char *name, uid_t uid, str
         err_set(err, ENOENT, "there is no registry \"%s\"", name);
         return NULL;
     }
-    registry = operator_add_registry_override(&core->world.operator, name);
+    registry = operator_add_registry_override(&core->world.overrides, name);
     if (!registry) {
         err_set(err, ENOSPC, "something was said of %d registries already",
                 OPERATOR_REGISTRY_OVERRIDES_MAX);
@@ -135,7 +135,7 @@ static void log_action_and_save_overrides(struct core *core, const char *name, c
     const struct monotime now = monotime_now();
 
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
-    operator_prune_overrides(&core->world.operator);
+    operator_prune_overrides(&core->world.overrides);
     save_overrides(core, now);
 }
 
@@ -172,7 +172,7 @@ int core_operator_set_write_override(struct core *core, const char *name,
 int core_operator_set_probe_enabled(struct core *core, const char *name, bool enabled, uid_t uid,
                                     struct err *err)
 {
-    struct operator_overrides *state = &core->world.operator;
+    struct operator_overrides *state = &core->world.overrides;
     struct operator_probe_override probe = {.disabled_at_wall_ns = wall_clock_ns(), .uid = uid};
 
     /* A disabled probe can be enabled even if it is no longer configured. */
@@ -200,7 +200,7 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
         if (!registry->tracked_router ||
             (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        role_clear_registry_failure(&registry->tracked_router->leader->role_memory,
+        role_clear_registry_failure(&registry->tracked_router->group_leader->role_memory,
                                     &registry->recovery, now);
         registry->failed_at = (struct monotime){0};
         /* Restart the registry if the launcher has stopped retrying it. */
@@ -213,12 +213,12 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
 void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now)
 {
     struct operator_registry_override *registry =
-        operator_add_registry_override(&core->world.operator, name);
+        operator_add_registry_override(&core->world.overrides, name);
 
     if (!registry)
         return;
     registry->write_override = OPERATOR_WRITE_OVERRIDE_AUTO;
-    operator_prune_overrides(&core->world.operator);
+    operator_prune_overrides(&core->world.overrides);
     save_overrides(core, now);
 }
 

@@ -17,7 +17,7 @@ static const char *format_conflicting_vrids(const struct world *world, char text
     for (size_t i = 0; i < world->router_count && used_bytes + 8 < VRID_LIST_BYTES; i++) {
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
         if (params->vrid == previous_vrid ||
-            !import_other_daemon_uses_vrid(&world->other_daemon, params))
+            !import_other_daemon_uses_vrid(&world->other_vrrp_daemon, params))
             continue;
         /* The IPv4 and IPv6 routers of a dual-stack pair have the same VRID; list it once. */
         previous_vrid = params->vrid;
@@ -29,10 +29,10 @@ static const char *format_conflicting_vrids(const struct world *world, char text
 
 void other_daemon_poll(struct core *core, struct monotime now)
 {
-    const struct import_other_daemon *const other_daemon = &core->world.other_daemon;
+    const struct import_other_daemon *const other_daemon = &core->world.other_vrrp_daemon;
     char vrids[VRID_LIST_BYTES];
 
-    if (!import_other_daemon_poll(&core->world.other_daemon))
+    if (!import_other_daemon_poll(&core->world.other_vrrp_daemon))
         return;
     const char *const conflicting_vrids = format_conflicting_vrids(&core->world, vrids);
     const struct journal_entry entry = {

@@ -12,7 +12,7 @@
 #include "supervisord/policy/role_storage.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 /* crypto_kdf subkey ID of the heartbeat key. ID 1 is used for the registries' secret. */
 #define HEARTBEAT_SUBKEY_ID       2
@@ -106,7 +106,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
             registry->flags |= PEER_STATUS_REGISTRY_READY;
         if (local_status->readonly)
             registry->flags |= PEER_STATUS_REGISTRY_READONLY;
-        if (operator_has_stopped_registry(&world->operator,
+        if (operator_has_stopped_registry(&world->overrides,
                                           world->registries[i]->settings.params.name))
             registry->flags |= PEER_STATUS_REGISTRY_STOPPED;
     }
@@ -144,7 +144,7 @@ static uint32_t hash_node_name(const struct world *world, int node)
  */
 static bool can_add_virtual_addresses(const struct world_router *router)
 {
-    return router->is_reported && router->status.kernel_ready &&
+    return router->has_vrrp_status && router->status.kernel_ready &&
            router->status.state != VRRP_INITIALIZE;
 }
 
@@ -157,9 +157,9 @@ static void add_routers_to_status(const struct world *world, struct peer_status 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
         const struct handover *handover = &router->handover;
-        struct peer_status_router *entry = &status->routers[world_leader_router_id(router)];
+        struct peer_status_router *entry = &status->routers[world_sync_group_router_id(router)];
 
-        if (router->eligible && can_add_virtual_addresses(router))
+        if (router->is_eligible && can_add_virtual_addresses(router))
             entry->flags |= PEER_STATUS_MAY_BECOME_ACTIVE;
         if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
             entry->handover_target_hash = hash_node_name(world, handover->successor_node);
@@ -175,13 +175,13 @@ static void add_lb_ports_to_status(const struct core *core, struct peer_status *
     const struct world *world = &core->world;
 
     status->lb_ports_not_ready = !core->has_sent_lb_goals;
-    for (size_t i = 0; i < world->share_count; i++) {
+    for (size_t i = 0; i < world->lb_count; i++) {
         const struct peer_status_lb_port *report =
-            &world->shares[i].nodes[world->settings->self_index].report;
+            &world->lb_ports[i].nodes[world->settings->self_index].report;
 
         if (report->address.family != 0)
             status->lb_ports[status->lb_port_count++] = *report;
-        else if (world->shares[i].status.state == KERNEL_SHARE_WAITING)
+        else if (world->lb_ports[i].status.state == KERNEL_SHARE_WAITING)
             status->lb_ports_not_ready = true;
     }
 }
@@ -193,10 +193,10 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(status, 0, sizeof(*status));
     snprintf(status->version, sizeof(status->version), "%s", REGHA_VERSION);
-    status->mode = (uint8_t)core->world.operator.mode;
+    status->mode = (uint8_t)core->world.overrides.mode;
     status->settings_hash = core->world.settings->config_text_hash;
     status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
-    status->is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns);
+    status->is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns);
     add_registries_to_status(core, status, now);
     add_probe_results_to_status(core->world.probes, status, now);
     advert_sources_add_to_status(&core->world, status);
@@ -230,7 +230,7 @@ static struct monotime find_previous_peer_success_since(const struct world_node 
 {
     for (size_t i = 0; i < node->status.probe_count; i++)
         if (node->status.probes[i].name_hash == name_hash)
-            return node->peer_success_since[i];
+            return node->probe_ok_on_peer_since[i];
     return (struct monotime){0};
 }
 
@@ -247,7 +247,7 @@ static void update_peer_success_times(const struct probe_set *local_probes, stru
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *peer_probe = &status->probes[i];
         const struct monotime peer_success_started =
-            monotime_add(node->status_at, -peer_probe->success_age_ns);
+            monotime_add(node->status_received_at, -peer_probe->success_age_ns);
 
         if (!peer_status_is_probe_healthy(peer_probe) ||
             !role_storage_is_peer_success_newer(
@@ -259,7 +259,7 @@ static void update_peer_success_times(const struct probe_set *local_probes, stru
         if (success_since[i].ns == 0)
             success_since[i] = now;
     }
-    memcpy(node->peer_success_since, success_since, sizeof(success_since));
+    memcpy(node->probe_ok_on_peer_since, success_since, sizeof(success_since));
 }
 
 static void save_node_status(struct world_node *node, const struct peer_status *status)
@@ -269,7 +269,7 @@ static void save_node_status(struct world_node *node, const struct peer_status *
     if (node->status.mode >= OPERATOR_MODE_COUNT)
         node->status.mode = OPERATOR_MODE_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
-    memcpy(node->digest, status->registries[0].digest, sizeof(node->digest));
+    memcpy(node->config_digest, status->registries[0].digest, sizeof(node->config_digest));
     node->registry_state = status->registries[0].state < REGISTRY_STATE_COUNT
                                ? status->registries[0].state
                                : REGISTRY_STOPPED;
@@ -359,11 +359,12 @@ static void log_reachability(struct core *core, const struct world_node *node,
                              bool is_shutting_down, struct monotime now)
 {
     const struct journal_entry entry = {
-        WORLD_EVENT_NODE, node->reachable || is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
-        node->settings.name, "", node->reachable ? "reachable" : "silent"};
+        WORLD_EVENT_NODE,
+        node->is_reachable || is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        node->settings.name, "", node->is_reachable ? "reachable" : "silent"};
 
     journal_add(&core->world, now, &entry, "%s",
-                node->reachable    ? "its frames are heard"
+                node->is_reachable ? "its frames are heard"
                 : is_shutting_down ? "it said that it leaves"
                                    : "three of its frames are missing");
 }
@@ -390,24 +391,25 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
     if (node->is_local)
         return;
     breakers_handle_peer_state(core, state, now);
-    const bool reachability_changed = node->reachable != state->reachable;
-    const bool had_recent_status = world_node_is_fresh(node, now);
-    node->reachable = state->reachable;
+    const bool reachability_changed = node->is_reachable != state->reachable;
+    const bool had_recent_status = world_node_has_recent_status(node, now);
+    node->is_reachable = state->reachable;
     node->is_shutting_down = state->leaving;
-    node->last_seen = (struct monotime){state->seen_ns};
+    node->last_seen_at = (struct monotime){state->seen_ns};
     node->reachable_changed_at = (struct monotime){state->since_ns};
-    node->role = get_peer_vrrp_state(core, state);
-    if (reachability_changed && (node->reachable || state->seen_ns != 0))
+    node->vrrp_state = get_peer_vrrp_state(core, state);
+    if (reachability_changed && (node->is_reachable || state->seen_ns != 0))
         log_reachability(core, node, state->leaving, now);
-    core->is_dirty |= reachability_changed || node->is_overdue != (state->missed_ns != 0);
-    node->is_overdue = state->missed_ns != 0;
+    core->is_dirty |= reachability_changed || node->is_heartbeat_overdue != (state->missed_ns != 0);
+    node->is_heartbeat_overdue = state->missed_ns != 0;
     /*
      * Decoding fails while the peer's reghad is down, because its heartbeats then carry no status.
      */
     if (!peer_status_decode(state->blob, state->blob_bytes, &status))
         return;
-    if (node->status_at.ns == 0 || status.sequence_number != node->status.sequence_number) {
-        node->status_at = now;
+    if (node->status_received_at.ns == 0 ||
+        status.sequence_number != node->status.sequence_number) {
+        node->status_received_at = now;
         node->clock_ahead_ns =
             status.wall_clock_s != 0 ? status.wall_clock_s * NS_PER_S - core->world.wall_ns : 0;
     }
@@ -425,10 +427,10 @@ static void update_local_node(struct core *core, struct world_node *node, struct
 
     build_local_status(core, &status, now);
     save_node_status(node, &status);
-    node->status_at = now;
-    node->reachable = true;
-    node->last_seen = now;
-    node->role = world->router_count > 0 ? world->routers[0]->status.state : VRRP_INITIALIZE;
+    node->status_received_at = now;
+    node->is_reachable = true;
+    node->last_seen_at = now;
+    node->vrrp_state = world->router_count > 0 ? world->routers[0]->status.state : VRRP_INITIALIZE;
 }
 
 /*
@@ -461,7 +463,7 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
         const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
-        if (node->is_local || !node->reachable || !peer_registry ||
+        if (node->is_local || !node->is_reachable || !peer_registry ||
             !peer_status_digest_differs(peer_registry, status->local_config_digest))
             continue;
         snprintf(description, size_bytes, "%s has %s, here is %.*s", node->settings.name,

@@ -19,8 +19,8 @@
 #include "supervisord/core/peers.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/leader.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/sync_group.h"
 
 /* Sending the desired state to regha-vrrp and regha-launcher. */
 
@@ -31,7 +31,7 @@
 static struct vrrp_goal build_router_goal(const struct core *core,
                                           const struct world_router *router)
 {
-    const struct role_verdict *verdict = &router->verdict;
+    const struct role_verdict *verdict = &router->role_verdict;
     struct vrrp_goal goal = {
         .params = router->settings.params,
         .priority = verdict->priority,
@@ -117,8 +117,8 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
             .should_run = registry->should_run,
             .restart_serial =
                 send_all ? registry->last_goal.restart_serial : registry->restart_serial,
-            .readonly = registry->readonly,
-            .no_upload_purging = registry->is_purging_disabled,
+            .readonly = registry->should_be_readonly,
+            .no_upload_purging = registry->is_upload_purging_disabled,
             .no_descriptor_cache = registry->settings.is_cache_disabled,
         };
 
@@ -126,9 +126,9 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         memcpy(goal.bundle_digest, registry->bundle.digest, sizeof(goal.bundle_digest));
         if (send_all || !registry->is_goal_sent ||
             strcmp(goal.bundle_digest, registry->last_goal.bundle_digest) != 0)
-            registry->needs_bundle = true;
+            registry->must_send_bundle = true;
         const bool should_send_bundle =
-            registry->needs_bundle &&
+            registry->must_send_bundle &&
             strcmp(goal.bundle_digest, registry->status.local_config_digest) != 0;
         if (!send_all && registry->is_goal_sent && !should_send_bundle &&
             memcmp(&goal, &registry->last_goal, sizeof(goal)) == 0)
@@ -136,7 +136,7 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         if (channel_client_send_goal(client, &registry_message_goal_layout, &goal) < 0 ||
             (should_send_bundle && bundles_send_to_launcher(registry, client) < 0))
             return;
-        registry->needs_bundle &= !should_send_bundle;
+        registry->must_send_bundle &= !should_send_bundle;
         registry->last_goal = goal;
         registry->is_goal_sent = true;
         sent_count++;
@@ -177,7 +177,7 @@ static void send_pending_goals(struct core *core, struct monotime now)
 {
     if (core->is_removed_from_cluster)
         withdraw_all_goals(core);
-    if (!core->may_send_goals || core->world.waiting_for_address)
+    if (!core->may_send_goals || core->world.is_waiting_for_node_address)
         return;
     send_router_goals(core, core->needs_full_goal_resend[WORLD_PROCESS_VRRP], now);
     send_registry_goals(core, core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER], now);
@@ -204,11 +204,11 @@ static void log_failover_decision(struct core *core, struct world_router *router
                                   const struct gathered_inputs *gathered_inputs,
                                   const struct role_verdict *verdict, struct monotime now)
 {
-    const struct role_verdict *previous_verdict = &router->verdict;
+    const struct role_verdict *previous_verdict = &router->role_verdict;
     const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
     const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
-        WORLD_EVENT_DECISION,
+        WORLD_EVENT_ROLE_DECISION,
         verdict->cause > ROLE_CAUSE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, role_cause_text(previous_verdict->cause),
         role_cause_text(verdict->cause)};
@@ -239,18 +239,18 @@ static void record_failover_verdict(struct core *core, struct world_router *rout
                                     const struct gathered_inputs *gathered_inputs,
                                     const struct role_verdict *verdict, struct monotime now)
 {
-    const struct role_verdict *previous_verdict = &router->verdict;
+    const struct role_verdict *previous_verdict = &router->role_verdict;
     const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
 
-    router->eligible = is_eligible_as_successor(verdict);
-    router->cause = verdict->cause;
+    router->is_eligible = is_eligible_as_successor(verdict);
+    router->eligibility_cause = verdict->cause;
     snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
-             router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
+             router->is_eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
              cause_name);
     if (verdict->cause != previous_verdict->cause ||
         verdict->may_become_active != previous_verdict->may_become_active)
         log_failover_decision(core, router, gathered_inputs, verdict, now);
-    router->verdict = *verdict;
+    router->role_verdict = *verdict;
 }
 
 /*
@@ -261,7 +261,7 @@ static bool should_be_readonly(struct core *core, const char *name,
                                const struct role_verdict *verdict, struct monotime now)
 {
     const struct operator_registry_override *override =
-        operator_registry_override(&core->world.operator, name);
+        operator_registry_override(&core->world.overrides, name);
 
     if (!override || override->write_override == OPERATOR_WRITE_OVERRIDE_AUTO)
         return verdict->is_readonly;
@@ -280,25 +280,25 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
 {
     const char *name = registry->settings.params.name;
     const bool is_readonly_for_gc =
-        world_gc_has_effect(&core->world.gc_pause, name, WORLD_GC_READONLY);
+        world_gc_pause_has_effect(&core->world.gc_pause, name, WORLD_GC_PAUSE_READONLY);
     const bool readonly = is_readonly_for_gc || should_be_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
     char inputs_text[160];
 
-    registry->readonly = readonly;
-    if (!registry->is_reported || registry->status.pid == 0 ||
+    registry->should_be_readonly = readonly;
+    if (!registry->has_launcher_status || registry->status.pid == 0 ||
         registry->status.readonly == readonly) {
-        registry->mode_switch_pid = 0;
+        registry->readonly_switch_pid = 0;
         return;
     }
-    if (registry->mode_switch_pid == registry->status.pid)
+    if (registry->readonly_switch_pid == registry->status.pid)
         return; /* The restart has already been requested. */
     policy_inputs_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "restarted: %s",
                 is_readonly_for_gc ? "for gc" : inputs_text);
-    registry->mode_switch_pid = registry->status.pid;
+    registry->readonly_switch_pid = registry->status.pid;
     registry->restart_serial++;
 }
 
@@ -313,9 +313,9 @@ static void adopt_existing_readonly_mode(struct world_router *router,
          index_in_group++) {
         struct world_registry *registry = gathered_inputs->registries[index_in_group];
 
-        if (registry->is_adopted || !registry->is_reported)
+        if (registry->is_readonly_mode_synced || !registry->has_launcher_status)
             continue;
-        registry->is_adopted = true;
+        registry->is_readonly_mode_synced = true;
         router->role_memory.is_readonly |= registry->status.readonly && registry->status.pid != 0;
     }
 }
@@ -352,31 +352,31 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
                                                           const struct world_registry *registry,
                                                           struct monotime now)
 {
-    const struct world_router *router = registry->tracked_router->leader;
+    const struct world_router *router = registry->tracked_router->group_leader;
 
     return (struct run_policy_inputs){
         .mode = registry->settings.mode,
-        .is_router_state_known = router->is_decided,
+        .is_router_state_known = router->is_initial_state_known,
         .is_election_pending =
             router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
-        .is_in_startup_wait = router->verdict.cause == ROLE_CAUSE_STARTING,
-        .is_active_or_taking_over = router->verdict.should_run_registries,
-        .may_become_active = router->verdict.may_become_active,
-        .is_stopped_for_storage = router->verdict.is_stopped_for_storage,
+        .is_in_startup_wait = router->role_verdict.cause == ROLE_CAUSE_STARTING,
+        .is_active_or_taking_over = router->role_verdict.should_run_registries,
+        .may_become_active = router->role_verdict.may_become_active,
+        .is_stopped_for_storage = router->role_verdict.is_stopped_for_storage,
         .was_recently_active =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
              !monotime_reached(monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
-        .is_config_pending = !registry->is_config_read && !world_has_bad_config(registry),
-        .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_ready,
-        .is_stopped_for_gc = world_gc_has_effect(&core->world.gc_pause,
-                                                 registry->settings.params.name, WORLD_GC_STOPPED),
+        .is_config_pending = !registry->is_config_read && !world_has_bad_registry_config(registry),
+        .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_start_bundle_known,
+        .is_stopped_for_gc = world_gc_pause_has_effect(
+            &core->world.gc_pause, registry->settings.params.name, WORLD_GC_PAUSE_STOPS_REGISTRY),
         .is_stopped_by_operator =
-            operator_has_stopped_registry(&core->world.operator, registry->settings.params.name),
+            operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
         .must_stop_for_handover = router->handover.must_stop_registries,
         .is_draining_connections = lb_ports_find_draining_port(&core->world, registry),
         .was_run_desired = registry->should_run,
-        .was_already_started = registry->is_reported && registry->status.should_run,
+        .was_already_started = registry->has_launcher_status && registry->status.should_run,
     };
 }
 
@@ -400,11 +400,11 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
 static void describe_run_reason(const struct core *core, struct world_registry *registry,
                                 enum run_decision_reason reason)
 {
-    const struct world_router *router = registry->tracked_router->leader;
+    const struct world_router *router = registry->tracked_router->group_leader;
     const char *name = registry->settings.params.name,
                *router_name = registry->settings.router_name;
-    char *text = registry->reason;
-    const size_t size_bytes = sizeof(registry->reason);
+    char *text = registry->decision_reason;
+    const size_t size_bytes = sizeof(registry->decision_reason);
 
     switch (reason) {
     case RUN_REASON_STOPPED_FOR_GC:
@@ -412,7 +412,7 @@ static void describe_run_reason(const struct core *core, struct world_registry *
         return;
     case RUN_REASON_STOPPED_BY_OPERATOR:
         snprintf(text, size_bytes, "stopped by uid %u; registry %s start ends it",
-                 (unsigned)operator_registry_override(&core->world.operator, name)->uid, name);
+                 (unsigned)operator_registry_override(&core->world.overrides, name)->uid, name);
         return;
     case RUN_REASON_STOPPED_FOR_HANDOVER:
         snprintf(text, size_bytes, "%s is handed over", router_name);
@@ -439,9 +439,9 @@ static void describe_run_reason(const struct core *core, struct world_registry *
         snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
                  router_name, vrrp_message_state_name(router->status.state),
-                 router->verdict.is_stopped_for_storage ? "; the storage is out of order"
-                 : registry->config_error[0]            ? "; its configuration cannot be understood"
-                                                        : "");
+                 router->role_verdict.is_stopped_for_storage ? "; the storage is out of order"
+                 : registry->config_error[0] ? "; its configuration cannot be understood"
+                                             : "");
         return;
     }
 }
@@ -455,7 +455,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
     registry->should_run = decision.should_run;
     describe_run_reason(core, registry, decision.reason);
     if (decision.reason == RUN_REASON_RECENTLY_ACTIVE)
-        schedule_delayed_registry_stop(core, registry->tracked_router->leader, now);
+        schedule_delayed_registry_stop(core, registry->tracked_router->group_leader, now);
 }
 
 /*
@@ -465,7 +465,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
 static void update_upload_purging(struct core *core, struct world_registry *registry,
                                   struct monotime now)
 {
-    const struct world_router *router = registry->tracked_router->leader;
+    const struct world_router *router = registry->tracked_router->group_leader;
     const bool is_active = router->status.state == VRRP_ACTIVE;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
@@ -474,17 +474,17 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     const struct run_policy_upload_purge_inputs purging_inputs = {
         .mode = registry->settings.mode,
         .is_active = is_active,
-        .is_running = registry->is_reported && registry->should_run &&
+        .is_running = registry->has_launcher_status && registry->should_run &&
                       registry->status.state == REGISTRY_RUNNING,
         .is_purging_disabled = registry->status.no_upload_purging,
         .restarts_gracefully = registry->settings.params.supports_handover,
         .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
-        .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
+        .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
         .router_state_since = monotime_max(last_restart, router_state_since),
     };
     struct monotime next_check;
 
-    registry->is_purging_disabled =
+    registry->is_upload_purging_disabled =
         run_policy_must_disable_purging(registry->settings.mode, is_active);
     if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check)) {
         registry->restart_serial++;
@@ -507,11 +507,11 @@ static void restart_if_cache_setting_differs(struct core *core, struct world_reg
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
 
-    if (!registry->is_reported || !registry->should_run || !registry->settings.is_config_parsed ||
-        status->state != REGISTRY_RUNNING ||
+    if (!registry->has_launcher_status || !registry->should_run ||
+        !registry->settings.is_config_parsed || status->state != REGISTRY_RUNNING ||
         status->no_descriptor_cache == registry->settings.is_cache_disabled ||
         status->pid == registry->cache_restart_pid ||
-        operator_is_paused(&core->world.operator, core->world.wall_ns))
+        operator_is_paused(&core->world.overrides, core->world.wall_ns))
         return;
     if (lb_ports_have_recent_traffic(&core->world, registry, now)) {
         const struct monotime retry_at = monotime_add(now, NS_PER_S);
@@ -532,20 +532,20 @@ static void restart_if_cache_setting_differs(struct core *core, struct world_reg
  */
 static void copy_verdict_from_group_leader(struct world_router *router)
 {
-    const struct world_router *group_leader = router->leader;
+    const struct world_router *group_leader = router->group_leader;
 
-    router->eligible = group_leader->eligible;
-    router->cause = group_leader->cause;
+    router->is_eligible = group_leader->is_eligible;
+    router->eligibility_cause = group_leader->eligibility_cause;
     memcpy(router->ineligible_reason, group_leader->ineligible_reason,
            sizeof(router->ineligible_reason));
-    router->verdict = group_leader->verdict;
+    router->role_verdict = group_leader->role_verdict;
 }
 
 static void evaluate_router(struct core *core, struct world_router *router, struct monotime now)
 {
     struct gathered_inputs gathered_inputs;
 
-    if (router->leader != router) {
+    if (router->group_leader != router) {
         copy_verdict_from_group_leader(router);
         return;
     }
@@ -562,7 +562,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     for (size_t index_in_group = 0; index_in_group < gathered_inputs.inputs.registry_count;
          index_in_group++) {
         update_registry_should_run(core, gathered_inputs.registries[index_in_group], now);
-        if (!router->is_decided)
+        if (!router->is_initial_state_known)
             continue;
         update_upload_purging(core, gathered_inputs.registries[index_in_group], now);
         restart_if_cache_setting_differs(core, gathered_inputs.registries[index_in_group], now);
@@ -577,8 +577,8 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 
         probe_set_mark_applicable(probes, i,
-                                  world_ready_should_run_probe(&core->world, params->name) &&
-                                      world_ready_may_write(&core->world, params),
+                                  world_readiness_should_run_probe(&core->world, params->name) &&
+                                      world_readiness_may_probe_write(&core->world, params),
                                   now);
     }
     for (size_t i = 0; i < core->world.registry_count; i++) {
@@ -598,9 +598,9 @@ static void update_probe_schedules(struct core *core, struct monotime now)
                                                   registry->settings.start_timeout_ns));
         /* Without a readiness probe, a registry counts as ready once it is in the running state. */
         if (registry->status.state == REGISTRY_RUNNING &&
-            !world_ready_probe(&core->world, registry))
+            !world_readiness_find_probe(&core->world, registry))
             core->world.registries[i]->ready_pid = registry->status.pid;
-        if (world_ready_is_alive(registry) &&
+        if (world_readiness_is_registry_alive(registry) &&
             core->world.registries[i]->ready_pid != registry->status.pid)
             (void)loop_timer_set(core->loop, &core->readiness_poll_timer, now);
     }

@@ -53,7 +53,7 @@ static void handle_process_state(struct core *core, enum world_process_kind kind
         (process->state.pid != state->pid || process->state.started_ns != state->started_ns)) {
         const struct journal_entry entry = {WORLD_EVENT_PROCESS, LOG_LEVEL_WARNING,
                                             world_process_name(kind), "", ""};
-        process->restarts++;
+        process->restart_count++;
         journal_add(&core->world, now, &entry, "was restarted, pid %lld after %lld",
                     (long long)state->pid, (long long)process->state.pid);
     }
@@ -84,17 +84,17 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
         return; /* A reload has removed the router in the meantime. */
     if (status->state == VRRP_ACTIVE)
         router->left_active_at = (struct monotime){0};
-    else if (router->is_reported && router->status.state == VRRP_ACTIVE)
+    else if (router->has_vrrp_status && router->status.state == VRRP_ACTIVE)
         router->left_active_at = now;
     /*
      * Initialize is not a final result: a restarted regha-vrrp reports only later whether it
      * resumes as Active.
      */
-    router->is_decided |= status->state != VRRP_INITIALIZE;
+    router->is_initial_state_known |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
         run_vip_probes_now(core, router, now);
     router->status = *status;
-    router->is_reported = true;
+    router->has_vrrp_status = true;
     core->is_dirty = true;
 }
 
@@ -109,7 +109,7 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
     if (transition->at_ns <= router->last_transition_ns)
         return; /* regha-vrrp has sent this transition again after reconnecting. */
     router->last_transition_ns = transition->at_ns;
-    router->last_reason = transition->reason;
+    router->last_transition_reason = transition->reason;
     router->previous_active_seen_ns =
         transition->to == VRRP_ACTIVE ? transition->last_advert_ns : 0;
     router->transition_counts[transition->from][transition->to][transition->reason]++;
@@ -122,33 +122,34 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
 
 static void record_unknown_vrid_adverts(struct world *world, const struct vrrp_strays *adverts)
 {
-    const size_t capacity = ARRAY_SIZE(world->strays);
+    const size_t capacity = ARRAY_SIZE(world->unmatched_packets);
     size_t i = 0;
 
-    while (i < world->stray_count && strcmp(world->strays[i].interface, adverts->interface) != 0)
+    while (i < world->unmatched_packets_count &&
+           strcmp(world->unmatched_packets[i].interface, adverts->interface) != 0)
         i++;
     if (i == capacity)
         return;
-    world->strays[i] = *adverts;
-    if (i == world->stray_count)
-        world->stray_count++;
+    world->unmatched_packets[i] = *adverts;
+    if (i == world->unmatched_packets_count)
+        world->unmatched_packets_count++;
 }
 
 /* Returns the conflict entry for this address, evicting the least recently seen one if needed. */
-static struct world_conflict *get_address_conflict_entry(struct world_router *router,
-                                                         const struct vrrp_address_conflict *report)
+static struct world_address_conflict *
+get_address_conflict_entry(struct world_router *router, const struct vrrp_address_conflict *report)
 {
-    struct world_conflict *oldest = &router->conflicts[0];
+    struct world_address_conflict *oldest = &router->conflicts[0];
 
     for (size_t i = 0; i < WORLD_CONFLICTS_MAX; i++) {
-        struct world_conflict *conflict = &router->conflicts[i];
+        struct world_address_conflict *conflict = &router->conflicts[i];
 
-        if (address_is_same(&conflict->host.address, &report->address))
+        if (address_is_same(&conflict->last_report.address, &report->address))
             return conflict;
-        if (conflict->host.at_ns < oldest->host.at_ns)
+        if (conflict->last_report.at_ns < oldest->last_report.at_ns)
             oldest = conflict;
     }
-    *oldest = (struct world_conflict){0};
+    *oldest = (struct world_address_conflict){0};
     return oldest;
 }
 
@@ -179,17 +180,18 @@ static void handle_address_conflict(struct world *world, const struct vrrp_addre
                                     struct monotime now)
 {
     struct world_router *router = world_find_router(world, report->name, report->family);
-    struct world_conflict *conflict;
+    struct world_address_conflict *conflict;
 
     if (!router || report->address.family == 0)
         return;
     conflict = get_address_conflict_entry(router, report);
-    const bool is_same_host = memcmp(conflict->host.mac, report->mac, sizeof(report->mac)) == 0;
+    const bool is_same_host =
+        memcmp(conflict->last_report.mac, report->mac, sizeof(report->mac)) == 0;
     /* regha-vrrp sends its last conflict report again after reconnecting. */
-    const bool is_duplicate = conflict->host.at_ns == report->at_ns;
+    const bool is_duplicate = conflict->last_report.at_ns == report->at_ns;
     if (!is_duplicate)
-        conflict->previously_seen_ns = conflict->host.at_ns;
-    conflict->host = *report;
+        conflict->previously_seen_ns = conflict->last_report.at_ns;
+    conflict->last_report = *report;
     if (is_duplicate || (is_same_host && conflict->logged_at.ns != 0 &&
                          monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
         return;
@@ -220,7 +222,7 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
         struct world_router *router =
             world_find_router(&core->world, counters->name, counters->family);
         if (router)
-            world_update_counters(router, counters, now);
+            world_update_router_counters(router, counters, now);
     }
 }
 
@@ -255,10 +257,10 @@ static void handle_address_status(struct world *world, const struct kernel_statu
 
     if (!router)
         return;
-    if (router->is_kernel_status_known)
+    if (router->has_kernel_status)
         log_address_status_change(world, &router->kernel_status, status, now);
     router->kernel_status = *status;
-    router->is_kernel_status_known = true;
+    router->has_kernel_status = true;
 }
 
 static void handle_link_status(struct world *world, const struct kernel_link *link)
@@ -320,7 +322,7 @@ static void describe_registry_state_change(const struct world_registry *registry
     else if (status->state == REGISTRY_STOPPING && registry->should_run)
         snprintf(text, size_bytes, "to be started anew");
     else if (status->state == REGISTRY_STOPPING || is_start)
-        snprintf(text, size_bytes, "%s", registry->reason);
+        snprintf(text, size_bytes, "%s", registry->decision_reason);
     else
         snprintf(text, size_bytes, "%s", status->detail[0] != '\0' ? status->detail : "as asked");
 }
@@ -357,7 +359,7 @@ static void handle_registry_status(struct core *core, const struct registry_stat
     if (registry->status.name[0] != '\0')
         log_registry_change(&core->world, registry, status, now);
     registry->status = *status;
-    registry->is_reported = true;
+    registry->has_launcher_status = true;
     core->is_dirty = true;
 }
 
@@ -423,7 +425,8 @@ static void finish_failover_timing(struct core *core, const char *name, struct m
         if (router->previous_active_seen_ns == 0 || strcmp(router->settings.params.name, name) != 0)
             continue;
         if (is_measurable)
-            histogram_add(&router->failover_times, ready_at.ns - router->previous_active_seen_ns);
+            histogram_add(&router->failover_durations,
+                          ready_at.ns - router->previous_active_seen_ns);
         router->previous_active_seen_ns = 0;
     }
 }
@@ -498,7 +501,7 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
         state->health == PROBE_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         state->params.name, health_changed ? previous_health : "",
         health_changed ? probe_health_name(state->health) : ""};
-    core->world.probe_changes += health_changed;
+    core->world.probe_health_change_count += health_changed;
     core->is_dirty |= health_changed;
     journal_add(&core->world, now, &entry, "%s%s", is_inconclusive ? "needs attention: " : "",
                 state->text);
@@ -512,8 +515,8 @@ void reports_handle_connection_change(struct core *core, enum world_process_kind
         WORLD_EVENT_PROCESS, connected ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
         world_process_name(kind), "", connected ? "connected" : "away"};
 
-    process->connected = connected;
-    process->changed_at = now;
+    process->is_connected = connected;
+    process->connection_changed_at = now;
     breakers_handle_connection_change(core, kind, connected, now);
     core->is_dirty = true;
     journal_add(&core->world, now, &entry, "%s",
@@ -524,13 +527,13 @@ void reports_handle_connection_change(struct core *core, enum world_process_kind
      */
     for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_VRRP; i++)
         if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
-            core->world.routers[i]->is_decided = false;
+            core->world.routers[i]->is_initial_state_known = false;
     if (connected)
         return;
     for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_NET; i++)
-        core->world.routers[i]->is_kernel_status_known = false;
+        core->world.routers[i]->has_kernel_status = false;
     for (size_t i = 0; i < core->world.registry_count && kind == WORLD_PROCESS_LAUNCHER; i++)
-        core->world.registries[i]->is_reported = false;
+        core->world.registries[i]->has_launcher_status = false;
 }
 
 /*
@@ -542,18 +545,19 @@ void reports_expire_router_states(struct core *core, struct monotime now)
 {
     const struct world_process *process = &core->world.processes[WORLD_PROCESS_VRRP];
 
-    if (process->connected || process->changed_at.ns == 0 ||
-        monotime_since(process->changed_at, now) < ROUTER_STATUS_EXPIRY_NS)
+    if (process->is_connected || process->connection_changed_at.ns == 0 ||
+        monotime_since(process->connection_changed_at, now) < ROUTER_STATUS_EXPIRY_NS)
         return;
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct vrrp_status status = core->world.routers[i]->status;
 
-        if (!core->world.routers[i]->is_reported || core->world.routers[i]->is_decided)
+        if (!core->world.routers[i]->has_vrrp_status ||
+            core->world.routers[i]->is_initial_state_known)
             continue;
         status.state = VRRP_INITIALIZE;
         status.active = (struct address){0};
         status.since_ns = now.ns;
         handle_router_status(core, &status, now);
-        core->world.routers[i]->is_decided = true;
+        core->world.routers[i]->is_initial_state_known = true;
     }
 }

@@ -1,31 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/world/candidate.h"
 
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 /*
  * Returns the status that `node` reports for registry `i`. Returns NULL if there is none or the
  * registry is not in the leader's sync group.
  */
-static const struct peer_status_registry *find_registry_status(const struct world *world,
-                                                               const struct world_router *leader,
-                                                               size_t i,
-                                                               const struct world_node *node)
+static const struct peer_status_registry *
+find_registry_status(const struct world *world, const struct world_router *group_leader, size_t i,
+                     const struct world_node *node)
 {
     const struct world_registry *registry = world->registries[i];
 
-    return world_leader_has_registry(leader, registry)
+    return world_sync_group_has_registry(group_leader, registry)
                ? peer_status_registry(&node->status, registry->settings.params.name)
                : NULL;
 }
 
 /* Whether a registry of the leader's sync group has failed on `node`. */
-static bool has_registry_failed(const struct world *world, const struct world_router *leader,
+static bool has_registry_failed(const struct world *world, const struct world_router *group_leader,
                                 const struct world_node *node)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct peer_status_registry *peer_registry =
-            find_registry_status(world, leader, i, node);
+            find_registry_status(world, group_leader, i, node);
 
         if (peer_registry && (peer_registry->last_failure_age_ns != PEER_STATUS_AGE_NEVER ||
                               peer_registry->state == REGISTRY_FAILED))
@@ -35,35 +34,36 @@ static bool has_registry_failed(const struct world *world, const struct world_ro
 }
 
 const char *world_candidate_blocked_reason(const struct world *world,
-                                           const struct world_router *leader,
+                                           const struct world_router *group_leader,
                                            const struct world_node *node, bool is_forced,
                                            struct monotime now)
 {
-    const uint8_t router_id = world_leader_router_id(leader);
+    const uint8_t router_id = world_sync_group_router_id(group_leader);
 
     if (node->settings.is_witness)
         return "it is a witness, which holds nothing";
-    if (!node->reachable)
+    if (!node->is_reachable)
         return "it is not heard";
-    if (!world_node_is_fresh(node, now))
+    if (!world_node_has_recent_status(node, now))
         return "its last news are too old";
     if (node->status.mode != OPERATOR_MODE_READY)
         return node->status.mode == OPERATOR_MODE_DRAINED ? "it is drained"
                                                           : "it is in maintenance";
     if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
         return NULL;
-    return has_registry_failed(world, leader, node) ? "its registry failed there"
-                                                    : "it does not say that it is eligible";
+    return has_registry_failed(world, group_leader, node) ? "its registry failed there"
+                                                          : "it does not say that it is eligible";
 }
 
-bool world_candidate_is_ready(const struct world *world, const struct world_router *leader,
-                              const struct world_node *node)
+bool world_candidate_has_ready_registries(const struct world *world,
+                                          const struct world_router *group_leader,
+                                          const struct world_node *node)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct peer_status_registry *peer_registry =
-            find_registry_status(world, leader, i, node);
+            find_registry_status(world, group_leader, i, node);
 
-        if (world_leader_has_registry(leader, world->registries[i]) &&
+        if (world_sync_group_has_registry(group_leader, world->registries[i]) &&
             (!peer_registry ||
              !(peer_registry->flags & (PEER_STATUS_REGISTRY_READY | PEER_STATUS_REGISTRY_STOPPED))))
             return false;
@@ -71,13 +71,14 @@ bool world_candidate_is_ready(const struct world *world, const struct world_rout
     return true;
 }
 
-bool world_candidate_config_differs(const struct world *world, const struct world_router *leader,
+bool world_candidate_config_differs(const struct world *world,
+                                    const struct world_router *group_leader,
                                     const struct world_node *node)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *local_registry = world->registries[i];
         const struct peer_status_registry *peer_registry =
-            find_registry_status(world, leader, i, node);
+            find_registry_status(world, group_leader, i, node);
 
         if (local_registry->bundle.generation == 0 && peer_registry &&
             peer_status_digest_differs(peer_registry, local_registry->status.local_config_digest))

@@ -16,7 +16,7 @@
  * healthy.
  */
 const char *world_candidate_blocked_reason(const struct world *world,
-                                           const struct world_router *leader,
+                                           const struct world_router *group_leader,
                                            const struct world_node *node, bool is_forced,
                                            struct monotime now);
 
@@ -24,15 +24,17 @@ const char *world_candidate_blocked_reason(const struct world *world,
  * Whether all registries of the leader's sync group already serve on `node`. Registries that an
  * operator stopped there are ignored.
  */
-bool world_candidate_is_ready(const struct world *world, const struct world_router *leader,
-                              const struct world_node *node);
+bool world_candidate_has_ready_registries(const struct world *world,
+                                          const struct world_router *group_leader,
+                                          const struct world_node *node);
 
 /*
  * Whether a registry of the leader's sync group would run with different configuration files on
  * `node`. Registries with a replicated bundle are ignored, because all nodes start with that
  * bundle.
  */
-bool world_candidate_config_differs(const struct world *world, const struct world_router *leader,
+bool world_candidate_config_differs(const struct world *world,
+                                    const struct world_router *group_leader,
                                     const struct world_node *node);
 
 #endif

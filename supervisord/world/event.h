@@ -22,13 +22,13 @@ enum world_event_kind {
     WORLD_EVENT_REGISTRY, /* A registry started, became ready, died or was refused. */
     WORLD_EVENT_PROCESS,  /* A regha process disconnected or came back. */
     WORLD_EVENT_RELOAD,
-    WORLD_EVENT_DECISION, /* A role decision, with its inputs. */
-    WORLD_EVENT_NODE,     /* Another node became reachable or unreachable. */
-    WORLD_EVENT_OPERATOR, /* An operator changed an override on this node. */
-    WORLD_EVENT_BREAKER,  /* A storage peer's circuit breaker opened or closed. */
-    WORLD_EVENT_BUNDLE,   /* A configuration bundle was published, refused or not confirmed. */
-    WORLD_EVENT_SHARE,    /* A node joined or left a load-balanced port. */
-    WORLD_EVENT_GC,       /* Garbage was found, deleted or kept. */
+    WORLD_EVENT_ROLE_DECISION, /* A role decision, with its inputs. */
+    WORLD_EVENT_NODE,          /* Another node became reachable or unreachable. */
+    WORLD_EVENT_OPERATOR,      /* An operator changed an override on this node. */
+    WORLD_EVENT_BREAKER,       /* A storage peer's circuit breaker opened or closed. */
+    WORLD_EVENT_BUNDLE,        /* A configuration bundle was published, refused or not confirmed. */
+    WORLD_EVENT_LB_PORT,       /* A node joined or left a load-balanced port. */
+    WORLD_EVENT_GC,            /* Garbage was found, deleted or kept. */
     WORLD_EVENT_KIND_COUNT,
 };
 
@@ -48,6 +48,6 @@ const char *world_event_kind_name(enum world_event_kind kind);
 struct world_event *world_event_add(struct world *world, const struct world_event *event);
 
 /* Returns the newest retained event whose number is at most `number`, or NULL. */
-const struct world_event *world_event_find(const struct world *world, uint64_t number);
+const struct world_event *world_event_find(const struct world *world, uint64_t max_number);
 
 #endif

@@ -5,45 +5,46 @@
 #include <stdio.h>
 #include <string.h>
 
-bool world_gc_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
-                         unsigned effects)
+bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
+                               unsigned effects)
 {
-    return (gc_pause->effects & effects) && strcmp(gc_pause->registry_name, registry) == 0;
+    return (gc_pause->effect_mask & effects) && strcmp(gc_pause->registry_name, registry) == 0;
 }
 
-static void write_count(FILE *out, const char *prefix, uint64_t count, const char *noun)
+static void write_count_with_noun(FILE *out, const char *prefix, uint64_t count, const char *noun)
 {
     fprintf(out, "%s%" PRIu64 " %s%s", prefix, count, noun, count == 1 ? "" : "s");
 }
 
-static void write_amount(FILE *out, const char *prefix, const struct gc_totals *amount)
+static void write_blob_totals(FILE *out, const char *prefix, const struct gc_totals *totals)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-    double size = (double)amount->bytes;
+    double size = (double)totals->bytes;
     size_t unit = 0;
 
     for (; size >= 1024; unit++)
         size /= 1024;
     fprintf(out, "%s%.*f %s", prefix, unit > 0, size, units[unit]);
-    write_count(out, " in ", amount->blobs, "blob");
+    write_count_with_noun(out, " in ", totals->blobs, "blob");
 }
 
 static void write_result(FILE *out, const struct gc_report *report, bool dry_run)
 {
     const struct gc_totals *freed = dry_run ? &report->garbage : &report->deleted;
 
-    write_amount(out, dry_run ? "would free " : "freed ", freed);
+    write_blob_totals(out, dry_run ? "would free " : "freed ", freed);
     if (freed->manifests > 0)
-        write_count(out, " with ", freed->manifests, "untagged manifest");
-    write_amount(out, ", of ", &report->stored);
+        write_count_with_noun(out, " with ", freed->manifests, "untagged manifest");
+    write_blob_totals(out, ", of ", &report->stored);
     if (report->pause_count > 0) {
-        write_count(out, "; ", report->pause_count, "close");
+        write_count_with_noun(out, "; ", report->pause_count, "close");
         fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
     }
     if (report->grace_period_blobs > 0)
-        write_count(out, "; kept for gc.grace: ", report->grace_period_blobs, "blob");
+        write_count_with_noun(out, "; kept for gc.grace: ", report->grace_period_blobs, "blob");
     if (report->untagged_manifests > 0)
-        write_count(out, "; kept without a tag: ", report->untagged_manifests, "manifest");
+        write_count_with_noun(out, "; kept without a tag: ", report->untagged_manifests,
+                              "manifest");
     if (report->is_versioned)
         fputs("; the bucket is versioned, so the space comes when its old versions expire", out);
 }
@@ -55,15 +56,15 @@ static void write_summary(FILE *out, const struct world_gc *gc)
     if (report->phase == GC_PHASE_STARTING) {
         fputs("the collector starts", out);
     } else if (report->phase == GC_PHASE_MARKING) {
-        write_count(out, "marking: found ", report->stored.blobs, "blob");
-        write_count(out, ", read ", report->stored.manifests, "manifest");
+        write_count_with_noun(out, "marking: found ", report->stored.blobs, "blob");
+        write_count_with_noun(out, ", read ", report->stored.manifests, "manifest");
     } else if (report->phase == GC_PHASE_SWEEPING) {
-        write_amount(out, "to be freed: ", &report->garbage);
-        write_amount(out, "; so far ", &report->deleted);
+        write_blob_totals(out, "to be freed: ", &report->garbage);
+        write_blob_totals(out, "; so far ", &report->deleted);
     } else if (report->phase == GC_PHASE_DONE) {
         write_result(out, report, gc->dry_run);
     } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted) {
-        write_amount(out, "ended after freeing at least ", &report->deleted);
+        write_blob_totals(out, "ended after freeing at least ", &report->deleted);
         fprintf(out, ": %s", report->reason);
     } else if (report->phase == GC_PHASE_FAILED) {
         fprintf(out, "nothing was deleted: %s", report->reason);

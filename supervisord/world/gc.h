@@ -22,10 +22,10 @@ struct world_gc {
     char postponed_reason[ERR_TEXT_BYTES];
 };
 
-enum world_gc_effect {
-    WORLD_GC_SYNS_HELD = 1 << 0, /* New connections are delayed by dropping their SYNs. */
-    WORLD_GC_STOPPED = 1 << 1,
-    WORLD_GC_READONLY = 1 << 2,
+enum world_gc_pause_effect {
+    WORLD_GC_PAUSE_DELAYS_SYNS = 1 << 0, /* New connections are delayed by dropping their SYNs. */
+    WORLD_GC_PAUSE_STOPS_REGISTRY = 1 << 1,
+    WORLD_GC_PAUSE_READONLY = 1 << 2,
 };
 
 /*
@@ -34,12 +34,12 @@ enum world_gc_effect {
  */
 struct world_gc_pause {
     char registry_name[REGISTRY_NAME_BYTES];
-    unsigned effects; /* Mask of enum world_gc_effect; 0 if not paused. */
-    struct monotime until;
+    unsigned effect_mask; /* Mask of enum world_gc_effect; 0 if not paused. */
+    struct monotime expires_at;
 };
 
-bool world_gc_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
-                         unsigned effects);
+bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
+                               unsigned effects);
 
 /* Describes the collection's progress or result in one sentence. */
 const char *world_gc_format_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES]);

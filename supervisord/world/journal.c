@@ -9,7 +9,7 @@
 
 /* Log format per event kind: the message, and the name of the field that holds the object. */
 static const struct log_format {
-    const char *message, *field;
+    const char *message, *object_field_name;
 } log_formats[WORLD_EVENT_KIND_COUNT] = {
     [WORLD_EVENT_ROUTER] = {"virtual router changed its state", "vrouter"},
     [WORLD_EVENT_ADDRESS] = {"virtual address", "vrouter"},
@@ -17,13 +17,13 @@ static const struct log_format {
     [WORLD_EVENT_REGISTRY] = {"registry", "registry"},
     [WORLD_EVENT_PROCESS] = {"process", "process"},
     [WORLD_EVENT_RELOAD] = {"configuration", "configuration"},
-    [WORLD_EVENT_DECISION] = {"decision", "vrouter"},
+    [WORLD_EVENT_ROLE_DECISION] = {"decision", "vrouter"},
     [WORLD_EVENT_NODE] = {"node", "peer"},
     [WORLD_EVENT_OPERATOR] = {"operator command" LOG_ID("an operator spoke"), "object"},
     [WORLD_EVENT_BREAKER] = {"circuit breaker", "storage"},
     [WORLD_EVENT_BUNDLE] = {"bundle", "registry"},
     [WORLD_EVENT_GC] = {"garbage collection", "registry"},
-    [WORLD_EVENT_SHARE] = {"shared port", "peer"},
+    [WORLD_EVENT_LB_PORT] = {"shared port", "peer"},
 };
 
 /*
@@ -44,11 +44,11 @@ static void write_event_to_log(const struct world_event *event, enum log_level l
     log_quote(event->text, quoted_text, sizeof(quoted_text));
     if (event->to_state[0] != '\0')
         log_write(level, log_format->message, "%s=%s from=%s%s%s to=%s%s%s reason=\"%s\"",
-                  log_format->field, event->object_name, from_quote,
+                  log_format->object_field_name, event->object_name, from_quote,
                   event->from_state[0] ? event->from_state : "-", from_quote, to_quote,
                   event->to_state, to_quote, quoted_text);
     else
-        log_write(level, log_format->message, "%s=%s reason=\"%s\"", log_format->field,
+        log_write(level, log_format->message, "%s=%s reason=\"%s\"", log_format->object_field_name,
                   event->object_name, quoted_text);
 }
 

@@ -14,9 +14,9 @@
 static struct monotime find_active_since(const struct world_node *node, uint8_t vrid,
                                          uint8_t family)
 {
-    for (size_t i = 0; i < node->active_count; i++)
+    for (size_t i = 0; i < node->active_router_count; i++)
         if (node->active_routers[i].vrid == vrid && node->active_routers[i].family == family)
-            return node->active_routers[i].since;
+            return node->active_routers[i].active_since;
     return (struct monotime){0};
 }
 
@@ -50,36 +50,37 @@ static void update_active_routers(struct world_node *node, const struct vrrp_pee
                 router->vrid, router->family, since.ns != 0 ? since : now};
     }
     memcpy(node->active_routers, active_routers, count * sizeof(active_routers[0]));
-    node->active_count = count;
+    node->active_router_count = count;
 }
 
 void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
                        struct monotime now)
 {
     if (state->rejected[VRRP_FRAME_AUTHENTICATION] >
-        node->rejected_counts[VRRP_FRAME_AUTHENTICATION])
-        node->wrong_key_at = now;
-    memcpy(node->rejected_counts, state->rejected, sizeof(node->rejected_counts));
+        node->rejected_heartbeat_counts[VRRP_FRAME_AUTHENTICATION])
+        node->wrong_cluster_key_at = now;
+    memcpy(node->rejected_heartbeat_counts, state->rejected,
+           sizeof(node->rejected_heartbeat_counts));
     node->unlisted_sender = state->unlisted_node;
     node->unlisted_sender_at = (struct monotime){state->unlisted_node_ns};
     update_active_routers(node, state, now);
 }
 
-bool world_node_is_fresh(const struct world_node *node, struct monotime now)
+bool world_node_has_recent_status(const struct world_node *node, struct monotime now)
 {
-    return node->reachable && node->status_at.ns != 0 &&
-           monotime_since(node->status_at, now) < STATUS_MAX_AGE_NS;
+    return node->is_reachable && node->status_received_at.ns != 0 &&
+           monotime_since(node->status_received_at, now) < STATUS_MAX_AGE_NS;
 }
 
 struct monotime world_node_active_since(const struct world_node *node,
                                         const struct vrrp_params *params)
 {
-    if (node->is_local || !node->reachable)
+    if (node->is_local || !node->is_reachable)
         return (struct monotime){0};
     return find_active_since(node, params->vrid, params->family);
 }
 
-bool world_node_sends_from(const struct world_node *node, const struct address *source)
+bool world_node_has_source_address(const struct world_node *node, const struct address *source)
 {
     for (size_t i = 0; i < node->status.advert_source_count; i++)
         if (address_is_same(&node->status.advert_sources[i], source))

@@ -14,7 +14,7 @@
 /* A virtual router for which a node reports that it is Active. */
 struct world_node_active_router {
     uint8_t vrid, family;
-    struct monotime since; /* Arrival of the first heartbeat that reported this. */
+    struct monotime active_since; /* Arrival of the first heartbeat that reported this. */
 };
 
 /*
@@ -23,36 +23,38 @@ struct world_node_active_router {
 struct world_node {
     struct settings_node settings;
     bool is_local;
-    bool reachable;
-    bool is_overdue;       /* A heartbeat or advert from the node is overdue. */
-    bool is_shutting_down; /* The node announced its shutdown, so its silence is expected. */
+    bool is_reachable;
+    bool is_heartbeat_overdue; /* A heartbeat or advert from the node is overdue. */
+    bool is_shutting_down;     /* The node announced its shutdown, so its silence is expected. */
     struct monotime reachable_changed_at; /* When `reachable` last changed; 0 means never. */
-    struct monotime last_seen;            /* When the node was last seen; 0 means never. */
+    struct monotime last_seen_at;         /* When the node was last seen; 0 means never. */
     char version[32];
-    uint8_t role; /* The enum vrrp_state of the node's first virtual router. */
-    char digest[PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of the node's first registry. */
+    uint8_t vrrp_state; /* The enum vrrp_state of the node's first virtual router. */
+    char config_digest
+        [PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of the node's first registry. */
     uint8_t registry_state;
     struct peer_status status; /* The node's complete last status. */
-    struct monotime status_at; /* When the current `status` first arrived; 0 means never. */
+    struct monotime
+        status_received_at; /* When the current `status` first arrived; 0 means never. */
     /* How far the node's wall clock was ahead of ours when `status` arrived. */
     int64_t clock_ahead_ns;
     /*
      * For each probe in `status`: since when it has succeeded on this peer while failing locally.
      */
-    struct monotime peer_success_since[PEER_STATUS_PROBES_MAX];
+    struct monotime probe_ok_on_peer_since[PEER_STATUS_PROBES_MAX];
     /*
      * Rejected heartbeats from this node, by reason. The local node's entry counts those from
      * unknown senders.
      */
-    uint64_t rejected_counts[VRRP_FRAME_DROPS];
+    uint64_t rejected_heartbeat_counts[VRRP_FRAME_DROPS];
     /*
      * When the last heartbeat with a different cluster key arrived from this node; 0 means never.
      */
-    struct monotime wrong_key_at;
+    struct monotime wrong_cluster_key_at;
     /* Local node only: the last sender that has our cluster key but is not in the node list. */
     struct address unlisted_sender;
     struct monotime unlisted_sender_at; /* When that sender was last seen; 0 means never. */
-    size_t active_count;
+    size_t active_router_count;
     /* The virtual routers for which the node is Active, according to its heartbeats. */
     struct world_node_active_router active_routers[VRRP_PEER_ROUTERS];
 };
@@ -65,7 +67,7 @@ void world_node_update(struct world_node *node, const struct vrrp_peer_state *st
                        struct monotime now);
 
 /* Whether the node is reachable and its status is recent. */
-bool world_node_is_fresh(const struct world_node *node, struct monotime now);
+bool world_node_has_recent_status(const struct world_node *node, struct monotime now);
 
 /*
  * Returns since when the node has reported being Active for this virtual router. Returns 0 if it is
@@ -77,6 +79,6 @@ struct monotime world_node_active_since(const struct world_node *node,
 /*
  * Whether `source` is an address of the node, according to the configuration or the node's status.
  */
-bool world_node_sends_from(const struct world_node *node, const struct address *source);
+bool world_node_has_source_address(const struct world_node *node, const struct address *source);
 
 #endif

@@ -7,7 +7,7 @@
 #include "base/macro.h"
 
 /* All probe arguments are hidden, because a password may stand alone, as in -psecret. */
-#define ARGUMENTS_PREFIX "arguments = "
+#define PROBE_ARGUMENTS_PREFIX "arguments = "
 
 static bool is_name_char(char byte)
 {
@@ -27,15 +27,15 @@ static size_t name_length(const char *text)
  * Fast check whether a character starts a keyword such as SECRET or PASS. Speed matters, because a
  * support dump has millions of characters.
  */
-static bool may_start_keyword(char byte)
+static bool may_start_secret_keyword(char byte)
 {
-    const char upper = (char)toupper((unsigned char)byte);
+    const char upper_char = (char)toupper((unsigned char)byte);
 
-    return upper == 'S' || upper == 'P' || upper == 'T' || upper == 'K' || upper == 'C' ||
-           upper == 'A';
+    return upper_char == 'S' || upper_char == 'P' || upper_char == 'T' || upper_char == 'K' ||
+           upper_char == 'C' || upper_char == 'A';
 }
 
-static bool starts_with_keyword(const char *name, size_t remaining_bytes)
+static bool starts_with_secret_keyword(const char *name, size_t remaining_bytes)
 {
     static const char *const keywords[] = {"SECRET", "PASS", "TOKEN", "KEY", "CREDENTIAL", "AUTH"};
 
@@ -46,10 +46,11 @@ static bool starts_with_keyword(const char *name, size_t remaining_bytes)
     return false;
 }
 
-bool redact_is_secret(const char *name, size_t length_bytes)
+bool redact_is_secret_name(const char *name, size_t length_bytes)
 {
     for (size_t i = 0; i < length_bytes; i++)
-        if (may_start_keyword(name[i]) && starts_with_keyword(name + i, length_bytes - i))
+        if (may_start_secret_keyword(name[i]) &&
+            starts_with_secret_keyword(name + i, length_bytes - i))
             return true;
     return false;
 }
@@ -58,7 +59,7 @@ bool redact_is_secret(const char *name, size_t length_bytes)
  * Returns the offset from the end of a name to its value, or 0 if no value follows. The value of a
  * command-line option is the next token.
  */
-static size_t value_offset(const char *name_end, bool is_option)
+static size_t find_value_offset(const char *name_end, bool is_option)
 {
     const char *cursor = name_end + (*name_end == '"');
 
@@ -86,16 +87,17 @@ static size_t scan_token(const char *text, size_t *ret_shown_bytes)
     const size_t name_bytes = name_length(text);
 
     *ret_shown_bytes = name_bytes > 0 ? name_bytes : 1;
-    if (strncmp(text, ARGUMENTS_PREFIX, strlen(ARGUMENTS_PREFIX)) == 0) {
-        *ret_shown_bytes = strlen(ARGUMENTS_PREFIX);
+    if (strncmp(text, PROBE_ARGUMENTS_PREFIX, strlen(PROBE_ARGUMENTS_PREFIX)) == 0) {
+        *ret_shown_bytes = strlen(PROBE_ARGUMENTS_PREFIX);
         return strcspn(text, "\n");
     }
     if (strncmp(text, "://", 3) == 0) {
         *ret_shown_bytes = 3;
         return 3 + url_userinfo_bytes(text + 3);
     }
-    const size_t value_offset_bytes =
-        redact_is_secret(text, name_bytes) ? value_offset(text + name_bytes, text[0] == '-') : 0;
+    const size_t value_offset_bytes = redact_is_secret_name(text, name_bytes)
+                                          ? find_value_offset(text + name_bytes, text[0] == '-')
+                                          : 0;
     if (value_offset_bytes == 0)
         return *ret_shown_bytes;
     *ret_shown_bytes = name_bytes + value_offset_bytes;

@@ -15,7 +15,7 @@
 #define REDACT_REPLACEMENT_TEXT "(not shown)"
 
 /* Whether a value with this name may be a secret. */
-bool redact_is_secret(const char *name, size_t length_bytes);
+bool redact_is_secret_name(const char *name, size_t length_bytes);
 
 /*
  * Writes `text`, hiding the values of secret names ("SECRET=x", "password: x", "--password x"), the

@@ -3,14 +3,15 @@
 
 #include <stdio.h>
 
-#define TEXT_BYTES 128
+#define REASON_TEXT_BYTES 128
 
 static const char *family_name(const struct world_router *router)
 {
     return router->settings.params.family == AF_INET6 ? "link-local IPv6" : "IPv4";
 }
 
-const char *world_router_interface_issue(const struct world_router *router, char text[TEXT_BYTES])
+const char *world_router_interface_issue(const struct world_router *router,
+                                         char text[REASON_TEXT_BYTES])
 {
     const struct vrrp_params *params = &router->settings.params;
     const struct kernel_link *link = &router->link;
@@ -20,23 +21,25 @@ const char *world_router_interface_issue(const struct world_router *router, char
     if (link->interface[0] == '\0')
         return NULL;
     if (link->ifindex == 0)
-        snprintf(text, TEXT_BYTES, "there is no interface %s", link->interface);
+        snprintf(text, REASON_TEXT_BYTES, "there is no interface %s", link->interface);
     else if (!link->up)
-        snprintf(text, TEXT_BYTES, "%s is down or has no carrier", link->interface);
+        snprintf(text, REASON_TEXT_BYTES, "%s is down or has no carrier", link->interface);
     else if (params->source.family != 0 && router->status.source.family == 0)
-        snprintf(text, TEXT_BYTES, "%s does not have %s, which adverts come from", link->interface,
-                 address_format_host(&params->source, source));
+        snprintf(text, REASON_TEXT_BYTES, "%s does not have %s, which adverts come from",
+                 link->interface, address_format_host(&params->source, source));
     else if (address->family == 0)
-        snprintf(text, TEXT_BYTES, "%s has no %s address of its own, which adverts come from",
-                 link->interface, family_name(router));
+        snprintf(text, REASON_TEXT_BYTES,
+                 "%s has no %s address of its own, which adverts come from", link->interface,
+                 family_name(router));
     else
         return NULL;
     return text;
 }
 
-const char *world_router_ineligible_reason(const struct world_router *router, char text[TEXT_BYTES])
+const char *world_router_ineligible_reason(const struct world_router *router,
+                                           char text[REASON_TEXT_BYTES])
 {
-    if (router->is_reported && router->status.state == VRRP_INITIALIZE &&
+    if (router->has_vrrp_status && router->status.state == VRRP_INITIALIZE &&
         world_router_interface_issue(router, text))
         return text;
     return router->ineligible_reason;

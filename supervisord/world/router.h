@@ -19,8 +19,8 @@
  * An address conflict: another host uses one of our addresses. host.count is 0 if no other host was
  * seen.
  */
-struct world_conflict {
-    struct vrrp_address_conflict host; /* The conflicting host seen last. */
+struct world_address_conflict {
+    struct vrrp_address_conflict last_report; /* The conflicting host seen last. */
     int64_t previously_seen_ns; /* When a conflicting host was seen before `host`; 0 if never. */
     struct monotime logged_at;  /* When the conflict was last recorded in the journal. */
 };
@@ -32,7 +32,7 @@ struct world_conflict {
  * The state reported to hook scripts for a virtual router or registry, and the last hook request
  * sent to regha-launcher.
  */
-struct world_hooks {
+struct world_hook_dispatch {
     struct hook_state state;
     bool is_goal_sent;
     struct registry_hook_goal last_goal;
@@ -52,32 +52,32 @@ struct world_router {
     /*
      * Leader of this virtual router's sync group (see leader.h); may be this virtual router itself.
      */
-    struct world_router *leader;
-    bool is_reported; /* regha-vrrp has reported this router. */
+    struct world_router *group_leader;
+    bool has_vrrp_status; /* regha-vrrp has reported this router. */
     struct vrrp_status status;
     struct vrrp_counters counters;
     /* When an advert with mismatching parameters was last dropped; 0 means never. */
-    struct monotime mismatch_at;
+    struct monotime advert_mismatch_at;
     uint64_t transition_counts[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
     /* The interface as reported by regha-net; its name is empty until the first report. */
     struct kernel_link link;
-    bool is_kernel_status_known;
+    bool has_kernel_status;
     struct kernel_status kernel_status;
-    struct world_conflict conflicts[WORLD_CONFLICTS_MAX]; /* Unordered. */
-    bool eligible;               /* The role decision allows this node to become Active. */
-    enum role_cause cause;       /* Reason for the role decision. */
-    char ineligible_reason[128]; /* Why the node is not eligible; empty if it is. */
+    struct world_address_conflict conflicts[WORLD_CONFLICTS_MAX]; /* Unordered. */
+    bool is_eligible;                  /* The role decision allows this node to become Active. */
+    enum role_cause eligibility_cause; /* Reason for the role decision. */
+    char ineligible_reason[128];       /* Why the node is not eligible; empty if it is. */
     /* Results of the virtual router's hook scripts; the name is empty until a result arrives. */
     struct registry_hook_status hook_status;
     struct handover handover; /* The last handover from this node. */
     /* Test reads through the virtual address during a handover; otherwise NULL. */
-    struct probe_set *test_reads;
+    struct probe_set *handover_probes;
     /* Failover durations, from the previous Active node's last advert until this node was ready. */
-    struct histogram failover_times;
+    struct histogram failover_durations;
 
     /* State that the policy keeps between evaluations. */
     struct role_history role_memory;
-    struct role_verdict verdict;
+    struct role_verdict role_verdict;
     struct monotime verdict_changed_at; /* When the role decision last changed; 0 means never. */
     /*
      * After an operator forced the virtual router onto this node, failing probes do not move it
@@ -85,21 +85,21 @@ struct world_router {
      */
     struct monotime pinned_until;
     /* Since when a preferred node has been able to take over; 0 if no preferred node can. */
-    struct monotime preferred_node_since;
+    struct monotime preferred_node_ready_since;
     bool drain_handover_started; /* A handover was started because the node is being drained. */
     /*
      * After starting, regha-vrrp has decided whether to resume its previous state, so `status` is
      * valid.
      */
-    bool is_decided;
+    bool is_initial_state_known;
     /* When the router left the Active state; 0 if it is Active or never was. */
     struct monotime left_active_at;
     int64_t last_transition_ns; /* Time of the newest transition that was counted. */
     /* Last advert from the previous Active node; 0 if no failover is in progress. */
     int64_t previous_active_seen_ns;
-    uint8_t last_reason; /* The enum vrrp_reason of the newest transition. */
+    uint8_t last_transition_reason; /* The enum vrrp_reason of the newest transition. */
 
-    struct world_hooks hooks;
+    struct world_hook_dispatch hooks;
     bool is_goal_sent;
     struct vrrp_goal last_goal; /* The last desired state sent to regha-vrrp. */
 };

@@ -26,7 +26,7 @@ static bool is_regha_table(const char *line)
            (strcmp(name, "regha") == 0 || strncmp(name, "regha_", strlen("regha_")) == 0);
 }
 
-bool saved_rules_has_tables(const char *path)
+bool saved_rules_has_regha_tables(const char *path)
 {
     char line[LINE_BYTES];
     bool found = false;
@@ -45,7 +45,7 @@ static int scan_files(void *unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(ruleset_paths); i++)
-        if (saved_rules_has_tables(ruleset_paths[i]))
+        if (saved_rules_has_regha_tables(ruleset_paths[i]))
             return (int)i + 1;
     return 0;
 }
@@ -62,22 +62,23 @@ static void handle_scan_done(void *argument, int status, struct monotime now)
 void saved_rules_init(struct saved_rules *saved_rules, struct loop *loop)
 {
     *saved_rules = (struct saved_rules){.path = NULL};
-    child_job_init(&saved_rules->work, loop, "saved rules");
-    saved_rules->work.run = scan_files;
-    saved_rules->work.on_done = handle_scan_done;
-    saved_rules->work.argument = saved_rules;
-    saved_rules->work.timeout_ns = SCAN_TIMEOUT_NS;
+    child_job_init(&saved_rules->scan_job, loop, "saved rules");
+    saved_rules->scan_job.run = scan_files;
+    saved_rules->scan_job.on_done = handle_scan_done;
+    saved_rules->scan_job.argument = saved_rules;
+    saved_rules->scan_job.timeout_ns = SCAN_TIMEOUT_NS;
 }
 
 void saved_rules_fini(struct saved_rules *saved_rules)
 {
-    child_job_fini(&saved_rules->work);
+    child_job_fini(&saved_rules->scan_job);
 }
 
 void saved_rules_poll(struct saved_rules *saved_rules, struct monotime now)
 {
-    if (child_job_is_busy(&saved_rules->work) || !monotime_reached(saved_rules->next_check, now))
+    if (child_job_is_busy(&saved_rules->scan_job) ||
+        !monotime_reached(saved_rules->next_scan_at, now))
         return;
-    saved_rules->next_check = monotime_add(now, POLL_INTERVAL_NS);
-    (void)child_job_start(&saved_rules->work, now); /* On failure, the next poll tries again. */
+    saved_rules->next_scan_at = monotime_add(now, POLL_INTERVAL_NS);
+    (void)child_job_start(&saved_rules->scan_job, now); /* On failure, the next poll tries again. */
 }

@@ -12,12 +12,13 @@
 #include "base/os/child_job.h"
 
 struct saved_rules {
-    struct child_job work; /* Reads the files in a child process, because the disk may be slow. */
-    struct monotime next_check;
+    struct child_job
+        scan_job; /* Reads the files in a child process, because the disk may be slow. */
+    struct monotime next_scan_at;
     const char *path; /* The file that contains regha's tables; NULL if none does. */
 };
 
-bool saved_rules_has_tables(const char *path);
+bool saved_rules_has_regha_tables(const char *path);
 
 void saved_rules_init(struct saved_rules *saved_rules, struct loop *loop);
 void saved_rules_fini(struct saved_rules *saved_rules);

@@ -8,7 +8,7 @@
  * A conflict persists if the other host is seen again within this time plus the self-fencing guard
  * time. A host that keeps the address is normally seen again after 10 s.
  */
-#define CONFLICT_REPEAT_NS (15 * NS_PER_S)
+#define CONFLICT_REPEAT_WINDOW_NS (15 * NS_PER_S)
 
 struct world_router *world_find_router(const struct world *world, const char *name,
                                        sa_family_t family)
@@ -38,12 +38,12 @@ struct world_node *world_find_node(const struct world *world, const char *name)
     return NULL;
 }
 
-static const struct world_conflict *find_conflict(const struct world_router *router,
-                                                  const struct address *address)
+static const struct world_address_conflict *find_conflict(const struct world_router *router,
+                                                          const struct address *address)
 {
     for (size_t i = 0; i < WORLD_CONFLICTS_MAX; i++)
-        if (router->conflicts[i].host.count > 0 &&
-            address_is_same(&router->conflicts[i].host.address, address))
+        if (router->conflicts[i].last_report.count > 0 &&
+            address_is_same(&router->conflicts[i].last_report.address, address))
             return &router->conflicts[i];
     return NULL;
 }
@@ -51,20 +51,20 @@ static const struct world_conflict *find_conflict(const struct world_router *rou
 const struct vrrp_address_conflict *world_find_conflicting_host(const struct world_router *router,
                                                                 const struct address *address)
 {
-    const struct world_conflict *conflict = find_conflict(router, address);
+    const struct world_address_conflict *conflict = find_conflict(router, address);
 
-    return conflict ? &conflict->host : NULL;
+    return conflict ? &conflict->last_report : NULL;
 }
 
 bool world_conflict_persists(const struct world_router *router, const struct address *address,
                              struct monotime now)
 {
-    const struct world_conflict *conflict = find_conflict(router, address);
-    const int64_t repeat_ns = CONFLICT_REPEAT_NS + router->settings.params.guard_ns;
+    const struct world_address_conflict *conflict = find_conflict(router, address);
+    const int64_t window_ns = CONFLICT_REPEAT_WINDOW_NS + router->settings.params.guard_ns;
 
     return conflict && conflict->previously_seen_ns != 0 &&
-           conflict->host.at_ns - conflict->previously_seen_ns < repeat_ns &&
-           now.ns - conflict->host.at_ns < repeat_ns;
+           conflict->last_report.at_ns - conflict->previously_seen_ns < window_ns &&
+           now.ns - conflict->last_report.at_ns < window_ns;
 }
 
 const char *world_process_name(enum world_process_kind kind)
@@ -96,15 +96,15 @@ const char *world_result_name(enum world_result result)
     return names[result];
 }
 
-const char *world_role_name(const struct world *world)
+const char *world_overall_state_name(const struct world *world)
 {
     size_t active_count = 0, backup_count = 0;
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
 
-        active_count += router->is_reported && router->status.state == VRRP_ACTIVE;
-        backup_count += router->is_reported && router->status.state == VRRP_BACKUP;
+        active_count += router->has_vrrp_status && router->status.state == VRRP_ACTIVE;
+        backup_count += router->has_vrrp_status && router->status.state == VRRP_BACKUP;
     }
     if (active_count > 0 && backup_count > 0)
         return "mixed";
@@ -113,12 +113,12 @@ const char *world_role_name(const struct world *world)
     return backup_count > 0 ? "backup" : "initialize";
 }
 
-bool world_has_bad_config(const struct world_registry *registry)
+bool world_has_bad_registry_config(const struct world_registry *registry)
 {
     return registry->status.config_read_error[0] != '\0' || registry->config_error[0] != '\0';
 }
 
-static uint64_t count_mismatches(const struct vrrp_counters *counters)
+static uint64_t count_advert_mismatches(const struct vrrp_counters *counters)
 {
     const uint64_t *discarded = counters->discarded;
 
@@ -126,17 +126,17 @@ static uint64_t count_mismatches(const struct vrrp_counters *counters)
            discarded[VRRP_DROP_INTERVAL_MISMATCH] + discarded[VRRP_DROP_ADDRESSES];
 }
 
-void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,
-                           struct monotime now)
+void world_update_router_counters(struct world_router *router, const struct vrrp_counters *counters,
+                                  struct monotime now)
 {
     /* Ignore the first report after reghad starts, because its counts may be old. */
     if (router->counters.name[0] != '\0' &&
-        count_mismatches(counters) > count_mismatches(&router->counters))
-        router->mismatch_at = now;
+        count_advert_mismatches(counters) > count_advert_mismatches(&router->counters))
+        router->advert_mismatch_at = now;
     router->counters = *counters;
 }
 
 bool world_breaker_has_effect(const struct breaker_view *view, const struct breaker_view_peer *peer)
 {
-    return view->is_supported && peer->has_kernel_status && peer->has_connected;
+    return view->is_supported && peer->has_kernel_status && peer->has_seen_connection;
 }

@@ -18,10 +18,10 @@
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/gc.h"
+#include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
 #include "supervisord/world/saved_rules.h"
-#include "supervisord/world/share.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
@@ -38,19 +38,19 @@ struct breaker_view_peer {
     uint16_t port;
     char label[BREAKER_VIEW_LABEL_BYTES]; /* For example "10.0.0.12:9000". */
     /* Name of the node that hosts the peer; empty if it is not on a node. */
-    char node[BREAKER_VIEW_NODE_BYTES];
+    char node_name[BREAKER_VIEW_NODE_BYTES];
     struct breaker_peer_verdict verdict;
     enum breaker_host_reachability host_reachability;
     /*
      * The last connection was refused, so the storage process is down. MinIO detects this without
      * the breaker.
      */
-    bool is_refusing;
+    bool is_refusing_connections;
     struct monotime
         state_entered_at; /* When the current state was entered; 0 if unchanged since startup. */
     /* Start of the first unanswered probe; 0 if the peer answers. */
     struct monotime unanswered_since;
-    struct monotime answered_at; /* Time of the last reply; 0 means never. */
+    struct monotime last_reply_at; /* Time of the last reply; 0 means never. */
     uint64_t open_counts[BREAKER_REASON_COUNT];
     bool has_kernel_status; /* regha-net has reported this peer. */
     struct kernel_breaker_peer_status
@@ -59,22 +59,22 @@ struct breaker_view_peer {
      * A connection to the peer was seen at least once. There may be none now, because the storage
      * closes idle connections.
      */
-    bool has_connected;
+    bool has_seen_connection;
 };
 
 struct breaker_view {
     bool is_disabled; /* The circuit breakers are disabled; see disabled_reason. */
     char disabled_reason[96];
-    bool is_known;              /* regha-net has sent a report. */
-    bool is_supported;          /* The kernel supports the breaker. */
-    int error;                  /* errno from regha-net's last change; 0 on success. */
-    unsigned unavailable_limit; /* Maximum number of peers that may be cut off or lost. */
-    size_t open_count;
+    bool has_kernel_status;         /* regha-net has sent a report. */
+    bool is_supported;              /* The kernel supports the breaker. */
+    int error;                      /* errno from regha-net's last change; 0 on success. */
+    unsigned max_unavailable_peers; /* Maximum number of peers that may be cut off or lost. */
+    size_t open_breaker_count;
     /*
      * A storage peer has just become unresponsive or been cut off, so a failed read is
      * inconclusive.
      */
-    bool is_storage_unsettled;
+    bool has_recent_peer_failure;
     size_t peer_count;
     struct breaker_view_peer peers[BREAKER_PEERS_MAX];
 };
@@ -88,19 +88,19 @@ bool world_breaker_has_effect(const struct breaker_view *view,
 
 /* MinIO's reply to the query whether this node may go down for maintenance. */
 
-enum maint_result_kind {
-    MAINT_RESULT_NONE,      /* No query was made. */
-    MAINT_RESULT_PENDING,   /* No reply yet. */
-    MAINT_RESULT_NO_SERVER, /* There is no MinIO probe, and so no server to query. */
-    MAINT_RESULT_ABSENT,    /* MinIO does not listen on this node, so no drives would go offline. */
-    MAINT_RESULT_ALLOWED,   /* The node may go down. */
-    MAINT_RESULT_QUORUM_NEEDED, /* HTTP 412: the storage would lose quorum without this node. */
-    MAINT_RESULT_UNKNOWN,       /* No reply in time, or an inconclusive one. */
-    MAINT_RESULT_HEALING,       /* HTTP 412: some drives are still healing. */
+enum minio_maint_result {
+    MINIO_MAINT_NOT_CHECKED,          /* No query was made. */
+    MINIO_MAINT_PENDING,              /* No reply yet. */
+    MINIO_MAINT_NO_SERVER_CONFIGURED, /* There is no MinIO probe, and so no server to query. */
+    MINIO_MAINT_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
+    MINIO_MAINT_ALLOWED,         /* The node may go down. */
+    MINIO_MAINT_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
+    MINIO_MAINT_INCONCLUSIVE,      /* No reply in time, or an inconclusive one. */
+    MINIO_MAINT_DRIVES_HEALING,    /* HTTP 412: some drives are still healing. */
 };
 
-struct maint_result {
-    enum maint_result_kind kind;
+struct minio_maint_check {
+    enum minio_maint_result kind;
     char text[160]; /* Description of the server and its reply. */
 };
 
@@ -109,7 +109,7 @@ struct maint_result {
 #define WORLD_BUNDLE_HISTORY_MAX 3
 
 /* This node's last attempt to make a bundle current. */
-struct world_bundle_attempt {
+struct world_bundle_publish_attempt {
     uint64_t number; /* Sequence number; 0 if there was no attempt yet. */
     bool is_running;
     bool succeeded;
@@ -126,10 +126,10 @@ struct world_bundle_attempt {
 
 /* Source of a damaged bundle, whose content did not match its digest. */
 enum world_bundle_damage_source {
-    WORLD_BUNDLE_OFFERED, /* Offered by another node. */
-    WORLD_BUNDLE_FETCHED, /* Fetched from another node. */
-    WORLD_BUNDLE_STORED,  /* Read from this node's disk. */
-    WORLD_BUNDLE_DAMAGE_SOURCES,
+    WORLD_BUNDLE_DAMAGE_IN_OFFER, /* Offered by another node. */
+    WORLD_BUNDLE_DAMAGE_IN_FETCH, /* Fetched from another node. */
+    WORLD_BUNDLE_DAMAGE_ON_DISK,  /* Read from this node's disk. */
+    WORLD_BUNDLE_DAMAGE_SOURCE_COUNT,
 };
 
 /* A bundle that was current at some time. */
@@ -141,31 +141,34 @@ struct world_bundle_history_entry {
 };
 
 struct world_bundle {
-    bool can_agree;    /* Agreement is possible: there is a cluster key, or only one node. */
-    bool is_ready;     /* The bundle that the registry starts with has been determined. */
-    bool is_confirmed; /* A majority currently confirms the active bundle. */
+    bool
+        is_consensus_possible; /* Agreement is possible: there is a cluster key, or only one node. */
+    bool is_start_bundle_known; /* The bundle that the registry starts with has been determined. */
+    bool is_confirmed_by_majority; /* A majority currently confirms the active bundle. */
     uint64_t generation;
     /* Digest of the active bundle; empty if this node's local files are used. */
     char digest[DIGEST_TEXT_BYTES];
     /* Digest of the local configuration files; empty while unknown. */
-    char files_digest[DIGEST_TEXT_BYTES];
+    char local_files_digest[DIGEST_TEXT_BYTES];
     bool lacks_vote_record;        /* This node has no record of its votes. */
     bool differs_from_local_files; /* A bundle is active and differs from the local files. */
     /* Digest of the local registry binary; empty while unknown. */
     char binary_digest[DIGEST_TEXT_BYTES];
-    size_t other_binary_count;  /* Number of reachable nodes with a different registry binary. */
-    char other_binary_node[32]; /* Name of one node with a different registry binary. */
+    size_t binary_mismatch_count;  /* Number of reachable nodes with a different registry binary. */
+    char binary_mismatch_node[32]; /* Name of one node with a different registry binary. */
     /* A generation whose vote may have reached a majority, but is not known to; 0 if none. */
     uint64_t undecided_generation;
     size_t reachable_count, node_count;
-    size_t mismatched_nodes; /* Nodes with a different node list. They count as unreachable. */
-    bool is_unwritable;      /* The bundle directory is not writable; `issue` has the reason. */
+    size_t
+        node_list_mismatch_count; /* Nodes with a different node list. They count as unreachable. */
+    bool is_dir_unwritable; /* The bundle directory is not writable; `issue` has the reason. */
     /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
-    char issue[160];
-    struct bundle_consensus_trial trial; /* Verification (trial) state of the current generation. */
-    struct world_bundle_attempt attempt;
-    uint64_t offer_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
-    uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCES];
+    char replication_issue[160];
+    struct bundle_consensus_trial
+        verification; /* Verification (trial) state of the current generation. */
+    struct world_bundle_publish_attempt publish_attempt;
+    uint64_t offer_result_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
+    uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCE_COUNT];
     size_t history_count;
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
@@ -180,10 +183,10 @@ enum world_process_kind {
 };
 
 struct world_process {
-    bool connected; /* The channel to the process is ready; always true for reghad itself. */
+    bool is_connected; /* The channel to the process is ready; always true for reghad itself. */
     struct process_stats state; /* The last state received from the process. */
-    uint64_t restarts;          /* Number of times the process has restarted and reconnected. */
-    struct monotime changed_at; /* When `connected` last changed. */
+    uint64_t restart_count;     /* Number of times the process has restarted and reconnected. */
+    struct monotime connection_changed_at; /* When `connected` last changed. */
 };
 
 struct world_registry {
@@ -193,11 +196,11 @@ struct world_registry {
      * objects if it is dual-stack.
      */
     struct world_router *tracked_router;
-    bool is_reported; /* The launcher has reported this registry. */
+    bool has_launcher_status; /* The launcher has reported this registry. */
     struct registry_status status;
-    bool should_run;  /* The policy's decision that the registry should run. */
-    bool readonly;    /* The policy's decision that the registry should reject pushes. */
-    char reason[128]; /* Why the registry runs or does not. */
+    bool should_run;           /* The policy's decision that the registry should run. */
+    bool should_be_readonly;   /* The policy's decision that the registry should reject pushes. */
+    char decision_reason[128]; /* Why the registry runs or does not. */
     /*
      * Since when a configuration difference (see has_config_drift) has been seen; 0 if there is
      * none.
@@ -224,29 +227,29 @@ struct world_registry {
     /* The process that is being restarted because settings.no_cache changed. */
     int64_t cache_restart_pid;
     /* The next start disables upload purging, because another node purges. */
-    bool is_purging_disabled;
+    bool is_upload_purging_disabled;
     /* When the registry was last restarted to change purging; 0 means never. */
     struct monotime purging_restart_at;
     struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
     /* The process being stopped to switch read-only mode on or off; 0 if none. */
-    int64_t mode_switch_pid;
+    int64_t readonly_switch_pid;
     /* Reghad has adopted the read-only mode of a registry that was already running. */
-    bool is_adopted;
+    bool is_readonly_mode_synced;
     int64_t ready_pid; /* The process that was seen to be ready; 0 if none. */
 
-    struct world_hooks hooks;
+    struct world_hook_dispatch hooks;
     /*
      * Serial number of the last request to regha-launcher to reread the configuration files; 0 if
      * none was sent.
      */
-    uint32_t read_serial;
+    uint32_t config_reread_serial;
     bool is_goal_sent;
     struct registry_goal last_goal; /* The last desired state sent to regha-launcher. */
     /*
      * The bundle named in last_goal has not been sent to regha-launcher. It is sent only if it
      * differs from the local files.
      */
-    bool needs_bundle;
+    bool must_send_bundle;
 };
 
 /* Exit statuses of commands; also the `result` label of regha_control_commands_total. */
@@ -268,7 +271,7 @@ enum world_result {
 #define WORLD_COMMANDS_MAX 80
 
 struct world_reload {
-    uint64_t attempts, failures;
+    uint64_t attempt_count, failure_count;
     bool last_succeeded;
     int64_t last_wall_ns; /* When `report` arrived; 0 means never. */
     char *errors;         /* Errors of the last failed reload; NULL if there are none. */
@@ -287,14 +290,14 @@ struct world {
     struct world_registry **registries;
     size_t node_count;
     struct world_node **nodes;
-    size_t share_count;
-    struct world_share shares[SETTINGS_LB_PORTS_MAX];
+    size_t lb_count;
+    struct world_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     struct probe_set *probes;
     struct breaker_view breakers;
     struct world_gc_pause gc_pause;
-    uint64_t probe_changes;
-    size_t stray_count;
-    struct vrrp_strays strays[8];
+    uint64_t probe_health_change_count;
+    size_t unmatched_packets_count;
+    struct vrrp_strays unmatched_packets[8];
     uint64_t event_count;       /* Total number of events since startup. */
     struct world_event *events; /* The retained events; see world/event.h. */
     struct world_reload reload;
@@ -305,20 +308,22 @@ struct world {
      * Name of the command for each row of command_results, for example "show info"; NULL if unused.
      */
     const char *command_names[WORLD_COMMANDS_MAX];
-    struct operator_overrides operator; /* Operator overrides for this node. */
-    struct maint_result maint_result;   /* Whether the storage cluster can spare this node. */
-    bool operator_state_lost;           /* The saved operator overrides could not be read. */
+    struct operator_overrides overrides; /* Operator overrides for this node. */
+    struct minio_maint_check
+        minio_maint_check;         /* Whether the storage cluster can spare this node. */
+    bool are_saved_overrides_lost; /* The saved operator overrides could not be read. */
     /* The operator overrides are not saved on disk yet, or cannot be saved. */
-    bool operator_unsaved;
-    bool operator_forced; /* Apply drain or maintenance mode even if no other node can take over. */
-    bool waiting_for_address; /* None of the configured node addresses is local yet. */
+    bool has_unsaved_overrides;
+    bool
+        is_override_forced; /* Apply drain or maintenance mode even if no other node can take over. */
+    bool is_waiting_for_node_address; /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
     const struct request_counters *request_counters;
-    struct import_other_daemon other_daemon; /* Another VRRP daemon on this host. */
+    struct import_other_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Check for regha's tables in the nftables ruleset that is loaded at boot. */
     struct saved_rules saved_rules;
     /* lacks_cluster_key: other nodes are configured, but there is no cluster key. */
-    bool stopping, lacks_cluster_key;
+    bool is_stopping, lacks_cluster_key;
 };
 
 /*
@@ -348,13 +353,13 @@ const char *world_result_name(enum world_result result); /* For example "done" o
 /*
  * Returns the role of the whole node for status lines: "active", "backup", "mixed" or "initialize".
  */
-const char *world_role_name(const struct world *world);
+const char *world_overall_state_name(const struct world *world);
 
 /* Stores the counters received from regha-vrrp. */
-void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,
-                           struct monotime now);
+void world_update_router_counters(struct world_router *router, const struct vrrp_counters *counters,
+                                  struct monotime now);
 
 /* Whether the registry's configuration on this node is unreadable or invalid. */
-bool world_has_bad_config(const struct world_registry *registry);
+bool world_has_bad_registry_config(const struct world_registry *registry);
 
 #endif

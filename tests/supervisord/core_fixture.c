@@ -36,7 +36,7 @@ void core_fixture_make_peers_eligible(void)
         struct world_node *node = &core_fixture.world.peers[i];
 
         node->status.routers[vrid].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
-        node->status_at = core_fixture.world.now;
+        node->status_received_at = core_fixture.world.now;
     }
 }
 
@@ -78,7 +78,7 @@ void __wrap_maintenance_query_start(struct maintenance_query *query,
     (void)query;
     (void)settings;
     (void)now;
-    core_fixture.core.world.maint_result.kind = MAINT_RESULT_PENDING;
+    core_fixture.core.world.minio_maint_check.kind = MINIO_MAINT_PENDING;
 }
 
 int __wrap_launcher_request_file_reread(struct core *core, struct world_registry *registry,
@@ -98,7 +98,7 @@ int __wrap_bundle_publish_begin(struct world_registry *registry, uint64_t genera
     (void)uid;
     if (core_fixture.published++ > 0)
         return err_set(err, EALREADY, "generation 7 is current, and the same");
-    registry->bundle.attempt = (struct world_bundle_attempt){
+    registry->bundle.publish_attempt = (struct world_bundle_publish_attempt){
         .is_running = true, .generation = generation > 0 ? generation : 7};
     return 0;
 }

@@ -2,7 +2,7 @@
 #include "tests/supervisord/world_fixture.h"
 
 #include "supervisord/commands/command.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 #include "tests/supervisord/pointers.h"
 #include "tests/supervisord/replace.h"
 
@@ -86,8 +86,8 @@ static void init_process(struct world_fixture *fixture, enum world_process_kind 
 {
     struct world_process *process = &fixture->world.processes[kind];
 
-    process->connected = true;
-    process->changed_at = AGO(900);
+    process->is_connected = true;
+    process->connection_changed_at = AGO(900);
     process->state.pid = pid;
     process->state.started_ns = AGO(900.5).ns;
     process->state.cpu_ns = 1250 * (uint64_t)NS_PER_MS;
@@ -111,7 +111,7 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->settings.params.priority = 140;
     router->settings.params.address_count = 1;
     router->settings.params.addresses[0] = parse_address(vip);
-    router->is_reported = router->is_kernel_status_known = router->eligible = true;
+    router->has_vrrp_status = router->has_kernel_status = router->is_eligible = true;
     SET_TEXT(status->name, name);
     SET_TEXT(status->interface, "eth0");
     status->vrid = vrid;
@@ -155,7 +155,7 @@ static void init_routers(struct world_fixture *fixture)
     SET_TEXT(active->settings.required_probes[0], "registry-read");
     active->kernel_status.announcements = 8;
     active->kernel_status.restored_count = 1;
-    histogram_add(&active->failover_times, 372 * NS_PER_MS);
+    histogram_add(&active->failover_durations, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
     fixture->routers[1].left_active_at = AGO(192);
@@ -241,8 +241,8 @@ static void init_registry(struct world_fixture *fixture)
     SET_TEXT(registry->settings.user, "docker-registry");
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_timeout_ns = 30 * NS_PER_S;
-    registry->is_reported = registry->should_run = registry->is_config_read = true;
-    SET_TEXT(registry->reason, "registry is Active here");
+    registry->has_launcher_status = registry->should_run = registry->is_config_read = true;
+    SET_TEXT(registry->decision_reason, "registry is Active here");
     SET_TEXT(registry->status.name, "registry");
     registry->status.state = REGISTRY_RUNNING;
     registry->status.backend = REGISTRY_BACKEND_EXEC;
@@ -269,13 +269,14 @@ static void init_peers(struct world_fixture *fixture)
 
         node->settings = fixture->nodes[i];
         node->is_local = i == 1;
-        node->reachable = i != 2;
-        node->last_seen = i == 2 ? AGO(75) : AGO(0.1);
+        node->is_reachable = i != 2;
+        node->last_seen_at = i == 2 ? AGO(75) : AGO(0.1);
         SET_TEXT(node->version, REGHA_VERSION);
-        node->role = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
+        node->vrrp_state = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
         node->registry_state = i == 1 ? REGISTRY_RUNNING : REGISTRY_STOPPED;
-        SET_TEXT(node->digest, "3f2a9c0de1b2");
-        node->rejected_counts[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] = i < 2;
+        SET_TEXT(node->config_digest, "3f2a9c0de1b2");
+        node->rejected_heartbeat_counts[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] =
+            i < 2;
     }
     fixture->world.node_count = 4;
     FILL_POINTERS(fixture->peer_pointers, fixture->peers);
@@ -284,26 +285,26 @@ static void init_peers(struct world_fixture *fixture)
 
 static void init_share(struct world_fixture *fixture)
 {
-    struct world_share *share = &fixture->world.shares[fixture->world.share_count++];
+    struct world_lb_port *share = &fixture->world.lb_ports[fixture->world.lb_count++];
 
     share->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
     share->router = &fixture->routers[0];
     share->status.state = KERNEL_SHARE_INSTALLED;
     for (size_t i = 0; i < fixture->world.node_count; i++) {
         fixture->peers[i].settings.lb_weight = 10;
-        share->nodes[share->node_count++] = (struct world_share_node){
+        share->nodes[share->node_count++] = (struct world_lb_node){
             .node = &fixture->peers[i],
             .report = {.connections = 400 + i,
                        .sent_bytes = (9 + i) << 28,
                        .received_bytes = 1 << 24,
                        .orphan_reset_count = 4},
-            .report_at = AGO(1),
+            .report_received_at = AGO(1),
             .state = LB_NODE_TAKING_CONNECTIONS,
-            .since = AGO(890),
+            .state_entered_at = AGO(890),
         };
     }
     share->nodes[2].state = LB_NODE_UNREACHABLE;
-    share->nodes[2].since = share->nodes[2].lost_at = AGO(74);
+    share->nodes[2].state_entered_at = share->nodes[2].left_ring_at = AGO(74);
     share->nodes[2].lost_connections = 12;
 }
 
@@ -313,27 +314,27 @@ static void init_breakers(struct world_fixture *fixture)
     static const char *const nodes[] = {"n1", "n3", "n4"};
     struct breaker_view *view = &fixture->world.breakers;
 
-    view->is_known = view->is_supported = true;
-    view->unavailable_limit = 1;
+    view->has_kernel_status = view->is_supported = true;
+    view->max_unavailable_peers = 1;
     view->peer_count = 3;
     for (size_t i = 0; i < view->peer_count; i++) {
         struct breaker_view_peer *peer = &view->peers[i];
 
         SET_TEXT(peer->label, labels[i]);
-        SET_TEXT(peer->node, nodes[i]);
+        SET_TEXT(peer->node_name, nodes[i]);
         peer->host_reachability = BREAKER_HOST_REACHABLE;
-        peer->answered_at = AGO(0.4);
+        peer->last_reply_at = AGO(0.4);
         peer->has_kernel_status = true;
         peer->kernel_status.sockets = i < 2 ? 6 : 0;
-        peer->has_connected = i < 2;
+        peer->has_seen_connection = i < 2;
     }
-    view->open_count = 1;
+    view->open_breaker_count = 1;
     view->peers[1].verdict = (struct breaker_peer_verdict){
         .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT, .is_suspect = true};
     view->peers[1].host_reachability = BREAKER_HOST_SILENT;
     view->peers[1].state_entered_at = AGO(74);
     view->peers[1].unanswered_since = AGO(74);
-    view->peers[1].answered_at = AGO(75);
+    view->peers[1].last_reply_at = AGO(75);
     view->peers[1].open_counts[BREAKER_REASON_HOST_SILENT] = 1;
     view->peers[1].kernel_status.sockets = 0;
     view->peers[1].kernel_status.destroyed_sockets = 6;
@@ -373,7 +374,7 @@ static void init_events(struct world_fixture *fixture)
     event = world_fixture_event(fixture, WORLD_EVENT_REGISTRY, "registry", "follows registry");
     SET_TEXT(event->from_state, "stopped");
     SET_TEXT(event->to_state, "running");
-    (void)world_fixture_event(fixture, WORLD_EVENT_DECISION, "registry",
+    (void)world_fixture_event(fixture, WORLD_EVENT_ROLE_DECISION, "registry",
                               "run: router active, every required probe up");
 }
 
@@ -392,7 +393,7 @@ void world_fixture_init(struct world_fixture *fixture)
     init_process(fixture, WORLD_PROCESS_VRRP, 102);
     init_process(fixture, WORLD_PROCESS_NET, 103);
     init_process(fixture, WORLD_PROCESS_LAUNCHER, 104);
-    world->processes[WORLD_PROCESS_LAUNCHER].restarts = 2;
+    world->processes[WORLD_PROCESS_LAUNCHER].restart_count = 2;
     world->processes[WORLD_PROCESS_NET].state.stall_count = 1;
     world->processes[WORLD_PROCESS_NET].state.stalled_callback_count = 1;
     world->processes[WORLD_PROCESS_NET].state.stalled_callbacks[0] =
@@ -403,7 +404,7 @@ void world_fixture_init(struct world_fixture *fixture)
     init_probes(fixture);
     init_registry(fixture);
     init_peers(fixture);
-    world_leader_assign(world);
+    world_sync_group_assign_leaders(world);
     init_share(fixture);
     init_breakers(fixture);
     init_events(fixture);
@@ -411,10 +412,10 @@ void world_fixture_init(struct world_fixture *fixture)
     fixture->requests.outgoing_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_SUCCEEDED] = 3;
     fixture->requests.incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_FROM_CACHE] = 1;
     world->request_counters = &fixture->requests;
-    world->stray_count = 1;
-    SET_TEXT(world->strays[0].interface, "eth0");
-    world->strays[0].discarded[VRRP_DROP_VRID] = 17;
-    world->reload.attempts = 1;
+    world->unmatched_packets_count = 1;
+    SET_TEXT(world->unmatched_packets[0].interface, "eth0");
+    world->unmatched_packets[0].discarded[VRRP_DROP_VRID] = 17;
+    world->reload.attempt_count = 1;
     world->reload.last_succeeded = true;
     world->reload.last_wall_ns = WALL_NS + 60 * NS_PER_S;
     command_register_names_for_metrics(world);
@@ -427,13 +428,13 @@ void world_fixture_init(struct world_fixture *fixture)
 void world_fixture_init_healthy(struct world_fixture *fixture)
 {
     world_fixture_init(fixture);
-    fixture->peers[2].reachable = true;
+    fixture->peers[2].is_reachable = true;
     fixture->world.breakers.peers[1].verdict = (struct breaker_peer_verdict){.reason = 0};
     fixture->world.breakers.peers[1].unanswered_since.ns = 0;
-    fixture->world.breakers.peers[2].has_connected = true;
+    fixture->world.breakers.peers[2].has_seen_connection = true;
     fixture->probes.states[1].health = PROBE_UP;
     fixture->routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 0;
-    fixture->world.processes[WORLD_PROCESS_LAUNCHER].restarts = 0;
+    fixture->world.processes[WORLD_PROCESS_LAUNCHER].restart_count = 0;
 }
 
 void world_fixture_init_down(struct world_fixture *fixture)
@@ -441,20 +442,20 @@ void world_fixture_init_down(struct world_fixture *fixture)
     struct world *world = &fixture->world;
 
     world_fixture_init(fixture);
-    world->shares[0].nodes[0].state = LB_NODE_PATH_DOWN;
-    world->shares[0].nodes[3].state = LB_NODE_NOT_PARTICIPATING;
-    world->reload.failures = 1;
+    world->lb_ports[0].nodes[0].state = LB_NODE_PATH_DOWN;
+    world->lb_ports[0].nodes[3].state = LB_NODE_NOT_PARTICIPATING;
+    world->reload.failure_count = 1;
     world->reload.last_succeeded = false;
-    world->stopping = world->waiting_for_address = true;
+    world->is_stopping = world->is_waiting_for_node_address = true;
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++)
-        world->processes[kind].connected = false;
-    world->processes[WORLD_PROCESS_NET].changed_at = (struct monotime){0};
+        world->processes[kind].is_connected = false;
+    world->processes[WORLD_PROCESS_NET].connection_changed_at = (struct monotime){0};
     fixture->routers[0].kernel_status.settled = fixture->routers[0].kernel_status.present[0] =
         false;
     fixture->routers[0].kernel_status.error = 1; /* EPERM */
     fixture->routers[0].kernel_status.guarded = false;
-    fixture->routers[0].eligible = false;
-    fixture->routers[0].cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN;
+    fixture->routers[0].is_eligible = false;
+    fixture->routers[0].eligibility_cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
     fixture->routers[0].status.orphaned = true;
     fixture->routers[0].status.priority = 1;
@@ -471,9 +472,9 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->probes.states[2].health = PROBE_UNKNOWN;
     SET_TEXT(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
     fixture->probes.states[3].storage_untested = true;
-    world->operator.disabled_probes[0] =(struct operator_probe_override){
-        "minio-read", world->wall_ns - 300 * NS_PER_S, 1000};
-    world->operator.disabled_probe_count = 1;
+    world->overrides.disabled_probes[0] =
+        (struct operator_probe_override){"minio-read", world->wall_ns - 300 * NS_PER_S, 1000};
+    world->overrides.disabled_probe_count = 1;
 }
 
 void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_index,
@@ -482,7 +483,7 @@ void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_inde
     struct world_node *node = &fixture->peers[node_index];
 
     SET_TEXT(fixture->registries[0].settings.vip_probe, "registry-vip");
-    node->status_at = fixture->now;
+    node->status_received_at = fixture->now;
     node->status.probe_count = 1;
     node->status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name("registry-vip"), (uint8_t)health, 0, 0, 0};

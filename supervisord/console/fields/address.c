@@ -8,8 +8,8 @@ static void visit_addresses(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->router_count; i++) {
         const struct world_router *router = iterator->ctx.world->routers[i];
-        const size_t count = router->is_kernel_status_known ? router->kernel_status.address_count
-                                                            : router->settings.params.address_count;
+        const size_t count = router->has_kernel_status ? router->kernel_status.address_count
+                                                       : router->settings.params.address_count;
 
         for (size_t index = 0; index < count; index++)
             field_visit(iterator, router, index);
@@ -20,8 +20,8 @@ static const struct address *get_current_address(const struct field_context *ctx
 {
     const struct world_router *router = ctx->object;
 
-    return router->is_kernel_status_known ? &router->kernel_status.addresses[ctx->index]
-                                          : &router->settings.params.addresses[ctx->index];
+    return router->has_kernel_status ? &router->kernel_status.addresses[ctx->index]
+                                     : &router->settings.params.addresses[ctx->index];
 }
 
 static void write_address(const struct field_context *ctx, FILE *out)
@@ -53,7 +53,7 @@ static void add_host_address_labels(const struct field_context *ctx, struct metr
  * address.
  */
 FIELD_DEFINE_NUMBER_GETTER(is_first_address, world_router,
-                           ctx->index == 0 && object->is_kernel_status_known)
+                           ctx->index == 0 && object->has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(is_address_in_kernel, world_router,
                            object->kernel_status.present[ctx->index])
 
@@ -61,7 +61,7 @@ FIELD_DEFINE_NUMBER_GETTER(is_address_in_kernel, world_router,
  * Returns the record of another host that also uses this virtual address, or NULL if none was seen.
  */
 FIELD_DEFINE_STRUCT_GETTER(get_address_conflict, world_router,
-                           object->is_kernel_status_known
+                           object->has_kernel_status
                                ? world_find_conflicting_host(object, get_current_address(ctx))
                                : NULL)
 
@@ -157,11 +157,11 @@ const struct field_table address_field_table = {
 };
 
 FIELD_DEFINE_NUMBER_GETTER(is_fencing_guard_enabled, world_router,
-                           object->settings.params.guard_ns > 0 && object->is_kernel_status_known)
+                           object->settings.params.guard_ns > 0 && object->has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(should_own_addresses, world_router,
-                           object->is_kernel_status_known && object->kernel_status.should_own)
+                           object->has_kernel_status && object->kernel_status.should_own)
 FIELD_DEFINE_NUMBER_GETTER(is_fencing_guard_active, world_router,
-                           object->is_kernel_status_known && object->kernel_status.guarded)
+                           object->has_kernel_status && object->kernel_status.guarded)
 
 static void write_guard_inactive_reason(const struct field_context *ctx, FILE *out)
 {
@@ -169,7 +169,7 @@ static void write_guard_inactive_reason(const struct field_context *ctx, FILE *o
 
     if (router->settings.params.guard_ns == 0)
         fputs("guard.enabled is false", out);
-    else if (!router->is_kernel_status_known)
+    else if (!router->has_kernel_status)
         fputs("regha-net has not reported", out);
     else if (!router->kernel_status.guarded)
         fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);

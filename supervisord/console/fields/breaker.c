@@ -29,16 +29,16 @@ static const char *host_reachability_name(int host)
 }
 
 FIELD_DEFINE_TEXT_WRITER(write_probe_result, breaker_view_peer,
-                         object->is_refusing ? "refuses"
+                         object->is_refusing_connections ? "refuses"
                          : object->unanswered_since.ns != 0 && object->verdict.is_suspect ? "silent"
-                         : object->answered_at.ns != 0 ? "answers"
-                                                       : "unknown")
+                         : object->last_reply_at.ns != 0 ? "answers"
+                                                         : "unknown")
 FIELD_DEFINE_NUMBER_GETTER(is_breaker_status_known, breaker_view_peer,
-                           ctx->world->breakers.is_known)
+                           ctx->world->breakers.has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(would_opening_cut_traffic, breaker_view_peer,
                            world_breaker_has_effect(&ctx->world->breakers, object))
 FIELD_DEFINE_NUMBER_GETTER(is_peer_answering_probes, breaker_view_peer,
-                           object->answered_at.ns != 0 && !object->is_refusing &&
+                           object->last_reply_at.ns != 0 && !object->is_refusing_connections &&
                                !object->verdict.is_suspect)
 
 static void write_breaker_reason(const struct field_context *ctx, FILE *out)
@@ -67,7 +67,7 @@ static void write_affected_traffic(const struct field_context *ctx, FILE *out)
 static const struct field breaker_fields[] = {
     {"peer", "PEER", FIELD_MEMBER(STRING, breaker_view_peer, label),
      .help = "Address and port of the storage peer."},
-    {"node", "NODE", FIELD_MEMBER(OPTIONAL_STRING, breaker_view_peer, node),
+    {"node", "NODE", FIELD_MEMBER(OPTIONAL_STRING, breaker_view_peer, node_name),
      .help = "Node that the storage peer runs on."},
     {"state", "STATE",
      FIELD_STATE_MEMBER(breaker_view_peer, verdict.state, state_name, BREAKER_STATE_COUNT),
@@ -80,7 +80,7 @@ static const struct field breaker_fields[] = {
     {FIELD_FROM_GETTER(FLAG, is_peer_answering_probes), FIELD_GAUGE("regha_breaker_peer_answering"),
      .help = "Whether the storage peer answers its probes."},
     {"answered_seconds", "ANSWERED, AGO",
-     FIELD_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, answered_at),
+     FIELD_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, last_reply_at),
      .help = "Time since the peer last answered a probe."},
     {"host", "HOST",
      FIELD_STATE_MEMBER(breaker_view_peer, host_reachability, host_reachability_name,

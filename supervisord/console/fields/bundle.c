@@ -9,18 +9,20 @@ FIELD_DEFINE_NUMBER_GETTER(get_tolerated_node_failures, world_registry,
                                                            object->bundle.node_count)
                                                      : 0)
 FIELD_DEFINE_NUMBER_GETTER(is_confirmed_by_majority, world_registry,
-                           object->bundle.is_confirmed && object->bundle.generation > 0)
-FIELD_DEFINE_NUMBER_GETTER(was_rolled_back, world_registry,
-                           object->bundle.differs_from_local_files &&
-                               (object->bundle.trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
-                                object->bundle.trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK))
+                           object->bundle.is_confirmed_by_majority && object->bundle.generation > 0)
+FIELD_DEFINE_NUMBER_GETTER(
+    was_rolled_back, world_registry,
+    object->bundle.differs_from_local_files &&
+        (object->bundle.verification.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
+         object->bundle.verification.state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK))
 FIELD_DEFINE_NUMBER_GETTER(can_vote_on_config, world_registry,
-                           object->bundle.can_agree && !object->bundle.lacks_vote_record)
+                           object->bundle.is_consensus_possible &&
+                               !object->bundle.lacks_vote_record)
 
 static void write_publish_attempt(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
-    const struct world_bundle_attempt *publish_attempt = &registry->bundle.attempt;
+    const struct world_bundle_publish_attempt *publish_attempt = &registry->bundle.publish_attempt;
 
     if (publish_attempt->number == 0)
         return;
@@ -42,7 +44,7 @@ static void write_rollout_check_state(const struct field_context *ctx, FILE *out
         [BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED] = "has not served; nor did",
     };
     const struct bundle_consensus_trial *rollout_check =
-        &((const struct world_registry *)ctx->object)->bundle.trial;
+        &((const struct world_registry *)ctx->object)->bundle.verification;
 
     if (rollout_check->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT &&
         state_texts[rollout_check->state])
@@ -60,7 +62,8 @@ static const char *offer_result_name(int result)
 
 static const char *corrupt_bundle_source_name(int source)
 {
-    static const char *const names[WORLD_BUNDLE_DAMAGE_SOURCES] = {"offered", "fetched", "stored"};
+    static const char *const names[WORLD_BUNDLE_DAMAGE_SOURCE_COUNT] = {"offered", "fetched",
+                                                                        "stored"};
 
     return names[source];
 }
@@ -80,7 +83,7 @@ static const struct field bundle_fields[] = {
      .help = "Whether a majority of the nodes confirms the current generation."},
     {"digest", "DIGEST", REGISTRY_MEMBER(DIGEST, bundle.digest),
      .help = "Digest of the bundle that the nodes agreed on."},
-    {"files", "FILES", REGISTRY_MEMBER(DIGEST, bundle.files_digest),
+    {"files", "FILES", REGISTRY_MEMBER(DIGEST, bundle.local_files_digest),
      .help = "Digest of the configuration files on this node."},
     {"differs", "DIFFERS", REGISTRY_MEMBER(FLAG, bundle.differs_from_local_files),
      .help = "Whether the files on this node differ from the agreed bundle."},
@@ -95,7 +98,7 @@ static const struct field bundle_fields[] = {
     {"binary", "PROGRAM", REGISTRY_MEMBER(DIGEST, bundle.binary_digest),
      FIELD_INFO_METRIC("regha_registry_binary_info", "digest", .export_if = IF_STATUS_REPORTED),
      .help = "Digest of the registry's program on this node."},
-    {"other_binaries", "ELSEWHERE", REGISTRY_MEMBER(NUMBER, bundle.other_binary_count),
+    {"other_binaries", "ELSEWHERE", REGISTRY_MEMBER(NUMBER, bundle.binary_mismatch_count),
      FIELD_GAUGE("regha_registry_binary_differs", .export_if = IF_STATUS_REPORTED),
      .help = "Nodes whose registry program differs from the one on this node."},
     {"undecided", NULL, REGISTRY_MEMBER(NUMBER, bundle.undecided_generation),
@@ -108,22 +111,22 @@ static const struct field bundle_fields[] = {
     {FIELD_FROM_GETTER(FLAG, was_rolled_back),
      FIELD_GAUGE("regha_bundle_returned", .export_if = IF_STATUS_REPORTED),
      .help = "Whether new files did not serve, and the former ones came back."},
-    {REGISTRY_MEMBER(NUMBER, bundle.mismatched_nodes),
+    {REGISTRY_MEMBER(NUMBER, bundle.node_list_mismatch_count),
      FIELD_GAUGE("regha_bundle_strangers", .export_if = IF_STATUS_REPORTED),
      .help = "Nodes ignored in votes because their configuration lists other nodes."},
-    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, bundle.offer_counts, offer_result_name,
-                            0, WORLD_BUNDLE_OFFER_RESULT_COUNT),
+    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, bundle.offer_result_counts,
+                            offer_result_name, 0, WORLD_BUNDLE_OFFER_RESULT_COUNT),
      FIELD_COUNTER("regha_bundle_offers_total", "result", .export_if = IF_STATUS_REPORTED),
      .help = "Bundles that other nodes offered to this one, by result."},
     {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, bundle.damaged_counts,
-                            corrupt_bundle_source_name, 0, WORLD_BUNDLE_DAMAGE_SOURCES),
+                            corrupt_bundle_source_name, 0, WORLD_BUNDLE_DAMAGE_SOURCE_COUNT),
      FIELD_COUNTER("regha_bundle_damaged_total", "where", .export_if = IF_STATUS_REPORTED),
      .help = "Bundles refused because their content did not match their digest, by source."},
     {"attempt", "LAST ATTEMPT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_publish_attempt),
      .help = "Result of the last attempt to publish a bundle."},
     {"trial", "TRIAL", FIELD_FROM_WRITER(OPTIONAL_STRING, write_rollout_check_state),
      .help = "Whether a new configuration has served, and which one comes or came back."},
-    {"trouble", "TROUBLE", REGISTRY_MEMBER(OPTIONAL_STRING, bundle.issue),
+    {"trouble", "TROUBLE", REGISTRY_MEMBER(OPTIONAL_STRING, bundle.replication_issue),
      .help = "Why the nodes cannot agree, or why this node cannot store the bundle."},
     {.help = NULL},
 };

@@ -22,7 +22,7 @@ static void visit_local_node(struct field_iterator *iterator)
 }
 
 static const struct field node_fields[] = {
-    {FIELD_MEMBER(FLAG, world, processes[WORLD_PROCESS_VRRP].connected),
+    {FIELD_MEMBER(FLAG, world, processes[WORLD_PROCESS_VRRP].is_connected),
      FIELD_GAUGE("keepalived_up"), .help = "Whether reghad is connected to regha-vrrp."},
     {.help = NULL},
 };
@@ -37,7 +37,7 @@ const struct field_table keepalived_node_field_table = {
 static void visit_reported_routers(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->router_count; i++)
-        if (iterator->ctx.world->routers[i]->is_reported)
+        if (iterator->ctx.world->routers[i]->has_vrrp_status)
             field_visit(iterator, iterator->ctx.world->routers[i], i);
 }
 

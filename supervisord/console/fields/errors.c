@@ -33,8 +33,8 @@ static void write_router_name(const struct field_context *ctx, FILE *out)
 
 static void visit_interfaces(struct field_iterator *iterator)
 {
-    for (size_t i = 0; i < iterator->ctx.world->stray_count; i++)
-        field_visit(iterator, &iterator->ctx.world->strays[i], i);
+    for (size_t i = 0; i < iterator->ctx.world->unmatched_packets_count; i++)
+        field_visit(iterator, &iterator->ctx.world->unmatched_packets[i], i);
 }
 
 static void write_empty_name(const struct field_context *ctx, FILE *out)
@@ -80,18 +80,18 @@ static const struct error_source {
      */
     {"node", &node_field_table,
      .counters = {{"frames rejected",
-                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_counts,
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_heartbeat_counts,
                                           heartbeat_drop_reason_name, VRRP_FRAME_ACCEPTED + 1,
                                           VRRP_FRAME_RECEIVER)},
                   {"frames rejected",
-                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_counts,
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_heartbeat_counts,
                                           heartbeat_drop_reason_name, VRRP_FRAME_INCARNATION + 1,
                                           VRRP_FRAME_DROPS)}}},
     {"process", &process_field_table,
-     .counters = {{"restarted", FIELD_MEMBER(NUMBER, world_process, restarts)},
+     .counters = {{"restarted", FIELD_MEMBER(NUMBER, world_process, restart_count)},
                   {"stalled", FIELD_MEMBER(NUMBER, world_process, state.stall_count)}}},
     {"reload", &node_info_field_table, write_empty_name,
-     .counters = {{"refused", FIELD_MEMBER(NUMBER, world, reload.failures)}}},
+     .counters = {{"refused", FIELD_MEMBER(NUMBER, world, reload.failure_count)}}},
     {"command", &node_info_field_table, write_empty_name,
      .counters = {{"refused", FIELD_MEMBER(NUMBER, world, command_counts[1])}}},
 };

@@ -7,11 +7,13 @@
 
 FIELD_DEFINE_ENUM_NAME_FN(phase_name, gc_message_phase_name, gc_phase)
 FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
-                           world_gc_has_effect(&ctx->world->gc_pause, object->settings.params.name,
-                                               WORLD_GC_STOPPED | WORLD_GC_READONLY))
+                           world_gc_pause_has_effect(&ctx->world->gc_pause,
+                                                     object->settings.params.name,
+                                                     WORLD_GC_PAUSE_STOPS_REGISTRY |
+                                                         WORLD_GC_PAUSE_READONLY))
 FIELD_DEFINE_NUMBER_GETTER(get_remaining_pause_ns, world_registry,
                            is_registry_paused_for_gc(ctx)
-                               ? monotime_since(ctx->now, ctx->world->gc_pause.until)
+                               ? monotime_since(ctx->now, ctx->world->gc_pause.expires_at)
                                : FIELD_NO_VALUE)
 
 static void write_gc_summary(const struct field_context *ctx, FILE *out)

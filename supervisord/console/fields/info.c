@@ -23,11 +23,11 @@ FIELD_DEFINE_STRUCT_GETTER(get_probe_delay_histogram, world,
                            object->probes ? probe_set_get_start_delays(object->probes) : NULL)
 FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
 FIELD_DEFINE_TEXT_WRITER(write_version, world, REGHA_VERSION)
-FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_role_name(object))
+FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_overall_state_name(object))
 FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
-                         object->reload.attempts == 0    ? "never asked for"
-                         : object->reload.last_succeeded ? "done"
-                                                         : "refused")
+                         object->reload.attempt_count == 0 ? "never asked for"
+                         : object->reload.last_succeeded   ? "done"
+                                                           : "refused")
 FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world, health_write(object, ctx->now, NULL))
 FIELD_DEFINE_ENUM_NAME_FN(health_name, health_status_name, health_level)
 FIELD_DEFINE_ENUM_NAME_FN(mode_name, operator_mode_name, operator_mode)
@@ -37,12 +37,12 @@ FIELD_DEFINE_ENUM_NAME_FN(type_name, request_transport_type_name, request_type)
 FIELD_DEFINE_ENUM_NAME_FN(outcome_name, request_transport_outcome_name, request_outcome)
 
 FIELD_DEFINE_NUMBER_GETTER(get_time_in_mode_ns, world,
-                           object->wall_ns - object->operator.mode_set_at_wall_ns)
+                           object->wall_ns - object->overrides.mode_set_at_wall_ns)
 FIELD_DEFINE_NUMBER_GETTER(is_automation_paused, world,
-                           operator_is_paused(&object->operator, object->wall_ns))
+                           operator_is_paused(&object->overrides, object->wall_ns))
 
 FIELD_DEFINE_NUMBER_GETTER(did_last_reload_succeed, world,
-                           object->reload.attempts == 0 || object->reload.last_succeeded)
+                           object->reload.attempt_count == 0 || object->reload.last_succeeded)
 FIELD_DEFINE_NUMBER_GETTER(count_probes, world,
                            object->probes ? (int64_t)probe_set_count(object->probes) : 0)
 
@@ -50,7 +50,7 @@ FIELD_DEFINE_NUMBER_GETTER(count_probes, world,
 static void write_disabled_probe_samples(const struct metric *metric, struct metric_labels *labels,
                                          const struct field_context *ctx)
 {
-    const struct operator_overrides *state = &ctx->world->operator;
+    const struct operator_overrides *state = &ctx->world->overrides;
 
     for (size_t i = 0; i < state->disabled_probe_count; i++)
         metric_write_integer_with_label(metric, labels, "probe", state->disabled_probes[i].name, 1);
@@ -61,7 +61,7 @@ static int64_t count_peers(const struct world *world, bool only_reachable)
     int64_t count = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
-        count += !world->nodes[i]->is_local && (!only_reachable || world->nodes[i]->reachable);
+        count += !world->nodes[i]->is_local && (!only_reachable || world->nodes[i]->is_reachable);
     return count;
 }
 
@@ -73,7 +73,7 @@ static void write_connected_process_count(const struct field_context *ctx, FILE 
     int count = 0;
 
     for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        count += ctx->world->processes[kind].connected;
+        count += ctx->world->processes[kind].is_connected;
     fprintf(out, "%d of %d", count, WORLD_PROCESS_COUNT);
 }
 
@@ -152,20 +152,20 @@ static const struct field info_fields[] = {
      .help = "Other nodes in the configuration."},
     {FIELD_FROM_GETTER(NUMBER, count_reachable_peers), FIELD_GAUGE("regha_peers_reachable"),
      .help = "Other nodes that are heard."},
-    {"mode", "mode", FIELD_STATE_MEMBER(world, operator.mode, mode_name, OPERATOR_MODE_COUNT),
+    {"mode", "mode", FIELD_STATE_MEMBER(world, overrides.mode, mode_name, OPERATOR_MODE_COUNT),
      FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
     {"mode_seconds", "said, ago", FIELD_FROM_GETTER(DURATION, get_time_in_mode_ns),
-     .valid_if = FIELD_IF_SET(world, operator.mode_set_at_wall_ns),
+     .valid_if = FIELD_IF_SET(world, overrides.mode_set_at_wall_ns),
      .help = "Time since an operator set the mode."},
-    {"mode_uid", "by uid", STATE_MEMBER(NUMBER, operator.mode_set_by_uid),
-     .valid_if = FIELD_IF_SET(world, operator.mode_set_at_wall_ns),
+    {"mode_uid", "by uid", STATE_MEMBER(NUMBER, overrides.mode_set_by_uid),
+     .valid_if = FIELD_IF_SET(world, overrides.mode_set_at_wall_ns),
      .help = "User ID of that operator."},
     {FIELD_FROM_GETTER(FLAG, is_automation_paused), FIELD_GAUGE("regha_paused"),
      .help = "Whether an operator paused automatic changes."},
-    {"paused_until", "paused until", STATE_MEMBER(WALL_TIME, operator.paused_until_wall_ns),
+    {"paused_until", "paused until", STATE_MEMBER(WALL_TIME, overrides.paused_until_wall_ns),
      .valid_if = FIELD_IF_TRUE(is_automation_paused), .infinite_time_text = "resumed",
      .help = "End of the pause, or the word resumed if it lasts until reghactl resume."},
-    {"paused_uid", "paused by uid", STATE_MEMBER(NUMBER, operator.paused_by_uid),
+    {"paused_uid", "paused by uid", STATE_MEMBER(NUMBER, overrides.paused_by_uid),
      .valid_if = FIELD_IF_TRUE(is_automation_paused),
      .help = "User ID of the operator who paused automatic changes."},
     {"started", "started", STATE_MEMBER(WALL_TIME, started_wall_ns),
@@ -178,7 +178,7 @@ static const struct field info_fields[] = {
      .help = "Result of the last reload of the configuration."},
     {FIELD_FROM_GETTER(FLAG, did_last_reload_succeed), FIELD_GAUGE("regha_reload_success"),
      .help = "Whether the last reload was applied."},
-    {STATE_MEMBER(NUMBER, reload.failures), FIELD_COUNTER("regha_reload_failures_total"),
+    {STATE_MEMBER(NUMBER, reload.failure_count), FIELD_COUNTER("regha_reload_failures_total"),
      .help = "Reloads that were refused."},
     {"last_reload_time", "at", STATE_MEMBER(WALL_TIME, reload.last_wall_ns),
      .help = "Time of the last reload."},
@@ -281,7 +281,7 @@ static void write_variable_value(const struct field_context *ctx, FILE *out)
 {
     const char *entry = ctx->object;
 
-    if (redact_is_secret(entry, ctx->index))
+    if (redact_is_secret_name(entry, ctx->index))
         fputs(REDACT_REPLACEMENT_TEXT, out);
     else
         fputs(entry[ctx->index] == '=' ? entry + ctx->index + 1 : "", out);

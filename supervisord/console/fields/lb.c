@@ -9,15 +9,15 @@ static void visit_lb_port_nodes(struct field_iterator *iterator)
 {
     const struct world *world = iterator->ctx.world;
 
-    for (size_t port_index = 0; port_index < world->share_count; port_index++)
-        for (size_t i = 0; i < world->shares[port_index].node_count; i++)
-            if (!world->shares[port_index].nodes[i].node->settings.is_witness)
-                field_visit(iterator, &world->shares[port_index], i);
+    for (size_t port_index = 0; port_index < world->lb_count; port_index++)
+        for (size_t i = 0; i < world->lb_ports[port_index].node_count; i++)
+            if (!world->lb_ports[port_index].nodes[i].node->settings.is_witness)
+                field_visit(iterator, &world->lb_ports[port_index], i);
 }
 
 static void add_port_and_node_labels(const struct field_context *ctx, struct metric_labels *labels)
 {
-    const struct world_share *lb_port = ctx->object;
+    const struct world_lb_port *lb_port = ctx->object;
     char port[8];
 
     snprintf(port, sizeof(port), "%u", lb_port->settings.port);
@@ -28,17 +28,17 @@ static void add_port_and_node_labels(const struct field_context *ctx, struct met
 }
 
 FIELD_DEFINE_ENUM_NAME_FN(state_name, lb_node_state_name, lb_node_state)
-FIELD_DEFINE_STRUCT_GETTER(get_lb_node_state, world_share, &object->nodes[ctx->index])
-FIELD_DEFINE_STRUCT_GETTER(get_node, world_share, object->nodes[ctx->index].node)
-FIELD_DEFINE_NUMBER_GETTER(is_local_node, world_share, object->nodes[ctx->index].node->is_local)
-FIELD_DEFINE_NUMBER_GETTER(has_node_reported_counters, world_share,
-                           object->nodes[ctx->index].report_at.ns)
-FIELD_DEFINE_NUMBER_GETTER(has_node_ever_dropped_out, world_share,
-                           object->nodes[ctx->index].lost_at.ns)
+FIELD_DEFINE_STRUCT_GETTER(get_lb_node_state, world_lb_port, &object->nodes[ctx->index])
+FIELD_DEFINE_STRUCT_GETTER(get_node, world_lb_port, object->nodes[ctx->index].node)
+FIELD_DEFINE_NUMBER_GETTER(is_local_node, world_lb_port, object->nodes[ctx->index].node->is_local)
+FIELD_DEFINE_NUMBER_GETTER(has_node_reported_counters, world_lb_port,
+                           object->nodes[ctx->index].report_received_at.ns)
+FIELD_DEFINE_NUMBER_GETTER(has_node_ever_dropped_out, world_lb_port,
+                           object->nodes[ctx->index].left_ring_at.ns)
 
 static int64_t get_percent_of_sent_bytes(const struct field_context *ctx)
 {
-    const struct world_share *lb_port = ctx->object;
+    const struct world_lb_port *lb_port = ctx->object;
     double total_sent_bytes = 0;
 
     for (size_t i = 0; i < lb_port->node_count; i++)
@@ -55,22 +55,23 @@ static int64_t get_percent_of_sent_bytes(const struct field_context *ctx)
  * each node exports only its own, so that a sum over all nodes counts nothing twice.
  */
 #define PER_NODE_COUNTER(kind, member, name)                                                       \
-    FIELD_MEMBER(kind, world_share_node, report.member),                                           \
+    FIELD_MEMBER(kind, world_lb_node, report.member),                                              \
         .get_container = get_lb_node_state, .valid_if = FIELD_IF_TRUE(has_node_reported_counters), \
         FIELD_COUNTER(name, .export_if = FIELD_IF_TRUE(is_local_node))
 
 static const struct field lb_port_fields[] = {
-    {"vrouter", "VROUTER", FIELD_MEMBER(STRING, world_share, settings.router),
+    {"vrouter", "VROUTER", FIELD_MEMBER(STRING, world_lb_port, settings.router),
      .help = "Virtual router at whose addresses the port is shared out."},
-    {"family", "FAMILY", FIELD_ENUM_MEMBER(world_share, settings.family, fields_router_family_name),
+    {"family", "FAMILY",
+     FIELD_ENUM_MEMBER(world_lb_port, settings.family, fields_router_family_name),
      .help = "Family of those addresses."},
-    {"port", "PORT", FIELD_MEMBER(NUMBER, world_share, settings.port), .help = "TCP port."},
+    {"port", "PORT", FIELD_MEMBER(NUMBER, world_lb_port, settings.port), .help = "TCP port."},
     {"node", "NODE", FIELD_MEMBER(STRING, world_node, settings.name), .get_container = get_node,
      .help = "Node that may serve the port."},
-    {"state", "STATE", FIELD_STATE_MEMBER(world_share_node, state, state_name, LB_NODE_STATE_COUNT),
+    {"state", "STATE", FIELD_STATE_MEMBER(world_lb_node, state, state_name, LB_NODE_STATE_COUNT),
      .get_container = get_lb_node_state, FIELD_GAUGE("regha_share_state", "state"),
      .help = "Part of the node in a shared port, as this node sees it."},
-    {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, world_share_node, since),
+    {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, world_lb_node, state_entered_at),
      .get_container = get_lb_node_state, .help = "Time since that state began."},
     {"weight", "WEIGHT", FIELD_MEMBER(NUMBER, world_node, settings.lb_weight),
      .get_container = get_node, .help = "Weight by which the node gets new connections."},
@@ -88,9 +89,9 @@ static const struct field lb_port_fields[] = {
     {"ended", NULL,
      PER_NODE_COUNTER(NUMBER, orphan_reset_count, "regha_share_ended_connections_total"),
      .help = "Connections that no node had, and that this one has ended."},
-    {"lost_seconds", "LOST, AGO", FIELD_MEMBER(OPTIONAL_ELAPSED, world_share_node, lost_at),
+    {"lost_seconds", "LOST, AGO", FIELD_MEMBER(OPTIONAL_ELAPSED, world_lb_node, left_ring_at),
      .get_container = get_lb_node_state, .help = "Time since the node last ceased to take part."},
-    {"lost_connections", "ENDED THEN", FIELD_MEMBER(NUMBER, world_share_node, lost_connections),
+    {"lost_connections", "ENDED THEN", FIELD_MEMBER(NUMBER, world_lb_node, lost_connections),
      .get_container = get_lb_node_state, .valid_if = FIELD_IF_TRUE(has_node_ever_dropped_out),
      FIELD_GAUGE("regha_share_lost_connections"),
      .help = "Connections that were ended when the node last ceased to take part."},

@@ -14,11 +14,11 @@ static void add_node_label(const struct field_context *ctx, struct metric_labels
     metric_add_label(labels, "node", node->settings.name);
 }
 
-FIELD_DEFINE_NUMBER_GETTER(is_reachable, world_node, object->is_local || object->reachable)
+FIELD_DEFINE_NUMBER_GETTER(is_reachable, world_node, object->is_local || object->is_reachable)
 
 /* The local node has no last-seen time, because it receives no heartbeats from itself. */
 FIELD_DEFINE_NUMBER_GETTER(get_last_seen_ns, world_node,
-                           object->is_local ? 0 : object->last_seen.ns)
+                           object->is_local ? 0 : object->last_seen_at.ns)
 FIELD_DEFINE_ENUM_NAME_FN(vrrp_state_text, vrrp_message_state_name, vrrp_state)
 FIELD_DEFINE_ENUM_NAME_FN(registry_state_text, registry_message_state_name, registry_state)
 
@@ -27,7 +27,7 @@ FIELD_DEFINE_ENUM_NAME_FN(registry_state_text, registry_message_state_name, regi
  * complete status.
  */
 FIELD_DEFINE_NUMBER_GETTER(is_status_known, world_node,
-                           object->is_local || object->last_seen.ns != 0)
+                           object->is_local || object->last_seen_at.ns != 0)
 
 static void write_operator_mode(const struct field_context *ctx, FILE *out)
 {
@@ -52,7 +52,7 @@ static void write_rejected_heartbeat_samples(const struct metric *metric,
             metric_write_integer_with_label(
                 metric, labels, "reason",
                 vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop_reason),
-                node->rejected_counts[drop_reason]);
+                node->rejected_heartbeat_counts[drop_reason]);
 }
 
 /* Writes the URL of the node's status page. All nodes use the same port. */
@@ -87,12 +87,12 @@ static const struct field node_fields[] = {
     {"mode", "MODE", FIELD_FROM_WRITER(STRING, write_operator_mode),
      .valid_if = FIELD_IF_TRUE(is_status_known),
      .help = "Mode that an operator set for the node, and whether it is paused."},
-    {"role", "ROLE", FIELD_ENUM_MEMBER(world_node, role, vrrp_state_text),
+    {"role", "ROLE", FIELD_ENUM_MEMBER(world_node, vrrp_state, vrrp_state_text),
      .valid_if = FIELD_IF_TRUE(is_status_known),
      .help = "State of the node's first virtual router."},
     {"registry", "REGISTRY", FIELD_ENUM_MEMBER(world_node, registry_state, registry_state_text),
      .valid_if = FIELD_IF_TRUE(is_status_known), .help = "State of the node's first registry."},
-    {"digest", "FILES", FIELD_MEMBER(OPTIONAL_STRING, world_node, digest),
+    {"digest", "FILES", FIELD_MEMBER(OPTIONAL_STRING, world_node, config_digest),
      .valid_if = FIELD_IF_TRUE(is_status_known),
      .help = "Beginning of the digest of that registry's configuration."},
     {"version", "VERSION", FIELD_MEMBER(OPTIONAL_STRING, world_node, version),

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "supervisord/console/fields/fields.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 static void visit_probes(struct field_iterator *iterator)
 {
@@ -39,7 +39,8 @@ FIELD_DEFINE_ENUM_NAME_FN(scope_name, probe_params_scope_name, probe_failure_sco
 FIELD_DEFINE_ENUM_NAME_FN(health_name, probe_health_name, probe_health)
 FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_reason)
 
-FIELD_DEFINE_TEXT_WRITER(write_health, probe_state, world_ready_health_name(ctx->world, object))
+FIELD_DEFINE_TEXT_WRITER(write_health, probe_state,
+                         world_readiness_probe_health_name(ctx->world, object))
 FIELD_DEFINE_NUMBER_GETTER(is_health_known, probe_state,
                            object->health == PROBE_UP || object->health == PROBE_DOWN)
 FIELD_DEFINE_NUMBER_GETTER(is_probe_up, probe_state, object->health == PROBE_UP)

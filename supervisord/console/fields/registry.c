@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/registry.h"
 
-#include "supervisord/world/clients.h"
+#include "supervisord/world/vip_health.h"
 
 void fields_registry_visit_all(struct field_iterator *iterator)
 {
@@ -21,16 +21,16 @@ void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *o
     const struct world_registry *registry = ctx->object;
     const struct world_bundle *bundle = &registry->bundle;
 
-    if (!bundle->is_ready)
+    if (!bundle->is_start_bundle_known)
         fputs("awaited", out);
     else if (bundle->generation == 0)
         fputs("own files", out);
     else
-        fputs(bundle->is_confirmed ? "confirmed" : "unconfirmed", out);
+        fputs(bundle->is_confirmed_by_majority ? "confirmed" : "unconfirmed", out);
 }
 
 FIELD_DEFINE_NUMBER_GETTER(is_running, world_registry,
-                           object->is_reported && object->status.pid != 0)
+                           object->has_launcher_status && object->status.pid != 0)
 FIELD_DEFINE_ENUM_NAME_FN(state_name, registry_message_state_name, registry_state)
 FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_cause_name, registry_exit_cause)
 
@@ -72,14 +72,14 @@ static void write_bundle_info_sample(const struct metric *metric, struct metric_
     metric_write_integer_with_label(metric, labels, "generation", generation, 1);
 }
 
-static enum world_clients_status get_client_reachability(const struct field_context *ctx)
+static enum world_vip_health get_client_reachability(const struct field_context *ctx)
 {
-    return world_clients_evaluate(ctx->world, ctx->object, ctx->now, NULL);
+    return world_vip_health_evaluate(ctx->world, ctx->object, ctx->now, NULL);
 }
 
 static void write_client_reachability(const struct field_context *ctx, FILE *out)
 {
-    fputs(world_clients_name(get_client_reachability(ctx)), out);
+    fputs(world_vip_health_name(get_client_reachability(ctx)), out);
 }
 
 /*
@@ -90,10 +90,10 @@ static void write_client_reachability_sample(const struct metric *metric,
                                              struct metric_labels *labels,
                                              const struct field_context *ctx)
 {
-    const enum world_clients_status reachability = get_client_reachability(ctx);
+    const enum world_vip_health reachability = get_client_reachability(ctx);
 
-    if (reachability != WORLD_CLIENTS_UNKNOWN)
-        metric_write_integer(metric, labels, reachability != WORLD_CLIENTS_NOT_SERVED);
+    if (reachability != WORLD_VIP_HEALTH_UNKNOWN)
+        metric_write_integer(metric, labels, reachability != WORLD_VIP_UNREACHABLE);
 }
 
 #define REGISTRY_MEMBER(kind, member) FIELD_MEMBER(kind, world_registry, member)
@@ -186,7 +186,7 @@ static const struct field registry_fields[] = {
     {"wanted", "WANTED", REGISTRY_MEMBER(FLAG, should_run),
      FIELD_GAUGE("regha_registry_wanted", .export_if = IF_STATUS_REPORTED),
      .help = "Whether the registry is to run on this node."},
-    {"why", "WHY", REGISTRY_MEMBER(OPTIONAL_STRING, reason),
+    {"why", "WHY", REGISTRY_MEMBER(OPTIONAL_STRING, decision_reason),
      .help = "Why the registry is to run on this node, or not."},
     {.help = NULL},
 };

@@ -9,7 +9,7 @@ void fields_registry_visit_all(struct field_iterator *iterator);
 void fields_registry_add_label(const struct field_context *ctx, struct metric_labels *labels);
 
 /* Field condition: regha-launcher has reported the registry's status. */
-#define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_SET(world_registry, is_reported)
+#define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_SET(world_registry, has_launcher_status)
 
 /*
  * Writes the state of the registry's configuration bundle: "confirmed", "unconfirmed", "own files"

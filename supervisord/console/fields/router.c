@@ -57,8 +57,8 @@ static void add_labels_with_interface(const struct field_context *ctx, struct me
 static void write_unmatched_packet_samples(const struct metric *metric,
                                            const struct field_context *ctx)
 {
-    for (size_t i = 0; i < ctx->world->stray_count; i++) {
-        const struct vrrp_strays *unmatched_packets = &ctx->world->strays[i];
+    for (size_t i = 0; i < ctx->world->unmatched_packets_count; i++) {
+        const struct vrrp_strays *unmatched_packets = &ctx->world->unmatched_packets[i];
         struct metric_labels labels = {0};
 
         metric_add_label(&labels, "interface", unmatched_packets->interface);
@@ -97,9 +97,9 @@ static void write_transition_samples(const struct metric *metric, struct metric_
  * stored in the group's leading router.
  */
 FIELD_DEFINE_STRUCT_GETTER(get_last_handover, world_router,
-                           object->leader->handover.phase == HANDOVER_NONE
+                           object->group_leader->handover.phase == HANDOVER_NONE
                                ? NULL
-                               : &object->leader->handover)
+                               : &object->group_leader->handover)
 
 static const void *get_handover_target_node(const struct field_context *ctx)
 {
@@ -127,7 +127,7 @@ void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out)
 
 /* True if the virtual router uses a virtual MAC address and its device exists. */
 FIELD_DEFINE_NUMBER_GETTER(has_virtual_mac_device, world_router,
-                           object->settings.params.virtual_mac && object->is_kernel_status_known &&
+                           object->settings.params.virtual_mac && object->has_kernel_status &&
                                object->kernel_status.device_index != 0)
 
 static void add_labels_with_device(const struct field_context *ctx, struct metric_labels *labels)
@@ -147,7 +147,7 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
 
 #define ROUTER_MEMBER(kind, member) FIELD_MEMBER(kind, world_router, member)
 /* Field condition: regha-vrrp has reported the virtual router's status. */
-#define IF_STATUS_REPORTED     FIELD_IF_SET(world_router, is_reported)
+#define IF_STATUS_REPORTED     FIELD_IF_SET(world_router, has_vrrp_status)
 #define IF_HAS_TRANSITION_HOOK FIELD_IF_SET(world_router, hook_status.name)
 
 static const struct field router_fields[] = {
@@ -213,7 +213,7 @@ static const struct field router_fields[] = {
      FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason",
                    .write_samples = write_transition_samples),
      .help = "Changes of state; a series appears with the first change."},
-    {FIELD_PERCENTILE_MEMBER(world_router, failover_times, 99), .valid_if = IF_STATUS_REPORTED,
+    {FIELD_PERCENTILE_MEMBER(world_router, failover_durations, 99), .valid_if = IF_STATUS_REPORTED,
      FIELD_HISTOGRAM_METRIC("regha_failover_duration_seconds"),
      .help = "Time from the last advert of the former Active until this node served."},
     {"group", "GROUP", ROUTER_MEMBER(OPTIONAL_STRING, settings.params.group),
@@ -221,7 +221,7 @@ static const struct field router_fields[] = {
      .help = "Group of virtual routers that move together."},
     {"addresses", "ADDRESSES", FIELD_FROM_WRITER(LIST, write_addresses),
      .help = "Virtual addresses."},
-    {"eligible", "ELIGIBLE", ROUTER_MEMBER(FLAG, eligible),
+    {"eligible", "ELIGIBLE", ROUTER_MEMBER(FLAG, is_eligible),
      FIELD_GAUGE("regha_vrrp_eligible", .export_if = IF_STATUS_REPORTED),
      .help = "Whether this node may become Active."},
     {"why_not", "WHY NOT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_ineligible_reason),

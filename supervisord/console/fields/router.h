@@ -7,7 +7,7 @@
 
 #define FIELDS_ROUTER_METRIC_LABEL_NAMES "vrouter, vrid, family"
 /* Field condition: regha-net has reported the kernel state of the virtual router's addresses. */
-#define FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN FIELD_IF_SET(world_router, is_kernel_status_known)
+#define FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN FIELD_IF_SET(world_router, has_kernel_status)
 #define FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC     FIELD_IF_SET(world_router, settings.params.virtual_mac)
 
 void fields_router_visit_all(struct field_iterator *iterator);

@@ -27,8 +27,8 @@ static void add_timer_row(struct field_iterator *iterator, const char *name, con
  */
 static int64_t get_advert_interval_ns(const struct world_router *router)
 {
-    return router->is_reported ? router->status.advert_interval_ns
-                               : router->settings.params.advert_interval_ns;
+    return router->has_vrrp_status ? router->status.advert_interval_ns
+                                   : router->settings.params.advert_interval_ns;
 }
 
 static int64_t get_skew_time_ns(const struct world_router *router, int priority)
@@ -71,8 +71,8 @@ static void add_router_timers(struct field_iterator *iterator, const struct sett
     add_timer_row(iterator, "skew", params->name, skew_time_ns,
                   "this node's wait after a resignation");
     add_timer_row(iterator, "down", params->name,
-                  router->is_reported ? router->status.down_interval_ns
-                                      : timeout_without_skew_ns + skew_time_ns,
+                  router->has_vrrp_status ? router->status.down_interval_ns
+                                          : timeout_without_skew_ns + skew_time_ns,
                   "without adverts until this node takes over");
     if (params->guard_ns > 0)
         add_timer_row(iterator, "guard", params->name, params->guard_ns,

@@ -6,7 +6,7 @@
 
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/router.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 /* Time after startup during which unreachable peers are not reported. */
 #define PEER_STARTUP_GRACE_NS        (10 * NS_PER_S)
@@ -20,7 +20,7 @@
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_operator_overrides(struct health_report *report)
 {
-    const struct operator_overrides *state = &report->world->operator;
+    const struct operator_overrides *state = &report->world->overrides;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES], time_text[DISPLAY_TIME_TEXT_BYTES];
 
     if (state->mode != OPERATOR_MODE_READY)
@@ -47,12 +47,12 @@ static void check_operator_overrides(struct health_report *report)
             display_format_duration(report->world->wall_ns -
                                         state->disabled_probes[i].disabled_at_wall_ns,
                                     duration_text));
-    if (report->world->operator_state_lost)
+    if (report->world->are_saved_overrides_lost)
         health_report_add(report, HEALTH_DEGRADED,
                           "reghactl show history; say it again, or reghactl ready",
                           "what operators said of this node before could not be read, so it takes "
                           "part, whether or not it was drained");
-    if (report->world->operator_unsaved)
+    if (report->world->has_unsaved_overrides)
         health_report_add(report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
                           "the operator's settings for this node are not saved on the disk");
 }
@@ -96,13 +96,13 @@ static void check_this_node(struct health_report *report)
     char text[DISPLAY_TIME_TEXT_BYTES];
 
     health_report_set_object(report, "node", "");
-    if (world->stopping)
+    if (world->is_stopping)
         health_report_add(report, HEALTH_DOWN, "journalctl -u reghad", "reghad is stopping");
-    if (world->waiting_for_address)
+    if (world->is_waiting_for_node_address)
         health_report_add(
             report, HEALTH_DOWN, "ip address; nodes in the configuration",
             "this host has none of the addresses in nodes, so it does not know which node it is");
-    if (world->reload.attempts > 0 && !world->reload.last_succeeded)
+    if (world->reload.attempt_count > 0 && !world->reload.last_succeeded)
         health_report_add(report, HEALTH_DEGRADED, "reghactl configcheck",
                           "the reload of %s was refused, the former configuration runs on",
                           display_format_local_time(world->reload.last_wall_ns, text));
@@ -133,7 +133,8 @@ static struct outage_impact get_process_outage_impact(struct health_report *repo
     };
 
     for (size_t i = 0; kind == WORLD_PROCESS_LAUNCHER && i < report->world->registry_count; i++)
-        if (world_ready_is_lost(report->world, report->world->registries[i], report->now))
+        if (world_readiness_is_unstartable(report->world, report->world->registries[i],
+                                           report->now))
             return (struct outage_impact){
                 HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
     return impact_by_process[kind];
@@ -150,16 +151,17 @@ static void check_processes(struct health_report *report)
 
         health_report_set_object(report, "process", name);
         snprintf(hint, sizeof(hint), "journalctl -u %s", name);
-        if (!process->connected)
+        if (!process->is_connected)
+            health_report_add(report, impact.level, hint, "%s is away %s: %s", name,
+                              health_report_format_since(process->connection_changed_at.ns,
+                                                         report->now, duration_text),
+                              impact.description);
+        else if (process->restart_count > 0)
             health_report_add(
-                report, impact.level, hint, "%s is away %s: %s", name,
-                health_report_format_since(process->changed_at.ns, report->now, duration_text),
-                impact.description);
-        else if (process->restarts > 0)
-            health_report_add(report, HEALTH_NOTICE, hint, "%s came back %s, last %s ago", name,
-                              display_format_occurrences(process->restarts, count_text),
-                              display_format_duration(
-                                  monotime_since(process->changed_at, report->now), duration_text));
+                report, HEALTH_NOTICE, hint, "%s came back %s, last %s ago", name,
+                display_format_occurrences(process->restart_count, count_text),
+                display_format_duration(monotime_since(process->connection_changed_at, report->now),
+                                        duration_text));
     }
 }
 
@@ -169,8 +171,9 @@ static void check_processes(struct health_report *report)
  */
 static bool has_different_cluster_key(struct health_report *report, const struct world_node *node)
 {
-    return !node->is_local && !node->reachable && node->wrong_key_at.ns != 0 &&
-           monotime_since(node->wrong_key_at, report->now) < REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS;
+    return !node->is_local && !node->is_reachable && node->wrong_cluster_key_at.ns != 0 &&
+           monotime_since(node->wrong_cluster_key_at, report->now) <
+               REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS;
 }
 
 /* Reports a peer whose regha.conf differs, because the file must be identical on every node. */
@@ -225,8 +228,8 @@ static bool receives_adverts_from(const struct world *world, const struct world_
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;
 
-        if (world->routers[i]->is_reported && status->state == VRRP_BACKUP &&
-            status->active.family != 0 && world_node_sends_from(node, &status->active))
+        if (world->routers[i]->has_vrrp_status && status->state == VRRP_BACKUP &&
+            status->active.family != 0 && world_node_has_source_address(node, &status->active))
             return true;
     }
     return false;
@@ -247,9 +250,9 @@ static void report_unreachable_peer(struct health_report *report, const struct w
         return;
     }
     snprintf(hint, sizeof(hint), "the network, UDP %d at firewalls, and reghad on that node", port);
-    health_report_add(report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s",
-                      node->settings.name, address,
-                      health_report_format_since(node->last_seen.ns, report->now, duration_text));
+    health_report_add(
+        report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s", node->settings.name, address,
+        health_report_format_since(node->last_seen_at.ns, report->now, duration_text));
 }
 
 static void check_peer(struct health_report *report, const struct world_node *node)
@@ -261,11 +264,11 @@ static void check_peer(struct health_report *report, const struct world_node *no
     health_report_set_object(report, "node", node->settings.name);
     if (node->is_local)
         check_for_unlisted_node(report, node);
-    if (!node->is_local && node->reachable) {
+    if (!node->is_local && node->is_reachable) {
         check_peer_config_matches(report, node);
         check_peer_clock_skew(report, node);
     }
-    if (node->is_local || node->reachable)
+    if (node->is_local || node->is_reachable)
         return;
     address_format_host(&node->settings.address, address);
     snprintf(hint, sizeof(hint),
@@ -280,7 +283,7 @@ static void check_peer(struct health_report *report, const struct world_node *no
             report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
             "regha on node %s (%s) was stopped in order, and has been silent %s",
             node->settings.name, address,
-            health_report_format_since(node->last_seen.ns, report->now, duration_text));
+            health_report_format_since(node->last_seen_at.ns, report->now, duration_text));
     else
         report_unreachable_peer(report, node, address);
 }
@@ -293,7 +296,7 @@ static void check_peers(struct health_report *report)
     for (size_t i = 0; i < world->node_count; i++) {
         peer_count += !world->nodes[i]->is_local;
         seen_peer_count +=
-            !world->nodes[i]->is_local && (world->nodes[i]->last_seen.ns != 0 ||
+            !world->nodes[i]->is_local && (world->nodes[i]->last_seen_at.ns != 0 ||
                                            has_different_cluster_key(report, world->nodes[i]));
     }
     if (peer_count == 0 || world->lacks_cluster_key ||
@@ -317,8 +320,8 @@ static void run_all_health_checks(struct health_report *report)
     check_processes(report);
     for (size_t i = 0; i < world->router_count; i++)
         health_router_check(report, world->routers[i]);
-    for (size_t i = 0; i < world->share_count; i++)
-        health_router_check_lb_port(report, &world->shares[i]);
+    for (size_t i = 0; i < world->lb_count; i++)
+        health_router_check_lb_port(report, &world->lb_ports[i]);
     health_registry_check_all(report);
     health_registry_check_probes(report);
     check_peers(report);

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
-#include "supervisord/world/clients.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/vip_health.h"
 
 /* Time after startup during which missing connections to a storage peer are not reported. */
 #define STORAGE_CONNECTION_GRACE_NS (60 * NS_PER_S)
@@ -21,10 +21,11 @@ static bool does_probe_fail_on_all_nodes(struct health_report *report, const cha
     for (size_t i = 0; i < report->world->node_count; i++) {
         const struct world_node *node = report->world->nodes[i];
         const struct peer_status_probe *peer_probe =
-            world_node_is_fresh(node, report->now) ? peer_status_probe(&node->status, probe_name)
-                                                   : NULL;
+            world_node_has_recent_status(node, report->now)
+                ? peer_status_probe(&node->status, probe_name)
+                : NULL;
 
-        if (node->is_local || (!node->reachable && node->last_seen.ns != 0) ||
+        if (node->is_local || (!node->is_reachable && node->last_seen_at.ns != 0) ||
             (node->settings.is_witness && !peer_probe))
             continue;
         if (peer_probe && peer_probe->health == PROBE_UP)
@@ -75,7 +76,7 @@ static void check_probe(struct health_report *report, const struct probe_state *
     /*
      * A probe of a registry's virtual address is reported by check_client_reachability() instead.
      */
-    if (world_clients_registry_of_probe(report->world, probe->params.name))
+    if (world_vip_health_find_probed_registry(report->world, probe->params.name))
         return;
     health_report_set_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
@@ -128,7 +129,8 @@ void health_registry_check_probes(struct health_report *report)
 static bool is_registry_running(const struct world *world, const struct world_registry *registry)
 {
     return registry->status.state == REGISTRY_RUNNING ||
-           (registry->status.state == REGISTRY_STARTING && world_ready_serves(world, registry));
+           (registry->status.state == REGISTRY_STARTING &&
+            world_readiness_has_passed_probe(world, registry));
 }
 
 /*
@@ -180,11 +182,11 @@ static void check_gc(struct health_report *report, const struct world_registry *
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (world_gc_has_effect(gc_pause, name, WORLD_GC_STOPPED))
+    if (world_gc_pause_has_effect(gc_pause, name, WORLD_GC_PAUSE_STOPS_REGISTRY))
         health_report_add(
             report, HEALTH_NOTICE, "reghactl show gc",
             "registry %s is closed for gc, and opens within %s", name,
-            display_format_duration(monotime_since(report->now, gc_pause->until), duration));
+            display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
     if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
         health_report_add(report, HEALTH_NOTICE, "reghactl show gc",
                           "the last gc of registry %s failed", name);
@@ -206,7 +208,7 @@ static void check_registry_that_should_run(struct health_report *report,
                                            const struct world_registry *registry, const char *hint)
 {
     const struct registry_status *status = &registry->status;
-    const struct probe_state *ready_probe = world_ready_probe(report->world, registry);
+    const struct probe_state *ready_probe = world_readiness_find_probe(report->world, registry);
     const char *name = registry->settings.params.name;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
@@ -227,7 +229,7 @@ static void check_registry_that_should_run(struct health_report *report,
                                                      duration_text),
                           ready_probe->params.name, ready_probe->text);
     else if (is_registry_running(report->world, registry) && ready_probe &&
-             !world_ready_serves(report->world, registry))
+             !world_readiness_has_passed_probe(report->world, registry))
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "registry %s runs here, and whether it serves is not known yet%s%s", name,
                           ready_probe->text[0] != '\0' ? ": " : "", ready_probe->text);
@@ -247,7 +249,7 @@ static void check_registry_that_should_run(struct health_report *report,
 static void check_registry_override(struct health_report *report, const char *name)
 {
     const struct operator_registry_override *override =
-        operator_registry_override(&report->world->operator, name);
+        operator_registry_override(&report->world->overrides, name);
     char hint[64];
 
     if (!override)
@@ -269,7 +271,7 @@ static void check_registry_override(struct health_report *report, const char *na
 static void check_config_rollout(struct health_report *report,
                                  const struct world_registry *registry)
 {
-    const struct bundle_consensus_trial *rollout_check = &registry->bundle.trial;
+    const struct bundle_consensus_trial *rollout_check = &registry->bundle.verification;
     const bool is_rolled_back = rollout_check->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
                                 rollout_check->state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
@@ -315,14 +317,15 @@ static void check_standby_registry(struct health_report *report,
 static bool check_for_blocked_pulls(struct health_report *report,
                                     const struct world_registry *registry,
                                     const struct probe_state *local_vip_probe,
-                                    enum world_clients_status reachability)
+                                    enum world_vip_health reachability)
 {
-    const bool is_down = reachability == WORLD_CLIENTS_NOT_SERVED;
+    const bool is_down = reachability == WORLD_VIP_UNREACHABLE;
     const char *cause = local_vip_probe && local_vip_probe->pull_error != PROBE_PULL_ERROR_NONE
                             ? local_vip_probe->text
                             : NULL;
     const struct world_node *reporting_node =
-        cause ? NULL : world_clients_find_blocked(report->world, registry, report->now, &cause);
+        cause ? NULL
+              : world_vip_health_find_pull_failure(report->world, registry, report->now, &cause);
     char hint[128];
 
     if (!cause)
@@ -347,21 +350,21 @@ static void check_client_reachability(struct health_report *report,
                               : NULL;
     const bool fails_locally = local_vip_probe && local_vip_probe->health == PROBE_DOWN;
     char names[128], hint[80];
-    const enum world_clients_status reachability =
-        world_clients_evaluate(report->world, registry, report->now, names);
+    const enum world_vip_health reachability =
+        world_vip_health_evaluate(report->world, registry, report->now, names);
 
     if (check_for_blocked_pulls(report, registry, local_vip_probe, reachability) &&
-        reachability == WORLD_CLIENTS_NOT_SERVED)
+        reachability == WORLD_VIP_UNREACHABLE)
         return;
     if (names[0] == '\0')
         return;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
              fails_locally ? "" : " on these nodes");
     health_report_add(
-        report, reachability == WORLD_CLIENTS_NOT_SERVED ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+        report, reachability == WORLD_VIP_UNREACHABLE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
         "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
         registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
-        reachability == WORLD_CLIENTS_PARTLY_SERVED ? ", though it answers others" : "",
+        reachability == WORLD_VIP_PARTLY_REACHABLE ? ", though it answers others" : "",
         fails_locally ? ": " : "", fails_locally ? local_vip_probe->text : "");
 }
 
@@ -400,21 +403,21 @@ static void check_registry(struct health_report *report, const struct world_regi
     snprintf(hint, sizeof(hint), "reghactl show registries; journalctl -t regha-registry-%s", name);
     check_registry_override(report, name);
     check_config_rollout(report, registry);
-    if (registry->bundle.is_unwritable)
+    if (registry->bundle.is_dir_unwritable)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show bundle",
                           "this node cannot vote on the configuration of registry %s: %s", name,
-                          registry->bundle.issue);
-    if (registry->is_reported && registry->status.readonly)
+                          registry->bundle.replication_issue);
+    if (registry->has_launcher_status && registry->status.readonly)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show history",
                           "registry %s is read-only: pushes are refused", name);
-    if (registry->is_reported && registry->should_run)
+    if (registry->has_launcher_status && registry->should_run)
         check_registry_that_should_run(report, registry, hint);
-    else if (registry->is_reported)
+    else if (registry->has_launcher_status)
         check_standby_registry(report, registry, hint);
     check_client_reachability(report, registry);
     check_certificate(report, registry);
     check_gc(report, registry);
-    if (registry->is_reported && status->config_read_error[0])
+    if (registry->has_launcher_status && status->config_read_error[0])
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "what registry %s would start with cannot be read: %s", name,
                           status->config_read_error);
@@ -455,17 +458,17 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
     if (peer->verdict.state == BREAKER_OPEN)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer and is cut off %s", peer->label,
-                          peer->node,
+                          peer->node_name,
                           health_report_format_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer %s and is not cut off: %s",
-                          peer->label, peer->node,
+                          peer->label, peer->node_name,
                           health_report_format_since(peer->unanswered_since.ns, report->now, text),
                           breaker_reason_name(peer->verdict.reason));
-    if (breakers->is_known && breakers->is_supported && !is_in_startup_grace &&
-        peer->answered_at.ns != 0 && !world_breaker_has_effect(breakers, peer))
+    if (breakers->has_kernel_status && breakers->is_supported && !is_in_startup_grace &&
+        peer->last_reply_at.ns != 0 && !world_breaker_has_effect(breakers, peer))
         health_report_add(
             report, HEALTH_NOTICE, "reghactl show breakers",
             "no connection from here to storage peer %s is seen: cutting it off would have no "
@@ -478,7 +481,7 @@ void health_registry_check_breakers(struct health_report *report)
     const struct breaker_view *breakers = &report->world->breakers;
 
     health_report_set_object(report, "breaker", "");
-    if (breakers->peer_count > 0 && breakers->is_known && !breakers->is_supported)
+    if (breakers->peer_count > 0 && breakers->has_kernel_status && !breakers->is_supported)
         health_report_add(
             report, HEALTH_DEGRADED, "journalctl -u regha-net",
             "silent storage peers cannot be cut off on this kernel: a dead host stalls reads");

@@ -32,7 +32,7 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
     const struct kernel_status *status = &router->kernel_status;
     char addresses[256], hint[64];
 
-    if (!router->is_kernel_status_known || status->settled ||
+    if (!router->has_kernel_status || status->settled ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
             HEALTH_MISMATCH_GRACE_NS)
         return;
@@ -97,7 +97,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
-    for (int i = 0; router->is_kernel_status_known && router->kernel_status.should_own &&
+    for (int i = 0; router->has_kernel_status && router->kernel_status.should_own &&
                     i < router->kernel_status.address_count;
          i++) {
         const struct address *own_address = &router->kernel_status.addresses[i];
@@ -153,7 +153,7 @@ static void check_fencing_guard(struct health_report *report, const struct world
 {
     const struct kernel_status *status = &router->kernel_status;
 
-    if (!router->is_kernel_status_known || !status->should_own || status->guarded ||
+    if (!router->has_kernel_status || !status->should_own || status->guarded ||
         router->settings.params.guard_ns == 0 ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
             HEALTH_MISMATCH_GRACE_NS)
@@ -194,8 +194,8 @@ static void check_mismatched_adverts(struct health_report *report,
     const int64_t issue_lifetime_ns =
         HEALTH_MISMATCH_GRACE_NS + 3 * router->settings.params.advert_interval_ns;
 
-    if (router->status.state == VRRP_ACTIVE && router->mismatch_at.ns != 0 &&
-        monotime_since(router->mismatch_at, report->now) < issue_lifetime_ns)
+    if (router->status.state == VRRP_ACTIVE && router->advert_mismatch_at.ns != 0 &&
+        monotime_since(router->advert_mismatch_at, report->now) < issue_lifetime_ns)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
                           "virtual router %s is Active here and on a router whose adverts are "
                           "refused: both may hold its addresses",
@@ -251,7 +251,7 @@ static bool is_active_on_peer(const struct health_report *report, const struct w
     for (size_t i = 0; i < report->world->node_count; i++) {
         const struct world_node *node = report->world->nodes[i];
 
-        if (node->is_local || !node->reachable)
+        if (node->is_local || !node->is_reachable)
             continue;
         reachable_count++;
         if (world_node_active_since(node, &router->settings.params).ns != 0)
@@ -267,8 +267,8 @@ void health_router_check(struct health_report *report, const struct world_router
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64], reason_buffer[128];
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
-    if (!router->is_reported) {
-        if (report->world->processes[WORLD_PROCESS_VRRP].connected &&
+    if (!router->has_vrrp_status) {
+        if (report->world->processes[WORLD_PROCESS_VRRP].is_connected &&
             monotime_since(report->world->started_at, report->now) > HEALTH_MISMATCH_GRACE_NS)
             health_report_add(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
                               "regha-vrrp has not reported virtual router %s", name);
@@ -292,13 +292,13 @@ void health_router_check(struct health_report *report, const struct world_router
                  HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
                           "virtual router %s is Backup here, and no Active is heard", name);
-    if (router->cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
-        health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->cause],
+    if (router->eligibility_cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
+        health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
                           "virtual router %s stays here: %s", name, router->ineligible_reason);
-    else if (!router->eligible)
+    else if (!router->is_eligible)
         health_report_add(
             report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
-            ineligibility_hints[router->cause],
+            ineligibility_hints[router->eligibility_cause],
             status->state == VRRP_ACTIVE
                 ? "virtual router %s should be Active on another node, but none takes over: %s"
                 : "virtual router %s may not become Active here: %s",
@@ -332,12 +332,12 @@ void health_router_check(struct health_report *report, const struct world_router
  * Reports why a peer gets no connections of a load-balanced port. Unreachable peers are skipped,
  * because they are reported separately.
  */
-static void check_lb_peer(const struct health_report *report, const struct world_share_node *node,
+static void check_lb_peer(const struct health_report *report, const struct world_lb_node *node,
                           const char *port)
 {
     const struct world_node *peer = node->node;
 
-    if (peer->is_local || peer->settings.is_witness || !peer->reachable ||
+    if (peer->is_local || peer->settings.is_witness || !peer->is_reachable ||
         monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_GRACE_NS)
         return;
     if (node->state == LB_NODE_PATH_DOWN)
@@ -348,13 +348,13 @@ static void check_lb_peer(const struct health_report *report, const struct world
                           "not get there and back",
                           peer->settings.name, port);
     if (node->state == LB_NODE_NOT_PARTICIPATING &&
-        monotime_since(node->since, report->now) >= LB_PEER_GRACE_NS)
+        monotime_since(node->state_entered_at, report->now) >= LB_PEER_GRACE_NS)
         health_report_add(report, HEALTH_NOTICE, "its version, configuration and health",
                           "%s gets no connections of %s: it does not share that port",
                           peer->settings.name, port);
 }
 
-void health_router_check_lb_port(struct health_report *report, const struct world_share *lb_port)
+void health_router_check_lb_port(struct health_report *report, const struct world_lb_port *lb_port)
 {
     static const char *const failure_reasons[KERNEL_SHARE_STATE_COUNT] = {
         [KERNEL_SHARE_NO_ADDRESS] = "its interface has no address of its own in that network",

@@ -9,6 +9,6 @@
 
 void health_router_check(struct health_report *report, const struct world_router *router);
 
-void health_router_check_lb_port(struct health_report *report, const struct world_share *lb_port);
+void health_router_check_lb_port(struct health_report *report, const struct world_lb_port *lb_port);
 
 #endif

@@ -113,12 +113,12 @@ static void write_header(const struct world *world, struct monotime now, FILE *o
     fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_S);
     fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
     html_write_escaped(node_name(world), out);
-    fprintf(out, " %s, %s</title>\n", world_role_name(world), health_text(world, now));
+    fprintf(out, " %s, %s</title>\n", world_overall_state_name(world), health_text(world, now));
     write_style(out);
     fputs("</head>\n<body>\n<main>\n<header>\n<h1>", out);
     html_write_escaped(node_name(world), out);
     fputs("</h1>\n", out);
-    write_state_badge(world_role_name(world), out);
+    write_state_badge(world_overall_state_name(world), out);
     write_state_badge(health_text(world, now), out);
     fputs("<span class=\"dim\">", out);
     html_write_escaped(world->settings->cluster.name, out);
@@ -155,7 +155,7 @@ static int write_status_page(const struct world *world, struct monotime now, int
 
     write_header(world, now, out);
     for (size_t i = 0; result == 0 && i < ARRAY_SIZE(sections); i++)
-        if (sections[i] != SHOW_TOPIC_LB_PORTS || world->share_count > 0)
+        if (sections[i] != SHOW_TOPIC_LB_PORTS || world->lb_count > 0)
             result = show_write_html(&request, sections[i], out);
     if (result < 0)
         return result;
@@ -227,8 +227,8 @@ static unsigned respond_with_vrrp_state_check(struct reply *reply, enum vrrp_sta
         if (name && strcmp(name, router->settings.params.name) != 0)
             continue;
         match_count++;
-        in_state_count += router->is_reported && router->status.state == desired_state;
-        active_count += router->is_reported && router->status.state == VRRP_ACTIVE;
+        in_state_count += router->has_vrrp_status && router->status.state == desired_state;
+        active_count += router->has_vrrp_status && router->status.state == VRRP_ACTIVE;
     }
     if (name && match_count == 0) {
         fputs("there is no such virtual router\n", reply->out);
@@ -254,12 +254,12 @@ static unsigned handle_backup_endpoint(struct reply *reply)
  */
 static bool is_daemon_ready(const struct world *world)
 {
-    bool all_ready = !world->stopping && !world->waiting_for_address;
+    bool all_ready = !world->is_stopping && !world->is_waiting_for_node_address;
 
     for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        all_ready = all_ready && world->processes[kind].connected;
+        all_ready = all_ready && world->processes[kind].is_connected;
     for (size_t i = 0; i < world->router_count; i++)
-        all_ready = all_ready && world->routers[i]->is_reported;
+        all_ready = all_ready && world->routers[i]->has_vrrp_status;
     return all_ready;
 }
 

@@ -33,7 +33,7 @@ static size_t count_answering_peers(const struct world *world, size_t excluded_i
 
     for (size_t i = 0; i < world->breakers.peer_count; i++)
         count += i != excluded_index && world->breakers.peers[i].unanswered_since.ns == 0 &&
-                 !world->breakers.peers[i].is_refusing;
+                 !world->breakers.peers[i].is_refusing_connections;
     return count;
 }
 
@@ -48,7 +48,7 @@ static void log_breaker_opened(struct world *world, const struct breaker_inputs 
 
     if (peer_inputs->host_reachability == BREAKER_HOST_SILENT &&
         peer_inputs->heartbeat_missed_at.ns != 0)
-        snprintf(host_text, sizeof(host_text), ", %s silent for %lld ms", peer->node,
+        snprintf(host_text, sizeof(host_text), ", %s silent for %lld ms", peer->node_name,
                  ms_since(peer_inputs->heartbeat_missed_at, now));
     journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
                 breaker_reason_name(peer->verdict.reason), peer_inputs->attempt_count,
@@ -67,7 +67,7 @@ static void log_breaker_recovery(struct world *world, const struct breaker_log_c
 
     if (peer->verdict.state == BREAKER_HALF_OPEN)
         journal_add(world, now, &entry, "%s: no longer cut off",
-                    peer->is_refusing ? "its host refuses connections" : "it answers");
+                    peer->is_refusing_connections ? "its host refuses connections" : "it answers");
     else if (context->previous_state == BREAKER_HALF_OPEN)
         journal_add(world, now, &entry, "it goes on answering");
     else
@@ -333,15 +333,15 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     const bool is_refusing = peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
     const bool was_suspect = display_status->verdict.is_suspect;
     const bool has_changed = verdict->peers[i].has_changed ||
-                             display_status->is_refusing != is_refusing ||
+                             display_status->is_refusing_connections != is_refusing ||
                              was_suspect != verdict->peers[i].is_suspect;
 
     display_status->verdict = verdict->peers[i];
     display_status->host_reachability = peer->host_reachability;
-    display_status->is_refusing = is_refusing;
+    display_status->is_refusing_connections = is_refusing;
     display_status->state_entered_at = peer_state->state_entered_at;
     display_status->unanswered_since = peer->probe.results.unanswered_since;
-    display_status->answered_at = peer->probe.results.answered_at;
+    display_status->last_reply_at = peer->probe.results.answered_at;
     memcpy(display_status->open_counts, peer_state->open_counts_by_reason,
            sizeof(display_status->open_counts));
     if (!display_status->verdict.is_suspect)
@@ -366,8 +366,8 @@ static void update_displayed_status(struct breakers *breakers, const struct brea
     struct breaker_view *display_status = &breakers->core->world.breakers;
     bool has_changed = false;
 
-    display_status->unavailable_limit = verdict->max_unavailable_peers;
-    display_status->open_count = verdict->open_count;
+    display_status->max_unavailable_peers = verdict->max_unavailable_peers;
+    display_status->open_breaker_count = verdict->open_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         const enum breaker_state previous_state = display_status->peers[i].verdict.state;
 
@@ -381,8 +381,8 @@ static void update_displayed_status(struct breakers *breakers, const struct brea
     if (has_changed)
         storage_watch_run_probes_now(breakers->core, now);
     if (has_changed ||
-        display_status->is_storage_unsettled != may_storage_be_stalled(breakers, now)) {
-        display_status->is_storage_unsettled = may_storage_be_stalled(breakers, now);
+        display_status->has_recent_peer_failure != may_storage_be_stalled(breakers, now)) {
+        display_status->has_recent_peer_failure = may_storage_be_stalled(breakers, now);
         breakers->core->is_dirty = true;
     }
 }
@@ -514,7 +514,7 @@ static void set_node_name(const struct settings *settings, struct breaker_view_p
 {
     for (size_t i = 0; i < settings->node_count; i++)
         if (router_family_node_has_address(&settings->nodes[i], &display_status->address))
-            snprintf(display_status->node, sizeof(display_status->node), "%s",
+            snprintf(display_status->node_name, sizeof(display_status->node_name), "%s",
                      settings->nodes[i].name);
 }
 
@@ -543,7 +543,7 @@ static void rebuild_displayed_status(struct breakers *breakers)
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
         set_node_name(core->world.settings, peer);
         /* The peer is not on a cluster node, so no heartbeats will update its host state. */
-        if (peer->node[0] == '\0')
+        if (peer->node_name[0] == '\0')
             reset_host_reachability(breakers->peers[i]);
     }
     display_status->is_disabled =
@@ -583,7 +583,7 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
         const struct monotime previous_missed_at = peer->heartbeat_missed_at;
         const enum breaker_host_reachability previous_reachability = peer->host_reachability;
 
-        if (strcmp(display_status->node, state->name) != 0 ||
+        if (strcmp(display_status->node_name, state->name) != 0 ||
             settings->self_index == SETTINGS_NO_NODE)
             continue;
         peer->host_reachability = state->silent && !state->leaving ? BREAKER_HOST_SILENT
@@ -601,7 +601,7 @@ void breakers_handle_kernel_status(struct core *core, const struct kernel_breake
 {
     struct breaker_view *display_status = &core->world.breakers;
 
-    display_status->is_known = true;
+    display_status->has_kernel_status = true;
     display_status->is_supported = status->supported;
     display_status->error = status->error;
     for (size_t i = 0; i < status->peer_count; i++)
@@ -612,7 +612,7 @@ void breakers_handle_kernel_status(struct core *core, const struct kernel_breake
                 continue;
             peer->kernel_status = status->peers[i];
             peer->has_kernel_status = true;
-            peer->has_connected |=
+            peer->has_seen_connection |=
                 peer->kernel_status.sockets > 0 || peer->kernel_status.has_forwarded_traffic;
         }
 }
@@ -625,7 +625,7 @@ void breakers_handle_connection_change(struct core *core, enum world_process_kin
     if (!breakers)
         return;
     if (kind == WORLD_PROCESS_NET) {
-        core->world.breakers.is_known &= connected;
+        core->world.breakers.has_kernel_status &= connected;
         breakers->has_unsent_goal = true;
         schedule_evaluation(breakers, now);
     }

@@ -277,10 +277,10 @@ static void start_collection_if_due(struct core *core, struct world_registry *re
     const bool is_due = job.settings.interval_ns > 0 && gc->next_run_wall_ns != 0 &&
                         world->wall_ns >= gc->next_run_wall_ns && !gc->is_running &&
                         registry->tracked_router &&
-                        registry->tracked_router->leader->status.state == VRRP_ACTIVE;
+                        registry->tracked_router->group_leader->status.state == VRRP_ACTIVE;
     struct err err = {"this node is paused"};
 
-    if (!is_due || (!operator_is_paused(&world->operator, world->wall_ns) &&
+    if (!is_due || (!operator_is_paused(&world->overrides, world->wall_ns) &&
                     gc_coordinator_start_collection(core, registry, job, now, &err) == 0)) {
         gc->next_run_wall_ns = next_collection_time_ns(&job.settings, world->wall_ns);
         gc->postponed_reason[0] = '\0';

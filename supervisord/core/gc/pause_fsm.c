@@ -9,7 +9,7 @@
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 #define POLL_INTERVAL_NS (10 * NS_PER_MS)
 /*
@@ -65,10 +65,12 @@ static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monot
     fsm->state_since = now;
     memcpy(gc_pause->registry_name, fsm->pause_request.registry, sizeof(gc_pause->registry_name));
     if (state == GC_PAUSE_FSM_REGISTRY_STOPPING || state == GC_PAUSE_FSM_REGISTRY_PAUSED)
-        gc_pause->effects =
-            fsm->pause_request.readonly ? WORLD_GC_READONLY : WORLD_GC_SYNS_HELD | WORLD_GC_STOPPED;
+        gc_pause->effect_mask = fsm->pause_request.readonly
+                                    ? WORLD_GC_PAUSE_READONLY
+                                    : WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY;
     else
-        gc_pause->effects = state == GC_PAUSE_FSM_REGISTRY_RUNNING ? 0 : WORLD_GC_SYNS_HELD;
+        gc_pause->effect_mask =
+            state == GC_PAUSE_FSM_REGISTRY_RUNNING ? 0 : WORLD_GC_PAUSE_DELAYS_SYNS;
     fsm->core->is_dirty = true;
 }
 
@@ -119,7 +121,7 @@ static bool is_registry_unable_to_write(const struct gc_pause_fsm *fsm,
 {
     const struct registry_status *status = &registry->status;
 
-    return registry->is_reported && status->draining_pid == 0 &&
+    return registry->has_launcher_status && status->draining_pid == 0 &&
            ((status->state == REGISTRY_STOPPED && status->pid == 0) ||
             (fsm->pause_request.readonly && status->readonly));
 }
@@ -192,8 +194,8 @@ static bool has_registry_resumed(const struct gc_pause_fsm *fsm,
         return true;
     if (fsm->core->is_dirty)
         return false; /* An evaluation is pending, so `should_run` is out of date. */
-    return !registry->should_run ||
-           (world_ready_is_alive(registry) && world_ready_serves(&fsm->core->world, registry));
+    return !registry->should_run || (world_readiness_is_registry_alive(registry) &&
+                                     world_readiness_has_passed_probe(&fsm->core->world, registry));
 }
 
 void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
@@ -201,7 +203,7 @@ void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
     struct world *world = &fsm->core->world;
     struct world_registry *registry = world_find_registry(world, fsm->pause_request.registry);
 
-    if (is_pause_in_effect(fsm) && monotime_reached(world->gc_pause.until, now))
+    if (is_pause_in_effect(fsm) && monotime_reached(world->gc_pause.expires_at, now))
         handle_pause_deadline(fsm, now);
     else if (fsm->state == GC_PAUSE_FSM_HOLDING_SYNS)
         step_syn_hold_state(fsm, now);
@@ -215,7 +217,7 @@ void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
     if (fsm->state != GC_PAUSE_FSM_REGISTRY_RUNNING)
         (void)loop_timer_set(fsm->core->loop, &fsm->timer,
                              fsm->state == GC_PAUSE_FSM_REGISTRY_PAUSED && !fsm->client.on_reply
-                                 ? world->gc_pause.until
+                                 ? world->gc_pause.expires_at
                                  : monotime_add(now, POLL_INTERVAL_NS));
 }
 
@@ -244,7 +246,7 @@ static int handle_pause_request(struct gc_pause_fsm *fsm, const struct gc_reques
     fsm->syn_hold_confirmed_at = (struct monotime){0};
     fsm->launcher_query_serial = 0;
     fsm->exit_count_before_pause = count_registry_exits(&registry->status);
-    world->gc_pause.until = monotime_add(now, request->duration_ns);
+    world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
     enter_state(fsm, request->readonly ? GC_PAUSE_FSM_REGISTRY_STOPPING : GC_PAUSE_FSM_HOLDING_SYNS,
                 now);
     return 0;
@@ -259,7 +261,7 @@ static int handle_extend_request(struct gc_pause_fsm *fsm, const struct gc_reque
         fsm->client.on_reply || request->pause_id != fsm->pause_request.pause_id ||
         !is_registry_unable_to_write(fsm, world_find_registry(world, request->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
-    world->gc_pause.until = monotime_add(now, request->duration_ns);
+    world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
     gc_marker_update(&fsm->marker_file, request, now);
     return 0;
 }
@@ -325,7 +327,7 @@ struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct
     if (fsm->marker_file.request_on_disk.pause_id != 0) {
         fsm->pause_request = fsm->marker_file.request_on_disk;
         fsm->is_restored_from_marker = true;
-        core->world.gc_pause.until = monotime_add(now, fsm->pause_request.duration_ns);
+        core->world.gc_pause.expires_at = monotime_add(now, fsm->pause_request.duration_ns);
         enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
         gc_pause_fsm_step(fsm, now);
     }

@@ -43,13 +43,13 @@ static int check_cluster_is_stable(const struct world *world, struct err *err)
     if (world->lacks_cluster_key)
         return err_set(err, ENOKEY, "there is no cluster key, so other nodes cannot be closed");
     for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        if (!world->processes[kind].connected)
+        if (!world->processes[kind].is_connected)
             return err_set(err, EAGAIN, "%s is away",
                            world_process_name((enum world_process_kind)kind));
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->is_local && !node->settings.is_witness && !node->reachable)
+        if (!node->is_local && !node->settings.is_witness && !node->is_reachable)
             return err_set(err, EAGAIN, "node %s is not heard, and its registry might write",
                            node->settings.name);
     }
@@ -80,10 +80,10 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
             return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
                            probe->text);
     }
-    if (world->breakers.is_storage_unsettled || world->breakers.open_count > 0)
+    if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)
         return err_set(err, EAGAIN, "a node of the storage is silent; see show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
-        if (world->breakers.peers[i].is_refusing)
+        if (world->breakers.peers[i].is_refusing_connections)
             return err_set(err, EAGAIN, "the storage is degraded: %s is away",
                            world->breakers.peers[i].label);
     return 0;
@@ -149,7 +149,8 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
 
     if (r < 0)
         return r;
-    if (!registry || !registry->is_reported || !core->may_send_goals || world->waiting_for_address)
+    if (!registry || !registry->has_launcher_status || !core->may_send_goals ||
+        world->is_waiting_for_node_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
     gc_precondition_fill_request(world, registry, &local_request);
     if (strcmp(local_request.cluster_digest, request->cluster_digest) != 0)

@@ -10,8 +10,8 @@
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/candidate.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/leader.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/sync_group.h"
 
 _Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "each node has its bit");
 
@@ -25,10 +25,10 @@ static bool are_local_registries_stopped(const struct world *world,
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
 
-        if (world_leader_has_registry(router, registry) && !registry->should_run &&
-            registry->is_reported && registry->status.pid != 0)
+        if (world_sync_group_has_registry(router, registry) && !registry->should_run &&
+            registry->has_launcher_status && registry->status.pid != 0)
             return false;
-        if (world_leader_has_registry(router, registry) && registry->should_run &&
+        if (world_sync_group_has_registry(router, registry) && registry->should_run &&
             registry->settings.mode == RUN_MODE_ACTIVE_STANDBY)
             return false;
     }
@@ -43,12 +43,12 @@ static bool are_local_registries_ready(const struct world *world, const struct w
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
-        const struct probe_state *ready_probe = world_ready_probe(world, registry);
+        const struct probe_state *ready_probe = world_readiness_find_probe(world, registry);
         const bool is_serving = ready_probe ? ready_probe->health == PROBE_UP
                                             : registry->status.state == REGISTRY_RUNNING;
 
-        if (world_leader_has_registry(router, registry) &&
-            !operator_has_stopped_registry(&world->operator, registry->settings.params.name) &&
+        if (world_sync_group_has_registry(router, registry) &&
+            !operator_has_stopped_registry(&world->overrides, registry->settings.params.name) &&
             (registry->status.pid == 0 || !is_serving))
             return false;
     }
@@ -67,7 +67,7 @@ static struct handover_peer collect_peer_inputs(const struct world *world,
         .priority = *router_family_node_priority(&router->settings, &node->settings),
         .can_take_over = !blocked_reason,
         .is_available = !world_candidate_blocked_reason(world, router, node, true, now),
-        .is_ready = world_candidate_is_ready(world, router, node),
+        .is_ready = world_candidate_has_ready_registries(world, router, node),
         .blocked_reason = blocked_reason,
     };
 }
@@ -96,7 +96,7 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
 int core_handover_choose_successor(const struct core *core, const struct world_router *router,
                                    int target, struct monotime now)
 {
-    const struct handover_inputs inputs = collect_handover_inputs(core, router->leader, now);
+    const struct handover_inputs inputs = collect_handover_inputs(core, router->group_leader, now);
 
     return handover_choose_successor(&inputs, target);
 }
@@ -110,7 +110,7 @@ static void start_handover(struct core *core, struct world_router *router, int n
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
-        if (!world_leader_has_registry(router, registry))
+        if (!world_sync_group_has_registry(router, registry))
             continue;
         if (registry->settings.start_timeout_ns + PREPARE_TIMEOUT_MARGIN_NS > prepare_timeout_ns)
             prepare_timeout_ns = registry->settings.start_timeout_ns + PREPARE_TIMEOUT_MARGIN_NS;
@@ -139,7 +139,7 @@ int core_handover_begin(struct core *core, struct world_router *router,
                         const struct core_handover_request *request, struct monotime now,
                         struct err *err)
 {
-    struct world_router *leader = router->leader;
+    struct world_router *leader = router->group_leader;
     const char *name = leader->settings.params.name;
 
     if (leader->status.state != VRRP_ACTIVE)
@@ -162,7 +162,7 @@ static void log_phase_change(struct core *core, struct world_router *router,
     const struct handover *handover = &router->handover;
     const bool has_failed = handover->phase == HANDOVER_FAILED;
     const struct journal_entry entry = {
-        WORLD_EVENT_DECISION, has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        WORLD_EVENT_ROLE_DECISION, has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, handover_phase_name(previous_phase),
         handover_phase_name(handover->phase)};
     const int node = handover_destination_node(handover);
@@ -192,7 +192,7 @@ static void log_new_successor(struct core *core, struct world_router *router,
                               int previous_successor, struct monotime now)
 {
     const struct world *world = &core->world;
-    const struct journal_entry entry = {WORLD_EVENT_DECISION, LOG_LEVEL_WARNING,
+    const struct journal_entry entry = {WORLD_EVENT_ROLE_DECISION, LOG_LEVEL_WARNING,
                                         router->settings.params.name, "", ""};
 
     journal_add(&core->world, now, &entry, "hand-over to %s, for %s did not get ready",
@@ -252,7 +252,7 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
 {
     struct handover *handover = &router->handover;
     const bool is_out_of_service =
-        core->world.operator.mode != OPERATOR_MODE_READY && !core->world.operator_forced;
+        core->world.overrides.mode != OPERATOR_MODE_READY && !core->world.is_override_forced;
     const bool may_retry =
         handover->phase != HANDOVER_FAILED || monotime_reached(handover_retry_time(handover), now);
 
@@ -278,10 +278,10 @@ static enum role_handover_part find_role_in_remote_handover(const struct world *
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_router *peer_router =
-            &node->status.routers[world_leader_router_id(router)];
+            &node->status.routers[world_sync_group_router_id(router)];
 
         if (node->is_local || peer_router->handover_target_hash == 0 ||
-            !world_node_is_fresh(node, now))
+            !world_node_has_recent_status(node, now))
             continue;
         *ret_is_forced = peer_router->flags & PEER_STATUS_HANDOVER_FORCED;
         /*

@@ -4,12 +4,12 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 static bool router_group_has_registry(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world_leader_has_registry(router, world->registries[i]))
+        if (world_sync_group_has_registry(router, world->registries[i]))
             return true;
     return false;
 }
@@ -17,7 +17,7 @@ static bool router_group_has_registry(const struct world *world, const struct wo
 static bool is_cluster_node_address(const struct world *world, const struct address *source)
 {
     for (size_t i = 0; i < world->node_count; i++)
-        if (world_node_sends_from(world->nodes[i], source))
+        if (world_node_has_source_address(world->nodes[i], source))
             return true;
     return false;
 }
@@ -32,7 +32,7 @@ static bool is_non_cluster_router_active(const struct world *world,
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.active;
 
-        if (world->routers[i]->leader == router && source->family != 0 &&
+        if (world->routers[i]->group_leader == router && source->family != 0 &&
             !is_cluster_node_address(world, source))
             return true;
     }
@@ -42,14 +42,14 @@ static bool is_non_cluster_router_active(const struct world *world,
 bool core_preempt_uses_vrrp_election(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
-    const struct world_router *leader = router->leader;
+    const struct world_router *leader = router->group_leader;
 
     /*
      * An ineligible node must preempt by VRRP election, because it never receives a handover, even
      * with the higher priority.
      */
     return core->heartbeat_key_count == 0 || !router_group_has_registry(world, leader) ||
-           !router->eligible || is_non_cluster_router_active(world, leader);
+           !router->is_eligible || is_non_cluster_router_active(world, leader);
 }
 
 /*
@@ -66,8 +66,8 @@ static bool may_start_preemption_handover(const struct core *core,
         monotime_add(handover->phase_started_at, world->settings->policy.failure_lifetime_ns);
 
     return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
-           world->operator.mode ==
-           OPERATOR_MODE_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
+           world->overrides.mode == OPERATOR_MODE_READY &&
+           !operator_is_paused(&world->overrides, world->wall_ns) &&
            monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED ||
             handover->phase_started_at.ns < router->status.since_ns ||
@@ -98,7 +98,7 @@ static void start_handover(struct core *core, struct world_router *router, int n
                            struct monotime now)
 {
     const struct core_handover_request request = {.target_node = node};
-    const struct journal_entry entry = {WORLD_EVENT_DECISION, LOG_LEVEL_INFO,
+    const struct journal_entry entry = {WORLD_EVENT_ROLE_DECISION, LOG_LEVEL_INFO,
                                         router->settings.params.name, "", ""};
     struct err err;
 
@@ -109,9 +109,9 @@ static void start_handover(struct core *core, struct world_router *router, int n
 
 void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now)
 {
-    struct monotime *preferred_since = &router->preferred_node_since;
+    struct monotime *preferred_since = &router->preferred_node_ready_since;
     int64_t delay_ns;
-    const bool may_preempt = world_leader_preempts(&core->world, router, &delay_ns) &&
+    const bool may_preempt = world_sync_group_may_preempt(&core->world, router, &delay_ns) &&
                              may_start_preemption_handover(core, router, now);
     const int node = may_preempt ? find_higher_priority_node(core, router, now) : -1;
 

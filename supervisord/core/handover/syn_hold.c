@@ -6,7 +6,7 @@
 
 #include "base/net/url.h"
 #include "supervisord/core/lb/ports.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 /*
  * The SYN hold request is repeated this often, so that regha-net's replies show promptly when
@@ -34,7 +34,8 @@ static bool registry_tracks_router(const struct world_registry *registry,
 static uint16_t find_syn_hold_port(const struct world *world, const struct world_registry *registry,
                                    const struct world_router *router)
 {
-    return lb_ports_survive_address_move(world, registry, router->leader->handover.successor_node)
+    return lb_ports_survive_address_move(world, registry,
+                                         router->group_leader->handover.successor_node)
                ? 0
                : parse_listen_port(&registry->settings);
 }
@@ -44,7 +45,7 @@ bool syn_hold_is_needed(const struct core *core, const struct world_router *rout
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world_leader_has_registry(router, world->registries[i]) &&
+        if (world_sync_group_has_registry(router, world->registries[i]) &&
             find_syn_hold_port(world, world->registries[i], router) != 0)
             return true;
     return false;
@@ -56,7 +57,7 @@ bool syn_hold_is_needed(const struct core *core, const struct world_router *rout
  */
 static bool is_syn_hold_desired(const struct world_router *router)
 {
-    const struct handover *handover = &router->leader->handover;
+    const struct handover *handover = &router->group_leader->handover;
 
     return handover->syn_hold_ns > 0 &&
            (handover->phase == HANDOVER_QUIESCING || handover->phase == HANDOVER_RELEASING);
@@ -94,7 +95,7 @@ static void add_gc_paused_endpoints(const struct world *world, struct kernel_hol
 void syn_hold_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
-    if (world->gc_pause.effects & WORLD_GC_SYNS_HELD)
+    if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
         add_gc_paused_endpoints(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t i = 0; i < world->registry_count && is_syn_hold_desired(world->routers[router]);
@@ -133,7 +134,7 @@ static struct monotime compute_next_send_time(const struct core *core)
             return syn_hold->sent_at;
     /* Fast replies are not needed for a registry that is stopped for garbage collection. */
     const bool needs_frequent_status =
-        is_request_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
+        is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);
     return monotime_add(syn_hold->sent_at, needs_frequent_status ? SYN_HOLD_RESEND_INTERVAL_NS
                                                                  : KERNEL_HOLD_LIFETIME_NS / 4);
 }
@@ -190,7 +191,7 @@ static bool do_all_registries_stop_gracefully(const struct core *core,
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
 
-        if (world_leader_has_registry(router, world->registries[i]) &&
+        if (world_sync_group_has_registry(router, world->registries[i]) &&
             (registry->mode != RUN_MODE_ACTIVE_STANDBY || !registry->has_drain_timeout))
             return false;
     }

@@ -7,8 +7,8 @@
 
 #include "base/log.h"
 #include "supervisord/settings/model/probe_retarget.h"
-#include "supervisord/world/leader.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/sync_group.h"
 
 static void handle_probe_result(void *owner, const struct probe_state *state, bool health_changed,
                                 struct monotime now)
@@ -47,10 +47,11 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
 
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
-        const struct probe_state *ready_probe = world_ready_probe(world, world->registries[i]);
+        const struct probe_state *ready_probe =
+            world_readiness_find_probe(world, world->registries[i]);
         const struct vrrp_params *tracked_router = find_tracked_router(world, registry);
 
-        if (world_leader_has_registry(router, world->registries[i]) && tracked_router &&
+        if (world_sync_group_has_registry(router, world->registries[i]) && tracked_router &&
             ready_probe && count < ROLE_REGISTRIES_MAX &&
             probe_retarget_to_address(&ready_probe->params,
                                       vrrp_params_client_address(tracked_router), &params[count]))
@@ -66,11 +67,11 @@ static int create_vip_probes(struct core *core, struct world_router *router, str
     if (!params)
         return err_set(err, ENOMEM, "no memory");
     const size_t count = build_vip_probe_params(&core->world, router, params);
-    int r = count == 0
-                ? 0
-                : probe_set_new(core->loop, handle_probe_result, core, &router->test_reads, err);
+    int r = count == 0 ? 0
+                       : probe_set_new(core->loop, handle_probe_result, core,
+                                       &router->handover_probes, err);
     if (r == 0 && count > 0)
-        r = probe_set_apply_params(router->test_reads, params, count, err);
+        r = probe_set_apply_params(router->handover_probes, params, count, err);
     free(params);
     return r;
 }
@@ -89,9 +90,9 @@ void vip_probe_start(struct core *core, struct world_router *router)
 
 void vip_probe_stop(struct world_router *router)
 {
-    if (router->test_reads)
-        probe_set_free(router->test_reads);
-    router->test_reads = NULL;
+    if (router->handover_probes)
+        probe_set_free(router->handover_probes);
+    router->handover_probes = NULL;
 }
 
 enum handover_vip_probe_result vip_probe_get_result(const struct world_router *router,
@@ -100,10 +101,10 @@ enum handover_vip_probe_result vip_probe_get_result(const struct world_router *r
     bool is_pending = false;
 
     *ret_text = "";
-    if (!router->test_reads)
+    if (!router->handover_probes)
         return HANDOVER_VIP_PROBE_NONE;
-    for (size_t i = 0; i < probe_set_count(router->test_reads); i++) {
-        const struct probe_state *state = probe_set_get_state(router->test_reads, i);
+    for (size_t i = 0; i < probe_set_count(router->handover_probes); i++) {
+        const struct probe_state *state = probe_set_get_state(router->handover_probes, i);
 
         *ret_text = state->text;
         is_pending |= state->attempts == 0;

@@ -8,8 +8,8 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/policy/role_storage.h"
 #include "supervisord/settings/model/router_family.h"
-#include "supervisord/world/leader.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/sync_group.h"
 
 /* A storage node that stops responding may stall reads for 18 to 38 s; the rest is a margin. */
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
@@ -42,14 +42,14 @@ static void add_peer_probe_results(struct role_cluster_probe_state *shared_probe
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *peer_probe = NULL;
 
-        if (!node->is_local && world_node_is_fresh(node, now))
+        if (!node->is_local && world_node_has_recent_status(node, now))
             peer_probe = peer_status_probe(&node->status, probe);
         if (!peer_probe || !peer_status_is_probe_healthy(peer_probe))
             continue;
         const struct monotime peer_success_started =
-            monotime_add(node->status_at, -peer_probe->success_age_ns);
+            monotime_add(node->status_received_at, -peer_probe->success_age_ns);
         const struct monotime peer_success_since =
-            node->peer_success_since[peer_probe - node->status.probes];
+            node->probe_ok_on_peer_since[peer_probe - node->status.probes];
 
         shared_probe->is_up_on_other_node = true;
         if (peer_success_since.ns != 0 &&
@@ -89,12 +89,13 @@ static struct role_cluster_probe_state collect_shared_probe_inputs(const struct 
 static bool is_registry_healthy(const struct world *world, const struct world_registry *registry,
                                 struct monotime now)
 {
-    const struct probe_state *ready_probe = world_ready_probe(world, registry);
+    const struct probe_state *ready_probe = world_readiness_find_probe(world, registry);
     const struct monotime started = {registry->status.started_ns};
     const bool is_up = !ready_probe ||
                        (ready_probe->health == PROBE_UP && ready_probe->failure_started_at.ns == 0);
 
-    return is_up && world_ready_is_alive(registry) && world_ready_serves(world, registry) &&
+    return is_up && world_readiness_is_registry_alive(registry) &&
+           world_readiness_has_passed_probe(world, registry) &&
            monotime_since(started, now) >= MIN_HEALTHY_DURATION_NS &&
            (!ready_probe ||
             monotime_since(ready_probe->health_changed_at, now) >= MIN_HEALTHY_DURATION_NS);
@@ -106,7 +107,7 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
  */
 static int64_t effective_start_timeout_ns(const struct world_registry *registry)
 {
-    const uint8_t config_test_state = registry->bundle.trial.state;
+    const uint8_t config_test_state = registry->bundle.verification.state;
     const bool is_testing_new_config = config_test_state == BUNDLE_CONSENSUS_TRIAL_NEW ||
                                        config_test_state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
 
@@ -122,21 +123,21 @@ static void gather_registries(const struct core *core, const struct world_router
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
-        if (!world_leader_has_registry(router, registry) ||
+        if (!world_sync_group_has_registry(router, registry) ||
             inputs->registry_count == ROLE_REGISTRIES_MAX)
             continue;
         gathered_inputs->registries[inputs->registry_count] = registry;
         inputs->registries[inputs->registry_count++] = (struct role_registry){
             .recovery = &registry->recovery,
-            .is_state_known =
-                registry->is_reported && core->world.processes[WORLD_PROCESS_LAUNCHER].connected,
-            .is_down_without_launcher = world_ready_is_lost(&core->world, registry, now),
+            .is_state_known = registry->has_launcher_status &&
+                              core->world.processes[WORLD_PROCESS_LAUNCHER].is_connected,
+            .is_down_without_launcher = world_readiness_is_unstartable(&core->world, registry, now),
             .is_config_unreadable =
-                registry->bundle.generation == 0 && world_has_bad_config(registry),
+                registry->bundle.generation == 0 && world_has_bad_registry_config(registry),
             .state = registry->status.state,
             .started_at = {registry->status.started_ns},
             .start_timeout_ns = effective_start_timeout_ns(registry),
-            .is_stopped_by_operator = operator_has_stopped_registry(&core->world.operator,
+            .is_stopped_by_operator = operator_has_stopped_registry(&core->world.overrides,
                                                                     registry->settings.params.name),
             .is_healthy = is_registry_healthy(&core->world, registry, now),
             .is_pull_through_cache = registry->settings.is_pull_through_cache,
@@ -308,7 +309,7 @@ static void gather_peer_status(const struct core *core,
                                const struct world_node *node, struct monotime now,
                                struct role_peer *peer)
 {
-    const int64_t status_age_ns = monotime_since(node->status_at, now);
+    const int64_t status_age_ns = monotime_since(node->status_received_at, now);
 
     for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
         const struct world_registry *registry = gathered_inputs->registries[i];
@@ -332,14 +333,15 @@ static void gather_peer_status(const struct core *core,
  */
 static bool is_any_storage_node_unresponsive(const struct world *world, struct monotime now)
 {
-    bool is_any_unresponsive = world->breakers.is_storage_unsettled;
+    bool is_any_unresponsive = world->breakers.has_recent_peer_failure;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        is_any_unresponsive |= !node->is_local && !node->settings.is_witness && !node->reachable &&
-                               !node->is_shutting_down && node->last_seen.ns != 0 &&
-                               monotime_since(node->last_seen, now) < STORAGE_STALL_WINDOW_NS;
+        is_any_unresponsive |= !node->is_local && !node->settings.is_witness &&
+                               !node->is_reachable && !node->is_shutting_down &&
+                               node->last_seen_at.ns != 0 &&
+                               monotime_since(node->last_seen_at, now) < STORAGE_STALL_WINDOW_NS;
     }
     return is_any_unresponsive;
 }
@@ -351,7 +353,7 @@ static bool is_node_active(const struct world_router *router, const struct world
 
     return world_node_active_since(node, &router->settings.params).ns != 0 ||
            (status->state != VRRP_ACTIVE && status->active.family != 0 &&
-            world_node_sends_from(node, &status->active));
+            world_node_has_source_address(node, &status->active));
 }
 
 static void gather_peers(const struct core *core, const struct world_router *router,
@@ -361,23 +363,23 @@ static void gather_peers(const struct core *core, const struct world_router *rou
     struct role_inputs *inputs = &gathered_inputs->inputs;
     size_t unresponsive_count = 0;
 
-    inputs->is_storage_unstable = world->breakers.is_storage_unsettled;
+    inputs->is_storage_unstable = world->breakers.has_recent_peer_failure;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
         if (node->is_local)
             continue;
         gathered_inputs->other_node_count++;
-        gathered_inputs->reachable_node_count += node->reachable;
+        gathered_inputs->reachable_node_count += node->is_reachable;
         const bool is_unresponsive =
-            !node->reachable && !node->is_shutting_down && node->last_seen.ns != 0;
+            !node->is_reachable && !node->is_shutting_down && node->last_seen_at.ns != 0;
         unresponsive_count += is_unresponsive;
         if (node->settings.is_witness || inputs->peer_count == ROLE_PEERS_MAX)
             continue;
         struct role_peer *peer = &inputs->peers[inputs->peer_count++];
         const bool is_active = is_node_active(router, node);
         *peer = (struct role_peer){
-            .is_reachable = world_node_is_fresh(node, now),
+            .is_reachable = world_node_has_recent_status(node, now),
             .is_active = is_active,
             .is_out_of_service = node->status.mode != OPERATOR_MODE_READY && !is_active,
         };
@@ -425,11 +427,11 @@ static void gather_router_group_inputs(const struct core *core, const struct wor
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->router_count; i++) {
-        if (world->routers[i]->leader != router)
+        if (world->routers[i]->group_leader != router)
             continue;
         gather_required_probes(core, world->routers[i], gathered_inputs, now);
         gathered_inputs->inputs.vrid_in_use |= import_other_daemon_uses_vrid(
-            &world->other_daemon, &world->routers[i]->settings.params);
+            &world->other_vrrp_daemon, &world->routers[i]->settings.params);
     }
 }
 
@@ -437,7 +439,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                           struct monotime now, struct gathered_inputs *ret_gathered)
 {
     const struct settings *settings = core->world.settings;
-    const struct operator_overrides *overrides = &core->world.operator;
+    const struct operator_overrides *overrides = &core->world.overrides;
     const struct probe_state *gateway_probe =
         probe_set_find(core->world.probes, GATEWAY_PROBE_NAME);
 
@@ -454,7 +456,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .receives_adverts = router->status.active.family != 0,
                 .gateway_health = gateway_probe ? gateway_probe->health : PROBE_UNKNOWN,
                 .mode = (enum role_operator_mode)overrides->mode,
-                .is_mode_forced = core->world.operator_forced,
+                .is_mode_forced = core->world.is_override_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
                 .probing_since = core->probes_started_at,
                 .policy = convert_policy_settings(&settings->policy),

@@ -2,7 +2,7 @@
 #include "supervisord/core/inputs/storage_watch.h"
 
 #include "supervisord/policy/role_storage.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
 
 #define FAILED_BUCKET_PROBE_INTERVAL_NS (2 * NS_PER_S)
 
@@ -47,7 +47,8 @@ void storage_watch_run_probes_now(struct core *core, struct monotime now)
 void storage_watch_handle_registry_ready(struct core *core, const struct world_registry *registry,
                                          struct monotime now)
 {
-    const struct probe_state *bucket_probe = world_ready_bucket_probe(&core->world, registry);
+    const struct probe_state *bucket_probe =
+        world_readiness_find_bucket_probe(&core->world, registry);
 
     if (bucket_probe)
         probe_set_run_now(core->world.probes, bucket_probe->params.name, now);
@@ -104,14 +105,14 @@ bool storage_watch_peer_needs_fresh_result(const struct world *world,
     for (size_t i = 0; i < world->node_count && state->health == PROBE_UP; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *peer_probe =
-            node->is_local || !world_node_is_fresh(node, now)
+            node->is_local || !world_node_has_recent_status(node, now)
                 ? NULL
                 : peer_status_probe(&node->status, state->params.name);
 
         if (!peer_probe || peer_probe->failure_age_ns < 0)
             continue;
         const struct monotime success_needed_after = monotime_add(
-            node->status_at, ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_age_ns);
+            node->status_received_at, ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_age_ns);
         should_run_probe |= monotime_since(success_needed_after, now) > 0 &&
                             state->success_started_at.ns <= success_needed_after.ns;
     }

@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/leader.h"
-#include "supervisord/world/ready.h"
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/sync_group.h"
 #include "supervisord/world/world.h"
 
 /* Evaluating the nodes of a load-balanced port with policy/share. */
@@ -39,24 +39,26 @@
  * Whether this node can serve the load-balanced port. A probe that an operator has disabled is
  * ignored.
  */
-static bool can_accept_connections(const struct world *world, const struct world_share *lb_port)
+static bool can_accept_connections(const struct world *world, const struct world_lb_port *lb_port)
 {
     const struct world_registry *registry = lb_port->registry;
     const struct probe_state *probe = registry
-                                          ? world_ready_probe(world, registry)
+                                          ? world_readiness_find_probe(world, registry)
                                           : probe_set_find(world->probes, lb_port->settings.probe);
 
     if (!registry)
         return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
-    return registry->should_run && world_ready_is_alive(registry) &&
-           world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
+    return registry->should_run && world_readiness_is_registry_alive(registry) &&
+           world_readiness_has_passed_probe(world, registry) &&
+           !(probe && probe->health == PROBE_DOWN);
 }
 
 /*
  * Whether the local registry's read-only mode matches that of the Active node. As without load
  * balancing, the virtual address must accept pushes if and only if the Active node does.
  */
-static bool has_same_readonly_mode_as_active(const struct world_share *lb_port, struct monotime now)
+static bool has_same_readonly_mode_as_active(const struct world_lb_port *lb_port,
+                                             struct monotime now)
 {
     for (size_t i = 0; i < lb_port->node_count && lb_port->router->status.state != VRRP_ACTIVE;
          i++) {
@@ -64,8 +66,8 @@ static bool has_same_readonly_mode_as_active(const struct world_share *lb_port, 
         const struct peer_status_registry *report =
             peer_status_registry(&node->status, lb_port->settings.registry);
 
-        if (report && !node->is_local && world_node_is_fresh(node, now) &&
-            world_node_sends_from(node, &lb_port->router->status.active))
+        if (report && !node->is_local && world_node_has_recent_status(node, now) &&
+            world_node_has_source_address(node, &lb_port->router->status.active))
             return lb_port->registry->status.readonly ==
                    ((report->flags & PEER_STATUS_REGISTRY_READONLY) != 0);
     }
@@ -79,12 +81,12 @@ static bool has_same_readonly_mode_as_active(const struct world_share *lb_port, 
  * - its registry does not run the current configuration yet, because clients must see only one
  *   configuration.
  */
-static bool should_be_fallback_only(const struct world_share *lb_port, struct monotime now)
+static bool should_be_fallback_only(const struct world_lb_port *lb_port, struct monotime now)
 {
     const struct world_registry *registry = lb_port->registry;
 
     return registry &&
-           ((lb_port->router->verdict.may_become_active && !lb_port->router->eligible) ||
+           ((lb_port->router->role_verdict.may_become_active && !lb_port->router->is_eligible) ||
             !has_same_readonly_mode_as_active(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
              strcmp(registry->bundle.digest, registry->status.digest) != 0));
@@ -101,7 +103,7 @@ static uint32_t hash_virtual_addresses(const struct vrrp_params *params)
 }
 
 static struct peer_status_lb_port build_local_port_report(const struct world *world,
-                                                          const struct world_share *lb_port,
+                                                          const struct world_lb_port *lb_port,
                                                           struct monotime now)
 {
     const struct world_process *net_process = &world->processes[WORLD_PROCESS_NET];
@@ -110,15 +112,16 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
         .id = lb_port->id,
         .is_serving =
             lb_port->status.state == KERNEL_SHARE_INSTALLED && lb_port->router->link.up &&
-            (net_process->connected ||
-             monotime_since(net_process->changed_at, now) < NET_PROCESS_RESTART_MAX_NS) &&
-            world->operator.mode == OPERATOR_MODE_READY && can_accept_connections(world, lb_port) &&
+            (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
+                                              NET_PROCESS_RESTART_MAX_NS) &&
+            world->overrides.mode == OPERATOR_MODE_READY &&
+            can_accept_connections(world, lb_port) &&
             monotime_reached(lb_port->syn_backoff.ends_at, now),
         .address = lb_port->status.state <= KERNEL_SHARE_INSTALLED ? lb_port->status.address
                                                                    : (struct address){0},
         .is_fallback_only = should_be_fallback_only(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
-        .orphan_reset_count = lb_port->orphans_reset,
+        .orphan_reset_count = lb_port->orphan_reset_count,
         .connections = lb_port->status.counters.connections,
         .sent_bytes = lb_port->status.counters.sent_bytes,
         .received_bytes = lb_port->status.counters.received_bytes,
@@ -131,35 +134,37 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
  * Adds `count` reset connections to the statistics of the node that most recently left the
  * forwarding ring.
  */
-static void count_reset_connections(struct world_share *lb_port, uint32_t count,
+static void count_reset_connections(struct world_lb_port *lb_port, uint32_t count,
                                     struct monotime now)
 {
-    struct world_share_node *last_failed_node = &lb_port->nodes[0];
+    struct world_lb_node *last_failed_node = &lb_port->nodes[0];
 
     for (size_t i = 1; i < lb_port->node_count; i++)
-        if (lb_port->nodes[i].lost_at.ns > last_failed_node->lost_at.ns)
+        if (lb_port->nodes[i].left_ring_at.ns > last_failed_node->left_ring_at.ns)
             last_failed_node = &lb_port->nodes[i];
-    if (last_failed_node->lost_at.ns != 0 &&
-        monotime_since(last_failed_node->lost_at, now) < RESETS_AFTER_FAILURE_WINDOW_NS)
+    if (last_failed_node->left_ring_at.ns != 0 &&
+        monotime_since(last_failed_node->left_ring_at, now) < RESETS_AFTER_FAILURE_WINDOW_NS)
         last_failed_node->lost_connections += count;
 }
 
-static void apply_node_port_report(struct world_share *lb_port, struct world_share_node *node,
+static void apply_node_port_report(struct world_lb_port *lb_port, struct world_lb_node *node,
                                    const struct peer_status_lb_port *report, struct monotime now)
 {
     if (report && report->address.family == lb_port->settings.family) {
-        if (report->orphan_reset_count > node->report.orphan_reset_count && node->report_at.ns != 0)
+        if (report->orphan_reset_count > node->report.orphan_reset_count &&
+            node->report_received_at.ns != 0)
             count_reset_connections(
                 lb_port, report->orphan_reset_count - node->report.orphan_reset_count, now);
         node->report = *report;
-        node->report_at = now;
+        node->report_received_at = now;
         return;
     }
     node->report.is_serving = false;
-    if (!node->node->is_local && monotime_since(node->report_at, now) < PEER_REPORT_EXPIRY_NS)
+    if (!node->node->is_local &&
+        monotime_since(node->report_received_at, now) < PEER_REPORT_EXPIRY_NS)
         return;
     node->report.address = (struct address){0};
-    node->ring_path = VRRP_RING_UNTESTED;
+    node->path_state = VRRP_RING_UNTESTED;
 }
 
 /*
@@ -169,12 +174,13 @@ static void apply_node_port_report(struct world_share *lb_port, struct world_sha
 static bool has_reghad_been_down_long(const struct world *world, const struct world_node *node,
                                       struct monotime now)
 {
-    return !node->is_local && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
-           monotime_since(node->status_at, now) >
+    return !node->is_local && !world_node_has_recent_status(node, now) &&
+           node->status_received_at.ns != 0 &&
+           monotime_since(node->status_received_at, now) >
                PEER_REPORT_EXPIRY_NS + world->settings->policy.lb_drain_timeout_ns;
 }
 
-static bool has_regular_serving_node(const struct world_share *lb_port)
+static bool has_regular_serving_node(const struct world_lb_port *lb_port)
 {
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (lb_port->nodes[i].state == LB_NODE_TAKING_CONNECTIONS &&
@@ -184,8 +190,8 @@ static bool has_regular_serving_node(const struct world_share *lb_port)
 }
 
 static enum lb_node_state evaluate_node_lb_state(const struct world *world,
-                                                 const struct world_share *lb_port,
-                                                 const struct world_share_node *node,
+                                                 const struct world_lb_port *lb_port,
+                                                 const struct world_lb_node *node,
                                                  struct monotime now)
 {
     const bool is_self = node->node->is_local;
@@ -196,16 +202,17 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
             (node->report.is_fallback_only && has_regular_serving_node(lb_port)) ||
             node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
         .has_just_reconnected =
-            !is_self && node->lost_at.ns != 0 &&
+            !is_self && node->left_ring_at.ns != 0 &&
             (!lb_is_forwarding_target(node->state) ||
              monotime_since(node->rejoined_at, now) < REJOIN_PATH_TEST_DURATION_NS),
-        .is_reachable = node->node->reachable,
-        .is_heartbeat_late =
-            !is_self && (node->node->is_overdue || !world_node_is_fresh(node->node, now)),
+        .is_reachable = node->node->is_reachable,
+        .is_heartbeat_late = !is_self && (node->node->is_heartbeat_overdue ||
+                                          !world_node_has_recent_status(node->node, now)),
         .is_supervisor_down = has_reghad_been_down_long(world, node->node, now),
-        .is_local_daemon_starting = lb_port->started_at.ns == 0 ||
-                                    monotime_since(lb_port->started_at, now) < PEER_REPORT_WAIT_NS,
-        .forwarding_path_state = is_self ? VRRP_RING_REACHABLE : node->ring_path,
+        .is_local_daemon_starting =
+            lb_port->startup_completed_at.ns == 0 ||
+            monotime_since(lb_port->startup_completed_at, now) < PEER_REPORT_WAIT_NS,
+        .forwarding_path_state = is_self ? VRRP_RING_REACHABLE : node->path_state,
     };
 
     return lb_evaluate_node(&inputs);
@@ -215,21 +222,21 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
  * Sets a node's load-balancing state. Only joining and leaving the forwarding ring are logged,
  * because other changes occur with every late heartbeat.
  */
-static void set_node_lb_state(struct world *world, const struct world_share *lb_port,
-                              struct world_share_node *node, enum lb_node_state state,
+static void set_node_lb_state(struct world *world, const struct world_lb_port *lb_port,
+                              struct world_lb_node *node, enum lb_node_state state,
                               struct monotime now)
 {
     const bool is_participating = lb_is_forwarding_target(state),
                was_participating = lb_is_forwarding_target(node->state);
     const struct journal_entry entry = {
-        WORLD_EVENT_SHARE,
+        WORLD_EVENT_LB_PORT,
         is_participating || node->node->is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
         node->node->settings.name, lb_node_state_name(node->state), lb_node_state_name(state)};
 
     if (state == node->state)
         return;
     node->state = state;
-    node->since = now;
+    node->state_entered_at = now;
     if (is_participating != was_participating)
         journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", lb_port->settings.port,
                     lb_port->settings.router, lb_port->settings.family == AF_INET6 ? 6 : 4,
@@ -239,7 +246,7 @@ static void set_node_lb_state(struct world *world, const struct world_share *lb_
         node->rejoined_at = now;
     if (is_participating || !was_participating)
         return;
-    node->lost_at = now;
+    node->left_ring_at = now;
     node->lost_connections = 0;
 }
 
@@ -247,26 +254,26 @@ static void set_node_lb_state(struct world *world, const struct world_share *lb_
  * Whether the startup wait for the other nodes' reports is over. A running node is detected within
  * three heartbeat intervals.
  */
-static bool is_startup_wait_over(const struct world *world, const struct world_share *lb_port,
+static bool is_startup_wait_over(const struct world *world, const struct world_lb_port *lb_port,
                                  struct monotime now)
 {
     const int64_t age_ns = monotime_since(lb_port->created_at, now);
     const bool heartbeat_wait_elapsed =
-        world->processes[WORLD_PROCESS_VRRP].connected &&
+        world->processes[WORLD_PROCESS_VRRP].is_connected &&
         age_ns >= 3 * world->settings->cluster.heartbeat_interval_ns;
 
     for (size_t i = 0; i < lb_port->node_count && age_ns < STARTING_PEER_REPORT_WAIT_NS; i++) {
         const struct world_node *node = lb_port->nodes[i].node;
 
-        if (lb_port->nodes[i].report_at.ns == 0 && !node->settings.is_witness &&
-            (age_ns < PEER_REPORT_WAIT_NS ? node->reachable || !heartbeat_wait_elapsed
-                                          : node->reachable && node->status.lb_ports_not_ready))
+        if (lb_port->nodes[i].report_received_at.ns == 0 && !node->settings.is_witness &&
+            (age_ns < PEER_REPORT_WAIT_NS ? node->is_reachable || !heartbeat_wait_elapsed
+                                          : node->is_reachable && node->status.lb_ports_not_ready))
             return false;
     }
     return true;
 }
 
-static void count_failovers(struct world_share *lb_port)
+static void count_failovers(struct world_lb_port *lb_port)
 {
     const struct vrrp_status *status = &lb_port->router->status;
     const struct address *active_address =
@@ -276,7 +283,7 @@ static void count_failovers(struct world_share *lb_port)
     if (active_address->family == 0 || address_is_same(active_address, &lb_port->active_address))
         return;
     for (size_t i = 0; i < lb_port->node_count; i++)
-        is_any_heartbeat_overdue |= lb_port->nodes[i].node->is_overdue;
+        is_any_heartbeat_overdue |= lb_port->nodes[i].node->is_heartbeat_overdue;
     if (is_any_heartbeat_overdue && lb_port->active_address.family != 0)
         lb_port->failover_count++;
     lb_port->active_address = *active_address;
@@ -285,13 +292,13 @@ static void count_failovers(struct world_share *lb_port)
 /*
  * Updates a load-balanced port: this node's own report, the state of each node, and `started_at`.
  */
-static void evaluate_lb_port_nodes(struct world *world, struct world_share *lb_port,
+static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb_port,
                                    struct monotime now)
 {
     const struct peer_status_lb_port local_report = build_local_port_report(world, lb_port, now);
 
     for (size_t i = 0; i < lb_port->node_count; i++) {
-        struct world_share_node *node = &lb_port->nodes[i];
+        struct world_lb_node *node = &lb_port->nodes[i];
 
         apply_node_port_report(lb_port, node,
                                node->node->is_local
@@ -308,8 +315,8 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_share *lb_p
             set_node_lb_state(world, lb_port, &lb_port->nodes[i],
                               evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], now), now);
     count_failovers(lb_port);
-    if (lb_port->started_at.ns == 0 && is_startup_wait_over(world, lb_port, now))
-        lb_port->started_at = now;
+    if (lb_port->startup_completed_at.ns == 0 && is_startup_wait_over(world, lb_port, now))
+        lb_port->startup_completed_at = now;
 }
 
 /* Managing the list of load-balanced ports. */
@@ -336,18 +343,18 @@ static uint32_t compute_lb_port_id(const struct world_router *router,
                                    const struct settings_lb_port *settings)
 {
     return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
-           (uint32_t)world_leader_router_id(router) << 16 | settings->port;
+           (uint32_t)world_sync_group_router_id(router) << 16 | settings->port;
 }
 
-static struct world_share *find_lb_port(struct world *world, uint32_t id)
+static struct world_lb_port *find_lb_port(struct world *world, uint32_t id)
 {
-    for (size_t i = 0; i < world->share_count; i++)
-        if (world->shares[i].id == id)
-            return &world->shares[i];
+    for (size_t i = 0; i < world->lb_count; i++)
+        if (world->lb_ports[i].id == id)
+            return &world->lb_ports[i];
     return NULL;
 }
 
-static struct world_share_node *find_node(struct world_share *lb_port, uint32_t id)
+static struct world_lb_node *find_node(struct world_lb_port *lb_port, uint32_t id)
 {
     for (size_t i = 0; lb_port && i < lb_port->node_count; i++)
         if (lb_port->nodes[i].id == id)
@@ -360,17 +367,17 @@ static struct world_share_node *find_node(struct world_share *lb_port, uint32_t 
  * skips the startup wait, because it has no kernel rules to preserve.
  */
 static void build_lb_port(struct core *core, const struct settings_lb_port *settings,
-                          struct world_share *lb_port, struct monotime now)
+                          struct world_lb_port *lb_port, struct monotime now)
 {
     struct world *world = &core->world;
     struct world_router *router = world_find_router(world, settings->router, settings->family);
-    struct world_share *previous_port =
+    struct world_lb_port *previous_port =
         router ? find_lb_port(world, compute_lb_port_id(router, settings)) : NULL;
 
-    *lb_port = previous_port
-                   ? *previous_port
-                   : (struct world_share){.created_at = now,
-                                          .started_at.ns = core->has_sent_lb_goals ? now.ns : 0};
+    *lb_port = previous_port ? *previous_port
+                             : (struct world_lb_port){.created_at = now,
+                                                      .startup_completed_at.ns =
+                                                          core->has_sent_lb_goals ? now.ns : 0};
     lb_port->id = router ? compute_lb_port_id(router, settings) : 0;
     lb_port->settings = *settings;
     lb_port->router = router;
@@ -379,10 +386,11 @@ static void build_lb_port(struct core *core, const struct settings_lb_port *sett
     lb_port->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
         const uint32_t id = peer_status_hash_name(world->nodes[i]->settings.name);
-        const struct world_share_node *previous_node = find_node(previous_port, id);
+        const struct world_lb_node *previous_node = find_node(previous_port, id);
 
-        lb_port->nodes[i] =
-            previous_node ? *previous_node : (struct world_share_node){.id = id, .since = now};
+        lb_port->nodes[i] = previous_node
+                                ? *previous_node
+                                : (struct world_lb_node){.id = id, .state_entered_at = now};
         lb_port->nodes[i].node = world->nodes[i];
     }
 }
@@ -398,17 +406,17 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
     const bool is_participant = settings->self_index != SETTINGS_NO_NODE &&
                                 core->heartbeat_key_count > 0 &&
                                 !settings->nodes[settings->self_index].is_witness;
-    struct world_share lb_ports[SETTINGS_LB_PORTS_MAX];
+    struct world_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     size_t count = 0;
 
     for (size_t i = 0; i < settings->lb_port_count && is_participant; i++) {
         build_lb_port(core, &settings->lb_ports[i], &lb_ports[count], now);
         count += lb_ports[count].router != NULL;
     }
-    core->are_lb_goals_current &= count == world->share_count;
+    core->are_lb_goals_current &= count == world->lb_count;
     for (size_t i = 0; i < count; i++)
-        world->shares[i] = lb_ports[i];
-    world->share_count = count;
+        world->lb_ports[i] = lb_ports[i];
+    world->lb_count = count;
 }
 
 /* Reports from regha-net and regha-vrrp. */
@@ -416,7 +424,7 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
 void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_status *status,
                                    struct monotime now)
 {
-    struct world_share *lb_port = find_lb_port(&core->world, status->id);
+    struct world_lb_port *lb_port = find_lb_port(&core->world, status->id);
 
     if (!lb_port)
         return;
@@ -425,7 +433,7 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
             LB_BUSY_BYTES_PER_S)
-        lb_port->leave.last_busy_at = now;
+        lb_port->drain.last_busy_at = now;
     core->is_dirty |= status->state != lb_port->status.state ||
                       !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
@@ -443,18 +451,18 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_
  */
 void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_ring_state *state)
 {
-    struct world_share *lb_port = find_lb_port(&core->world, state->id);
+    struct world_lb_port *lb_port = find_lb_port(&core->world, state->id);
 
     if (!lb_port)
         return;
-    lb_port->orphans_reset = state->terminated_count;
+    lb_port->orphan_reset_count = state->terminated_count;
     for (size_t i = 0; i < state->node_count; i++) {
-        struct world_share_node *node = find_node(lb_port, state->nodes[i].id);
+        struct world_lb_node *node = find_node(lb_port, state->nodes[i].id);
 
         if (!node || state->nodes[i].path == VRRP_RING_UNTESTED)
             continue;
-        core->is_dirty |= node->ring_path != state->nodes[i].path;
-        node->ring_path = state->nodes[i].path;
+        core->is_dirty |= node->path_state != state->nodes[i].path;
+        node->path_state = state->nodes[i].path;
     }
 }
 
@@ -470,27 +478,27 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
 
-    for (size_t i = 0; i < world->share_count; i++) {
-        struct world_share *lb_port = &world->shares[i];
+    for (size_t i = 0; i < world->lb_count; i++) {
+        struct world_lb_port *lb_port = &world->lb_ports[i];
 
-        if (world->operator.mode == OPERATOR_MODE_READY) {
-            lb_port->leave.started_at = (struct monotime){0};
-        } else if (lb_port->leave.started_at.ns == 0) {
-            lb_port->leave.started_at = now;
-            lb_port->is_finishing = true;
+        if (world->overrides.mode == OPERATOR_MODE_READY) {
+            lb_port->drain.started_at = (struct monotime){0};
+        } else if (lb_port->drain.started_at.ns == 0) {
+            lb_port->drain.started_at = now;
+            lb_port->is_finishing_connections = true;
         }
-        lb_port->leave.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
-        lb_port->is_finishing &= lb_port->status.state <= KERNEL_SHARE_INSTALLED &&
-                                 !world->operator_forced &&
-                                 !monotime_reached(lb_drain_deadline(&lb_port->leave), now);
-        if (lb_port->is_finishing)
-            schedule_recheck(core, lb_drain_deadline(&lb_port->leave));
+        lb_port->drain.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
+        lb_port->is_finishing_connections &=
+            lb_port->status.state <= KERNEL_SHARE_INSTALLED && !world->is_override_forced &&
+            !monotime_reached(lb_drain_deadline(&lb_port->drain), now);
+        if (lb_port->is_finishing_connections)
+            schedule_recheck(core, lb_drain_deadline(&lb_port->drain));
     }
 }
 
 /* Sending the desired state of the load-balanced ports. */
 
-static void build_lb_port_goal(const struct world_share *lb_port, struct kernel_share_goal *goal)
+static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kernel_share_goal *goal)
 {
     const struct vrrp_params *params = &lb_port->router->settings.params;
 
@@ -502,12 +510,12 @@ static void build_lb_port_goal(const struct world_share *lb_port, struct kernel_
     for (size_t i = 0; i < params->address_count; i++)
         if (!address_is_link_local(&params->addresses[i]))
             goal->addresses[goal->address_count++] = params->addresses[i];
-    goal->is_provisional = lb_port->started_at.ns == 0;
+    goal->is_provisional = lb_port->startup_completed_at.ns == 0;
     goal->failover_count = lb_port->failover_count;
-    goal->is_draining = lb_port->is_finishing;
+    goal->is_draining = lb_port->is_finishing_connections;
     goal->node_count = (uint8_t)lb_port->node_count;
     for (size_t i = 0; i < lb_port->node_count; i++) {
-        const struct world_share_node *node = &lb_port->nodes[i];
+        const struct world_lb_node *node = &lb_port->nodes[i];
 
         if (node->node->is_local)
             goal->self_index = (uint8_t)i;
@@ -530,12 +538,12 @@ static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
     struct channel_client *client = core->ipc_clients[kind];
     const struct world *world = &core->world;
 
-    if (!world->processes[kind].connected)
+    if (!world->processes[kind].is_connected)
         return;
-    for (size_t i = 0; i < world->share_count || i == 0; i++)
+    for (size_t i = 0; i < world->lb_count || i == 0; i++)
         if (channel_client_send_goal(client, &kernel_message_share_goal,
-                                     world->share_count > 0 ? &world->shares[i].last_goal
-                                                            : &empty_goal) < 0)
+                                     world->lb_count > 0 ? &world->lb_ports[i].last_goal
+                                                         : &empty_goal) < 0)
             return;
     (void)channel_client_commit(client, true);
 }
@@ -552,7 +560,7 @@ static bool are_all_listen_ports_known(const struct core *core, struct monotime 
 
         if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE &&
             !registry->settings.is_config_parsed &&
-            (!world_has_bad_config(registry) ||
+            (!world_has_bad_registry_config(registry) ||
              monotime_since(core->world.started_at, now) <
                  registry->settings.bundle_quorum_wait_ns + BUNDLE_APPLY_DELAY_NS))
             return false;
@@ -564,11 +572,11 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
 {
     struct kernel_share_goal goal;
 
-    for (size_t i = 0; i < core->world.share_count; i++) {
-        struct world_share *lb_port = &core->world.shares[i];
+    for (size_t i = 0; i < core->world.lb_count; i++) {
+        struct world_lb_port *lb_port = &core->world.lb_ports[i];
 
         evaluate_lb_port_nodes(&core->world, lb_port, now);
-        if (lb_port->started_at.ns == 0)
+        if (lb_port->startup_completed_at.ns == 0)
             schedule_recheck(
                 core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
         build_lb_port_goal(lb_port, &goal);
@@ -582,21 +590,22 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
     core->are_lb_goals_current = core->has_sent_lb_goals = true;
 }
 
-const struct world_share *lb_ports_find_draining_port(const struct world *world,
-                                                      const struct world_registry *registry)
+const struct world_lb_port *lb_ports_find_draining_port(const struct world *world,
+                                                        const struct world_registry *registry)
 {
-    for (size_t i = 0; i < world->share_count; i++)
-        if (world->shares[i].is_finishing && (!registry || world->shares[i].registry == registry))
-            return &world->shares[i];
+    for (size_t i = 0; i < world->lb_count; i++)
+        if (world->lb_ports[i].is_finishing_connections &&
+            (!registry || world->lb_ports[i].registry == registry))
+            return &world->lb_ports[i];
     return NULL;
 }
 
 bool lb_ports_have_recent_traffic(const struct world *world, const struct world_registry *registry,
                                   struct monotime now)
 {
-    for (size_t i = 0; i < world->share_count; i++)
-        if (world->shares[i].registry == registry &&
-            monotime_since(world->shares[i].leave.last_busy_at, now) < LB_DRAIN_IDLE_NS)
+    for (size_t i = 0; i < world->lb_count; i++)
+        if (world->lb_ports[i].registry == registry &&
+            monotime_since(world->lb_ports[i].drain.last_busy_at, now) < LB_DRAIN_IDLE_NS)
             return true;
     return false;
 }
@@ -606,8 +615,8 @@ bool lb_ports_survive_address_move(const struct world *world, const struct world
 {
     bool has_lb_port = false;
 
-    for (size_t i = 0; i < world->share_count && node >= 0; i++) {
-        const struct world_share *lb_port = &world->shares[i];
+    for (size_t i = 0; i < world->lb_count && node >= 0; i++) {
+        const struct world_lb_port *lb_port = &world->lb_ports[i];
 
         if (lb_port->registry != registry)
             continue;

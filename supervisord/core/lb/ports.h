@@ -44,8 +44,8 @@ void lb_ports_reconcile(struct core *core, struct monotime now);
  * Returns a load-balanced port on which this draining node is still finishing connections, or NULL.
  * If `registry` is not NULL, only its ports are searched.
  */
-const struct world_share *lb_ports_find_draining_port(const struct world *world,
-                                                      const struct world_registry *registry);
+const struct world_lb_port *lb_ports_find_draining_port(const struct world *world,
+                                                        const struct world_registry *registry);
 
 /*
  * Whether load balancing keeps the registry's connections alive when its virtual address moves to

@@ -27,10 +27,10 @@ int launcher_request_file_reread(struct core *core, struct world_registry *regis
     struct registry_read_config_request goal = {.serial = 0};
 
     /* The launcher may have a higher serial from a previous reghad. */
-    if (registry->read_serial < registry->status.config_read_serial)
-        registry->read_serial = registry->status.config_read_serial;
+    if (registry->config_reread_serial < registry->status.config_read_serial)
+        registry->config_reread_serial = registry->status.config_read_serial;
     memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));
-    *ret_serial = goal.serial = ++registry->read_serial;
+    *ret_serial = goal.serial = ++registry->config_reread_serial;
     return launcher_send_request(core, &registry_message_read_config_layout, &goal) < 0
                ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
                : 0;

@@ -15,7 +15,7 @@
 #define QUERY_TIMEOUT_NS           (12 * NS_PER_S)
 #define ONE_SHOT_PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
-static void set_result(struct maintenance_query *query, enum maint_result_kind kind,
+static void set_result(struct maintenance_query *query, enum minio_maint_result kind,
                        const char *server, const char *text)
 {
     query->result->kind = kind;
@@ -28,18 +28,19 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     struct maintenance_query *query = owner;
 
     (void)health_changed;
-    if (query->result->kind != MAINT_RESULT_PENDING)
+    if (query->result->kind != MINIO_MAINT_PENDING)
         return;
     if (state->outcome == PROBE_OUTCOME_SUCCESS)
-        set_result(query, MAINT_RESULT_ALLOWED, state->params.url, state->text);
+        set_result(query, MINIO_MAINT_ALLOWED, state->params.url, state->text);
     else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
         set_result(query,
-                   state->healing_drives > 0 ? MAINT_RESULT_HEALING : MAINT_RESULT_QUORUM_NEEDED,
+                   state->healing_drives > 0 ? MINIO_MAINT_DRIVES_HEALING
+                                             : MINIO_MAINT_WOULD_LOSE_QUORUM,
                    state->params.url, state->text);
     else if (query->uses_node_address && state->reason == PROBE_REASON_REFUSED)
-        set_result(query, MAINT_RESULT_ABSENT, state->params.url, state->text);
+        set_result(query, MINIO_MAINT_NO_LOCAL_SERVER, state->params.url, state->text);
     else
-        set_result(query, MAINT_RESULT_UNKNOWN, state->params.url, state->text);
+        set_result(query, MINIO_MAINT_INCONCLUSIVE, state->params.url, state->text);
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
@@ -53,7 +54,7 @@ static void handle_cleanup_timer(struct loop_timer *timer, struct monotime now)
 }
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct maint_result *result_out)
+                            struct minio_maint_check *result_out)
 {
     *query = (struct maintenance_query){.loop = loop, .result = result_out};
     loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup_timer, query);
@@ -136,16 +137,16 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
     struct probe_params params;
     struct err err;
 
-    if (query->result->kind == MAINT_RESULT_PENDING)
+    if (query->result->kind == MINIO_MAINT_PENDING)
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
     handle_cleanup_timer(&query->cleanup_timer, now);
     if (!minio_probe) {
-        *query->result = (struct maint_result){.kind = MAINT_RESULT_NO_SERVER};
+        *query->result = (struct minio_maint_check){.kind = MINIO_MAINT_NO_SERVER_CONFIGURED};
         return;
     }
     if (!build_local_minio_probe_params(query, settings, minio_probe, &params)) {
-        set_result(query, MAINT_RESULT_UNKNOWN, minio_probe->url,
+        set_result(query, MINIO_MAINT_INCONCLUSIVE, minio_probe->url,
                    "this node's own address is not known");
         return;
     }
@@ -153,10 +154,10 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
     params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
     params.interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
     params.timeout_ns = QUERY_TIMEOUT_NS;
-    query->result->kind = MAINT_RESULT_PENDING;
+    query->result->kind = MINIO_MAINT_PENDING;
     int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
     if (r == 0)
         r = probe_set_apply_params(query->probes, &params, 1, &err);
     if (r < 0)
-        set_result(query, MAINT_RESULT_UNKNOWN, "it could not be asked", err.text);
+        set_result(query, MINIO_MAINT_INCONCLUSIVE, "it could not be asked", err.text);
 }

@@ -19,11 +19,11 @@ struct maintenance_query {
     bool uses_node_address;
     /* Frees `probes` later, because a probe set cannot be freed in its own callback. */
     struct loop_timer cleanup_timer;
-    struct maint_result *result;
+    struct minio_maint_check *result;
 };
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct maint_result *result);
+                            struct minio_maint_check *result);
 void maintenance_query_fini(struct maintenance_query *query);
 
 /*

@@ -68,8 +68,9 @@ static void set_bucket_probe(enum bucket bucket)
     probe->outcome = PROBE_OUTCOME_FAILURE;
     probe->reason = bucket == BUCKET_TIMEOUT ? PROBE_REASON_TIMEOUT : PROBE_REASON_DENIED;
     probe->failure_started_at = probe->started_at;
-    fixture.world.operator.disabled_probes[0] =(struct operator_probe_override){"bucket", 1, 1000};
-    fixture.world.operator.disabled_probe_count = bucket == BUCKET_PROBE_DISABLED;
+    fixture.world.overrides.disabled_probes[0] =
+        (struct operator_probe_override){"bucket", 1, 1000};
+    fixture.world.overrides.disabled_probe_count = bucket == BUCKET_PROBE_DISABLED;
 }
 
 static void test_bucket_probe_is_trial_inputs(void **state)

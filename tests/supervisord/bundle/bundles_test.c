@@ -186,8 +186,8 @@ static void simulate_first_registry(struct fixture *fixture, struct monotime now
 
     if (!fixture->has_launcher)
         return;
-    fixture->nodes[0].world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
-    registry->is_reported = registry->should_run = true;
+    fixture->nodes[0].world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
+    registry->has_launcher_status = registry->should_run = true;
     status->state = is_broken ? REGISTRY_BACKOFF : REGISTRY_RUNNING;
     status->cause = REGISTRY_EXIT_ON_ITS_OWN;
     status->pid = is_broken ? 0 : 7;
@@ -299,7 +299,7 @@ static bool generation_is_current_everywhere(struct fixture *fixture)
     for (int i = 0; i < NODES; i++) {
         const struct agreement *agreement = agreement_of(fixture, i);
 
-        if (agreement && (!bundle_status(fixture, i)->is_confirmed ||
+        if (agreement && (!bundle_status(fixture, i)->is_confirmed_by_majority ||
                           bundle_status(fixture, i)->lacks_vote_record ||
                           stored_report(fixture, i)->lacks_vote_record ||
                           stored_report(fixture, i)->current.generation != fixture->generation ||
@@ -335,9 +335,10 @@ static void identical_files_are_published_automatically(void **state)
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    assert_string_equal(bundle_status(fixture, 2)->digest, bundle_status(fixture, 2)->files_digest);
+    assert_string_equal(bundle_status(fixture, 2)->digest,
+                        bundle_status(fixture, 2)->local_files_digest);
     assert_int_equal(bundle_status(fixture, 1)->history_count, 2);
-    assert_int_equal(bundle_status(fixture, 1)->offer_counts[BUNDLE_CONSENSUS_VOTE_YES], 2);
+    assert_int_equal(bundle_status(fixture, 1)->offer_result_counts[BUNDLE_CONSENSUS_VOTE_YES], 2);
 }
 
 static bool one_second_elapsed(struct fixture *fixture)
@@ -412,7 +413,7 @@ static void publish_previous(struct fixture *fixture, uint64_t previous, uint64_
 
 static bool reports_expected_issue(struct fixture *fixture)
 {
-    return strstr(bundle_status(fixture, 0)->issue, fixture->expected_issue) != NULL;
+    return strstr(bundle_status(fixture, 0)->replication_issue, fixture->expected_issue) != NULL;
 }
 
 /* Files are copied to the nodes one at a time, and an error in them is copied too. */
@@ -481,7 +482,7 @@ static void active_active_registries_restart_one_by_one(void **state)
     await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_NEW);
     assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
-    assert_non_null(strstr(bundle_status(fixture, 1)->issue, "this node's turn"));
+    assert_non_null(strstr(bundle_status(fixture, 1)->replication_issue, "this node's turn"));
     /* The first node gets time to prove that its registry serves. */
     evaluate_node(fixture, 1, monotime_add(monotime_now(), TIMEOUT_NS));
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
@@ -492,7 +493,7 @@ static void active_active_registries_restart_one_by_one(void **state)
 /* Pauses or resumes n1, the node responsible for automatic publishing. */
 static void set_first_node_paused(struct fixture *fixture, bool is_paused)
 {
-    fixture->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_PAUSE_FOREVER : 0;
+    fixture->nodes[0].world.overrides.paused_until_wall_ns = is_paused ? OPERATOR_PAUSE_FOREVER : 0;
 }
 
 static void pause_blocks_automatic_publish_and_restart(void **state)
@@ -508,19 +509,21 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
         capture(fixture, i, "version: 0.2");
     await(fixture, "a second to pass", one_second_elapsed);
     await_generation(fixture, 1);
-    assert_non_null(strstr(bundle_status(fixture, 0)->issue, "published after the pause"));
+    assert_non_null(
+        strstr(bundle_status(fixture, 0)->replication_issue, "published after the pause"));
     /* An operator can still publish manually. */
     assert_int_equal(publish(fixture, 1, 0, &err), 0);
     /* A second request for the same files joins the running attempt. */
     assert_int_equal(publish(fixture, 1, 0, &err), 0);
-    assert_int_equal(bundle_status(fixture, 1)->attempt.number, 1);
+    assert_int_equal(bundle_status(fixture, 1)->publish_attempt.number, 1);
     await_generation(fixture, 2);
     assert_int_equal(*serial, 0);
-    assert_non_null(strstr(bundle_status(fixture, 0)->issue, "restarted after the pause"));
+    assert_non_null(
+        strstr(bundle_status(fixture, 0)->replication_issue, "restarted after the pause"));
     set_first_node_paused(fixture, false);
     evaluate_node(fixture, 0, monotime_now());
     assert_int_equal(*serial, 1);
-    assert_string_equal(bundle_status(fixture, 0)->issue, "");
+    assert_string_equal(bundle_status(fixture, 0)->replication_issue, "");
 }
 
 /*
@@ -546,8 +549,8 @@ static void failing_bundle_is_rolled_back(void **state)
     await_generation(fixture, 3);
     await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK);
     for (int i = 0; i < NODES; i++) {
-        assert_int_equal(bundle_status(fixture, i)->trial.other_version.generation, 2);
-        assert_string_equal(bundle_status(fixture, i)->trial.reason,
+        assert_int_equal(bundle_status(fixture, i)->verification.other_version.generation, 2);
+        assert_string_equal(bundle_status(fixture, i)->verification.reason,
                             "/etc/config.yml: exited with status 1");
     }
     for (int pass = 0; pass < 2; pass++) /* The faulty files are copied again. */
@@ -576,7 +579,8 @@ static void new_bundle_stays_if_previous_also_fails(void **state)
     fixture->has_launcher = true;
     await_generation(fixture, 4);
     await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED);
-    assert_string_equal(bundle_status(fixture, 1)->digest, bundle_status(fixture, 1)->files_digest);
+    assert_string_equal(bundle_status(fixture, 1)->digest,
+                        bundle_status(fixture, 1)->local_files_digest);
     memset(fixture->broken_digests, 0, sizeof(fixture->broken_digests));
     await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ACCEPTED);
 }
@@ -636,7 +640,7 @@ static void corrupt_offer_is_rejected(void **state)
     const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
-    assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_OFFERED], 2);
+    assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_DAMAGE_IN_OFFER], 2);
     await_generation(fixture, 1);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.last_vote.generation, 1);
 }
@@ -661,9 +665,9 @@ static void commit_with_other_node_list_is_rejected(void **state)
 
 static bool third_node_list_differs(struct fixture *fixture)
 {
-    return bundle_status(fixture, 0)->mismatched_nodes == 1 &&
-           bundle_status(fixture, 1)->mismatched_nodes == 1 &&
-           bundle_status(fixture, 2)->mismatched_nodes == 2 &&
+    return bundle_status(fixture, 0)->node_list_mismatch_count == 1 &&
+           bundle_status(fixture, 1)->node_list_mismatch_count == 1 &&
+           bundle_status(fixture, 2)->node_list_mismatch_count == 2 &&
            bundle_status(fixture, 2)->reachable_count == 1;
 }
 
@@ -677,7 +681,8 @@ static void node_with_other_node_list_is_not_counted(void **state)
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "other");
     bundles_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await(fixture, "n3 to be a stranger", third_node_list_differs);
-    assert_non_null(strstr(bundle_status(fixture, 0)->issue, "n3 has another list of nodes"));
+    assert_non_null(
+        strstr(bundle_status(fixture, 0)->replication_issue, "n3 has another list of nodes"));
     capture(fixture, 2, "version: 3");
     assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
     capture(fixture, 0, "version: 1");
@@ -685,7 +690,7 @@ static void node_with_other_node_list_is_not_counted(void **state)
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
     bundles_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await_generation(fixture, 2);
-    assert_int_equal(bundle_status(fixture, 0)->mismatched_nodes, 0);
+    assert_int_equal(bundle_status(fixture, 0)->node_list_mismatch_count, 0);
 }
 
 static bool second_node_is_unreachable(struct fixture *fixture)
@@ -714,7 +719,8 @@ static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
         capture(fixture, 0, "version: 1");
         assert_int_equal(publish(fixture, 0, 0, &err), -EPERM);
         assert_non_null(strstr(err.text, "n3 has no record of its votes"));
-        assert_non_null(strstr(bundle_status(fixture, 0)->issue, "see bundle forget, there"));
+        assert_non_null(
+            strstr(bundle_status(fixture, 0)->replication_issue, "see bundle forget, there"));
         capture(fixture, 2, "version: 1");
         assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
     }
@@ -757,7 +763,7 @@ static void corrupt_stored_bundle_is_refetched(void **state)
     stop_node(fixture, 2);
     assert_int_equal(truncate(path, 10), 0);
     start_node(fixture, 2);
-    assert_int_equal(bundle_status(fixture, 2)->damaged_counts[WORLD_BUNDLE_STORED], 1);
+    assert_int_equal(bundle_status(fixture, 2)->damaged_counts[WORLD_BUNDLE_DAMAGE_ON_DISK], 1);
     await_generation(fixture, 1);
     assert_int_equal(bundle_status(fixture, 2)->history_count, 1);
 }

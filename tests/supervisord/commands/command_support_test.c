@@ -17,8 +17,8 @@
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/world/event.h"
-#include "supervisord/world/leader.h"
 #include "supervisord/world/redact.h"
+#include "supervisord/world/sync_group.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define SECRET "hunter2" /* Part of every secret. */
@@ -87,7 +87,7 @@ static void support_dump_contains_no_secret(void **unused)
 
     (void)unused;
     setenv("AWS_SECRET_ACCESS_KEY", SECRET, 1);
-    world_leader_assign(&core.world);
+    world_sync_group_assign_leaders(&core.world);
     char *text = dump_support(&core);
     const char *found = strstr(text, SECRET);
     if (found)

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "supervisord/commands/command.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 #include "tests/supervisord/core_fixture.h"
 
 static struct world_fixture *const fixture = &core_fixture.world;
@@ -83,10 +83,10 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n3", WORLD_RESULT_PRECONDITION_UNMET,
            "n3 cannot take virtual router "
            "registry over: it is not heard");
-    n1->status_at.ns = 1;
+    n1->status_received_at.ns = 1;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "its last news are too old");
-    n1->status_at = fixture->now;
+    n1->status_received_at = fixture->now;
     n1->status.mode = OPERATOR_MODE_MAINTENANCE;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is in maintenance");
     expect("failover registry to n1 --force x", WORLD_RESULT_PRECONDITION_UNMET,
@@ -117,7 +117,7 @@ static void rejects_ineligible_successor(void **unused)
     fixture->routers[0].settings.params.priority = 200;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "preempt is set");
     fixture->routers[0].settings.params.preempt = false;
-    world->operator.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
+    world->overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "paused");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
@@ -244,7 +244,7 @@ static void switchover_moves_whole_group(void **unused)
     (void)unused;
     reset_fixture();
     snprintf(other->settings.params.group, sizeof(other->settings.params.group), "edge");
-    world_leader_assign(world);
+    world_sync_group_assign_leaders(world);
     other->status.state = VRRP_ACTIVE;
     expect("switchover storage --dry-run", WORLD_RESULT_DONE,
            "virtual router storage, with its group edge, would go to n1");
@@ -258,7 +258,7 @@ static void switchover_moves_whole_group(void **unused)
     assert_int_equal(other->handover.phase, HANDOVER_NONE);
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->routers[0].handover.phase_started_at = fixture->now;
-    fixture->peers[0].role = VRRP_ACTIVE;
+    fixture->peers[0].vrrp_state = VRRP_ACTIVE;
     /* The successor's registries never report ready. */
     fixture->now = monotime_add(fixture->now, 6 * NS_PER_S);
     expect(NULL, WORLD_RESULT_FAILED, "virtual router storage left this node");

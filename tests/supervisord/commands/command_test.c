@@ -249,10 +249,11 @@ static void test_registry_command_checks_preconditions(void **state)
     expect("registry registry freeze", WORLD_RESULT_USAGE_ERROR,
            "\"freeze\" is none of start, stop, restart, readonly, readwrite\n");
     registry->should_run = false;
-    snprintf(registry->reason, sizeof(registry->reason), "registry is Backup here");
+    snprintf(registry->decision_reason, sizeof(registry->decision_reason),
+             "registry is Backup here");
     expect("registry registry restart", WORLD_RESULT_PRECONDITION_UNMET,
            "registry registry is not to run on this node: registry is Backup here\n");
-    world->processes[WORLD_PROCESS_LAUNCHER].connected = false;
+    world->processes[WORLD_PROCESS_LAUNCHER].is_connected = false;
     expect("registry registry restart", WORLD_RESULT_PRECONDITION_UNMET,
            "regha-launcher is away; see journalctl -u regha-launcher\n");
     assert_int_equal(registry->restart_serial, 0);
@@ -304,7 +305,7 @@ static void test_nagios_status_reflects_health(void **state)
     world_fixture_init_healthy(fixture);
     *world = fixture->world;
     expect("nagios", 0, "REGHA OK - mixed|active=1;;;0;2\n");
-    world->processes[WORLD_PROCESS_VRRP].connected = false;
+    world->processes[WORLD_PROCESS_VRRP].is_connected = false;
     expect("nagios", 2,
            "REGHA CRITICAL - mixed: regha-vrrp is away for 15 m 0 s: this node can neither "
            "take nor keep a virtual address|active=1;;;0;2\n");
@@ -329,7 +330,7 @@ static void test_clears_counters_and_failures(void **state)
     expect_event("", "failures cleared");
     expect("clear failures registri", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\", the nearest name is registry\n");
-    world->operator.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
+    world->overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     expect("clear failures registry", WORLD_RESULT_DONE,
            "what failed here is forgotten; this node is judged anew after the pause\n");
     expect_event("registry", "failures cleared");
@@ -357,8 +358,8 @@ static void test_bundle_commands_reread_files_first(void **state)
     assert_int_equal(core_fixture.published, 0);
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 1);
-    fixture->registries[0].bundle.attempt.is_running = false;
-    fixture->registries[0].bundle.attempt.succeeded = true;
+    fixture->registries[0].bundle.publish_attempt.is_running = false;
+    fixture->registries[0].bundle.publish_attempt.succeeded = true;
     expect(NULL, WORLD_RESULT_DONE, "generation 7 is current\n");
     status->config_read_serial = 9;
     expect("bundle publish", COMMAND_PENDING, "");
@@ -391,7 +392,7 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
 
 static void test_bundle_rollback_and_forget(void **state)
 {
-    struct world_bundle_attempt *attempt = &fixture->registries[0].bundle.attempt;
+    struct world_bundle_publish_attempt *attempt = &fixture->registries[0].bundle.publish_attempt;
 
     (void)state;
     expect("bundle rollback registry last", WORLD_RESULT_USAGE_ERROR,
@@ -421,7 +422,7 @@ static void test_commands_are_counted_by_result(void **state)
     expect("reload", WORLD_RESULT_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
     assert_int_equal(world->command_results[reload_index][WORLD_RESULT_FAILED], 1);
-    world->operator_unsaved = true;
+    world->has_unsaved_overrides = true;
     expect("ready", COMMAND_PENDING, "");
     assert_int_equal(world->command_counts[0], 1); /* A command is counted when it finishes. */
     expect("what", WORLD_RESULT_USAGE_ERROR, "unknown command \"what\"; try: help\n");
@@ -437,7 +438,7 @@ static void simulate_drained(void)
         fixture->routers[i].status.state = VRRP_BACKUP;
     for (size_t i = 0; i < world->registry_count; i++)
         fixture->registries[i].status.pid = 0;
-    world->operator_unsaved = false;
+    world->has_unsaved_overrides = false;
 }
 
 static void test_drain_waits_for_handover_and_exit(void **state)
@@ -447,10 +448,10 @@ static void test_drain_waits_for_handover_and_exit(void **state)
            "\"--hard\" is no option; usage: drain [NODE] [--force] [--once]\n");
     expect("drain", WORLD_RESULT_PRECONDITION_UNMET,
            "no other node could take virtual router registry over; see show nodes, or --force\n");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_DRAINED);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARING;
     expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(call.pending.description, "registry prepares");
@@ -468,7 +469,7 @@ static void test_failed_drain_restores_previous_mode(void **state)
 {
     (void)state;
     expect("drain --force", COMMAND_PENDING, ""); /* A forced drain checks no preconditions. */
-    assert_true(world->operator_forced);
+    assert_true(world->is_override_forced);
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
@@ -477,19 +478,19 @@ static void test_failed_drain_restores_previous_mode(void **state)
                                                      .failure_reason = "it went away"};
     /* The node was force-drained before, so it returns to that mode. */
     expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: drained\n");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_DRAINED);
-    world->operator.mode = OPERATOR_MODE_READY;
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
+    world->overrides.mode = OPERATOR_MODE_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
     expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: ready\n");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
-    world->operator.mode = OPERATOR_MODE_MAINTENANCE;
+    world->overrides.mode = OPERATOR_MODE_MAINTENANCE;
     /* Its handover is still in progress. */
     fixture->routers[0].handover.phase = HANDOVER_QUIESCING;
     expect("drain --once", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_MAINTENANCE);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     expect_output_contains(NULL, "maintenance after 0 s");
@@ -498,45 +499,46 @@ static void test_failed_drain_restores_previous_mode(void **state)
 
 static void test_maint_checks_minio_quorum_first(void **state)
 {
-    struct maint_result *minio_reply = &world->maint_result;
+    struct minio_maint_check *minio_reply = &world->minio_maint_check;
 
     core_fixture_make_peers_eligible();
     (void)state;
     expect("maint", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
-    *minio_reply = (struct maint_result){MAINT_RESULT_QUORUM_NEEDED, "m: 412"};
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
+    *minio_reply = (struct minio_maint_check){MINIO_MAINT_WOULD_LOSE_QUORUM, "m: 412"};
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
-    *minio_reply = (struct maint_result){MAINT_RESULT_UNKNOWN, "m: timeout"};
+    *minio_reply = (struct minio_maint_check){MINIO_MAINT_INCONCLUSIVE, "m: timeout"};
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
     call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("maint", COMMAND_PENDING, "");
-    *minio_reply = (struct maint_result){MAINT_RESULT_ALLOWED, "m: 200"};
+    *minio_reply = (struct minio_maint_check){MINIO_MAINT_ALLOWED, "m: 200"};
     expect(NULL, COMMAND_PENDING, "");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_MAINTENANCE);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
-    *minio_reply = (struct maint_result){MAINT_RESULT_NONE, ""};
+    *minio_reply = (struct minio_maint_check){MINIO_MAINT_NOT_CHECKED, ""};
     expect("maint --force", COMMAND_PENDING, ""); /* With --force MinIO is not queried. */
-    assert_int_equal(minio_reply->kind, MAINT_RESULT_NONE);
+    assert_int_equal(minio_reply->kind, MINIO_MAINT_NOT_CHECKED);
 }
 
 /* Maintenance proceeds, but the output must not claim that MinIO agreed. */
 static void test_maint_proceeds_without_minio(void **state)
 {
     static const struct {
-        struct maint_result answer;
+        struct minio_maint_check answer;
         const char *expected_output;
     } rows[] = {
-        {{MAINT_RESULT_NO_SERVER, ""}, "MinIO was not asked: no probe of it is configured\n"},
-        {{MAINT_RESULT_ABSENT, "m: connection refused"},
+        {{MINIO_MAINT_NO_SERVER_CONFIGURED, ""},
+         "MinIO was not asked: no probe of it is configured\n"},
+        {{MINIO_MAINT_NO_LOCAL_SERVER, "m: connection refused"},
          "MinIO was not asked: it is not on this node (m: connection refused)\n"},
     };
 
@@ -544,9 +546,9 @@ static void test_maint_proceeds_without_minio(void **state)
         assert_int_equal(set_up(state), 0);
         core_fixture_make_peers_eligible();
         expect("maint", COMMAND_PENDING, "");
-        world->maint_result = rows[i].answer;
+        world->minio_maint_check = rows[i].answer;
         expect(NULL, COMMAND_PENDING, "");
-        assert_int_equal(world->operator.mode, OPERATOR_MODE_MAINTENANCE);
+        assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
         simulate_drained();
         expect_output_contains(NULL, rows[i].expected_output);
     }
@@ -555,29 +557,29 @@ static void test_maint_proceeds_without_minio(void **state)
 static void test_ready_pause_and_resume_set_overrides(void **state)
 {
     (void)state;
-    world->operator.mode = OPERATOR_MODE_DRAINED;
+    world->overrides.mode = OPERATOR_MODE_DRAINED;
     expect("ready", COMMAND_PENDING, "");
-    world->operator_unsaved = true;
+    world->has_unsaved_overrides = true;
     expect(NULL, COMMAND_PENDING, ""); /* Not saved to disk yet. */
-    world->operator_unsaved = false;
+    world->has_unsaved_overrides = false;
     expect(NULL, WORLD_RESULT_DONE, "this node takes part again\n");
-    assert_int_equal(world->operator.mode, OPERATOR_MODE_READY);
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("pause soon", WORLD_RESULT_USAGE_ERROR,
            "\"soon\" is neither a node nor a span; write a span as in 30m\n");
     expect("pause 30m", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
+    assert_int_equal(world->overrides.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
     expect("pause", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
-    world->operator_unsaved = true;
+    assert_int_equal(world->overrides.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
+    world->has_unsaved_overrides = true;
     call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_FAILED,
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
     expect("pause 30m", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
+    assert_int_equal(world->overrides.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
     expect("resume", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, 0);
+    assert_int_equal(world->overrides.paused_until_wall_ns, 0);
 }
 
 static void test_registry_stop_and_readonly_overrides(void **state)
@@ -585,17 +587,17 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    snprintf(registry->reason, sizeof(registry->reason), "because");
+    snprintf(registry->decision_reason, sizeof(registry->decision_reason), "because");
     expect("registry registry stop", COMMAND_PENDING, "");
-    assert_true(operator_has_stopped_registry(&world->operator, "registry"));
+    assert_true(operator_has_stopped_registry(&world->overrides, "registry"));
     registry->should_run = false;
     expect(NULL, COMMAND_PENDING, "");
     registry->status.pid = 0;
     expect(NULL, WORLD_RESULT_DONE, "registry registry is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_PENDING, "");
-    assert_int_equal(operator_registry_override(&world->operator, "registry")->write_override,
+    assert_int_equal(operator_registry_override(&world->overrides, "registry")->write_override,
                      OPERATOR_WRITE_OVERRIDE_READONLY);
-    registry->should_run = registry->readonly = true;
+    registry->should_run = registry->should_be_readonly = true;
     registry->status.state = REGISTRY_RUNNING;
     expect(NULL, COMMAND_PENDING, ""); /* Running, but not read-only yet. */
     registry->status.readonly = true;
@@ -603,7 +605,7 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     expect(NULL, WORLD_RESULT_DONE,
            "registry registry is running, read-only after 0 s (because)\n");
     expect("registry registry readwrite", COMMAND_PENDING, "");
-    registry->readonly = false;
+    registry->should_be_readonly = false;
     call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 0 s: registry registry is running, not ready; see show history\n");
@@ -615,13 +617,13 @@ static void test_disables_and_enables_probe(void **state)
     expect("disable probe minio-reed", WORLD_RESULT_USAGE_ERROR,
            "there is no probe \"minio-reed\"; see show probes\n");
     expect("disable probe minio-read", COMMAND_PENDING, "");
-    world->operator_unsaved = false;
+    world->has_unsaved_overrides = false;
     expect(NULL, WORLD_RESULT_DONE,
            "probe minio-read is not asked and counts for nothing until it is enabled\n");
     expect_output_contains("show probes minio-read", "disabled");
     expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
     expect("enable probe minio-read", COMMAND_PENDING, "");
-    world->operator_unsaved = false;
+    world->has_unsaved_overrides = false;
     expect(NULL, WORLD_RESULT_DONE,
            "probe minio-read is asked again, and counts as soon as it has told\n");
     expect("disable node n1", WORLD_RESULT_USAGE_ERROR,
@@ -687,7 +689,7 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     status->started_ns = fixture->now.ns;
     expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(fixture->registries[0].settings.readiness_probe, override.name);
-    assert_true(operator_disable_probe(&world->operator, & override));
+    assert_true(operator_disable_probe(&world->overrides, &override));
     status->state = REGISTRY_STARTING;
     expect(NULL, COMMAND_PENDING, "");
     status->state = REGISTRY_RUNNING;

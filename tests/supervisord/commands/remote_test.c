@@ -179,10 +179,10 @@ static void expect(struct fixture *fixture, const char *line, int result, const 
 static void command_runs_on_remote_node(void **unused)
 {
     struct fixture *fixture = fixture_new();
-    const struct operator_overrides *remote_overrides = &fixture->nodes[1].core.world.operator;
+    const struct operator_overrides *remote_overrides = &fixture->nodes[1].core.world.overrides;
 
     (void)unused;
-    fixture->nodes[1].core.world.operator.mode = OPERATOR_MODE_DRAINED;
+    fixture->nodes[1].core.world.overrides.mode = OPERATOR_MODE_DRAINED;
     expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again\n");
     assert_int_equal(remote_overrides->mode, OPERATOR_MODE_READY);
     assert_int_equal(remote_overrides->mode_set_by_uid, 1000);
@@ -198,7 +198,7 @@ static void waits_for_long_running_remote_command(void **unused)
 
     (void)unused;
     expect(fixture, "drain n2", WORLD_RESULT_DONE, "drained after");
-    assert_int_equal(fixture->nodes[1].core.world.operator.mode, OPERATOR_MODE_DRAINED);
+    assert_int_equal(fixture->nodes[1].core.world.overrides.mode, OPERATOR_MODE_DRAINED);
     fixture_free(fixture);
 }
 

@@ -85,10 +85,10 @@ static void test_node_role_summarizes_router_states(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init(&fixture);
         for (int j = 0; j < 2; j++) {
-            fixture.routers[j].is_reported = rows[i].known[j];
+            fixture.routers[j].has_vrrp_status = rows[i].known[j];
             fixture.routers[j].status.state = (uint8_t)rows[i].states[j];
         }
-        assert_string_equal(world_role_name(&fixture.world), rows[i].want);
+        assert_string_equal(world_overall_state_name(&fixture.world), rows[i].want);
     }
 }
 
@@ -174,18 +174,18 @@ static void test_reports_failed_bundle_trial(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    bundle->trial = (struct bundle_consensus_trial){
+    bundle->verification = (struct bundle_consensus_trial){
         9, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_issue(0, NULL);
     bundle->differs_from_local_files = true;
     expect_issue(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
-    bundle->trial.state = BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
+    bundle->verification.state = BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
     expect_issue(1,
                  "registry registry serves neither with generation 9 of its configuration nor with "
                  "the former one: /etc/config.yml: 503 in 2 ms");
-    bundle->trial.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
+    bundle->verification.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
     expect_issue(0, NULL);
 }
 
@@ -256,13 +256,13 @@ static void test_reports_ineligible_router(void **state)
     (void)state;
     for (int cause = 0; cause < ROLE_CAUSE_COUNT; cause++) {
         world_fixture_init_healthy(&fixture);
-        router->eligible = false;
-        router->cause = (enum role_cause)cause;
+        router->is_eligible = false;
+        router->eligibility_cause = (enum role_cause)cause;
         snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s",
-                 role_cause_text(router->cause));
+                 role_cause_text(router->eligibility_cause));
         expect_issue(1, "virtual router storage may not become Active here");
     }
-    router->cause = ROLE_CAUSE_REGISTRY_FAILED;
+    router->eligibility_cause = ROLE_CAUSE_REGISTRY_FAILED;
     expect_issue(1, "look at: reghactl show registries\n");
 }
 
@@ -338,12 +338,12 @@ static void test_reports_disconnected_launcher(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     launcher = &fixture.world.processes[WORLD_PROCESS_LAUNCHER];
-    launcher->connected = false;
+    launcher->is_connected = false;
     expect_issue(1, "registries run on, but are neither started nor stopped");
     fixture.registries[0].status.state = REGISTRY_STOPPED;
     expect_issue(2, "a registry that is to run here does not, and cannot be started");
     /* The launcher may just be restarting. */
-    launcher->changed_at = monotime_add(fixture.now, -2 * NS_PER_S);
+    launcher->connection_changed_at = monotime_add(fixture.now, -2 * NS_PER_S);
     expect_issue(2, "registries run on, but are neither started nor stopped");
 }
 
@@ -357,7 +357,7 @@ static void test_down_if_no_node_can_read_storage(void **state)
     world_fixture_init_healthy(&fixture);
     read_probe->health = PROBE_DOWN;
     expect_issue(1, "probe minio-read (minio, shared) is down"); /* No peer reports this probe. */
-    other->status_at = fixture.now;
+    other->status_received_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name("minio-read"), PROBE_UP, 0, -1, 0};
@@ -369,15 +369,15 @@ static void test_down_if_no_node_can_read_storage(void **state)
     read_probe->params.scope = PROBE_SCOPE_LOCAL;
     expect_issue(1, "probe minio-read (minio, local) is down");
     read_probe->params.scope = PROBE_SCOPE_SHARED;
-    other->status_at.ns = 1; /* Stale status: the peer's reghad is not running. */
+    other->status_received_at.ns = 1; /* Stale status: the peer's reghad is not running. */
     expect_issue(1, "probe minio-read (minio, shared) is down");
     for (size_t i = 0; i < fixture.world.node_count; i++) /* One peer is still reachable. */
-        fixture.peers[i].reachable = i == 3;
+        fixture.peers[i].is_reachable = i == 3;
     expect_issue(1, "probe minio-read (minio, shared) is down");
     /* A witness has no such probe and never holds the address. */
     fixture.peers[3].settings.is_witness = true;
     expect_issue(2, "no node that is heard can read the storage");
-    fixture.peers[3].reachable = false;
+    fixture.peers[3].is_reachable = false;
     expect_issue(2, "no node that is heard can read the storage");
     fixture.world.node_count = 0; /* There is no other node. */
     expect_issue(2, "no node that is heard can read the storage");
@@ -413,15 +413,16 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
                  "registry-vip");
         for (size_t node = 0; node < 2; node++) {
             struct world_node *peer = &fixture.peers[2 * node];
-            peer->status_at = fixture.now;
+            peer->status_received_at = fixture.now;
             peer->status.probe_count = 1;
             peer->status.probes[0] = (struct peer_status_probe){
                 peer_status_hash_name("registry-vip"), (uint8_t)rows[i].seen[node], 0, 0, 0};
         }
         expect_issue(rows[i].want, rows[i].line);
     }
-    fixture.peers[0].status_at.ns = 1; /* Both peer statuses are stale, so the result is unknown. */
-    fixture.peers[2].status_at.ns = 1;
+    fixture.peers[0].status_received_at.ns =
+        1; /* Both peer statuses are stale, so the result is unknown. */
+    fixture.peers[2].status_received_at.ns = 1;
     expect_issue(0, NULL);
 }
 
@@ -437,7 +438,7 @@ static void test_reports_what_blocks_pulls(void **state)
     memcpy(fixture.registries[0].settings.vip_probe, local_probe->params.name, PROBE_NAME_BYTES);
     expect_issue(1, "pulls from registry registry may fail at its virtual address: the cause");
     local_probe->pull_error = PROBE_PULL_ERROR_NONE;
-    fixture.peers[0].status_at = fixture.now;
+    fixture.peers[0].status_received_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
     fixture.peers[0].status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_UP, 0, -1,
@@ -472,7 +473,7 @@ static void test_explains_why_router_cannot_advertise(void **state)
     router->settings.params.source = fixture.peers[1].settings.address;
     router->status.source.family = 0;
     expect_issue(2, ": eth9 does not have 10.0.0.12, which adverts come from");
-    fixture.peers[0].active_count = 1;
+    fixture.peers[0].active_router_count = 1;
     fixture.peers[0].active_routers[0] =
         (struct world_node_active_router){router->settings.params.vrid, AF_INET, fixture.now};
     expect_issue(1, "virtual router storage takes no part in the election");
@@ -509,31 +510,31 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
 {
     (void)state;
     world_fixture_init_healthy(&fixture);
-    fixture.peers[3].reachable = false;
-    fixture.peers[3].last_seen.ns = 0;
+    fixture.peers[3].is_reachable = false;
+    fixture.peers[3].last_seen_at.ns = 0;
     expect_issue(1, "node n4 (10.0.0.14) is silent since reghad started");
-    fixture.peers[3].reachable = true;
+    fixture.peers[3].is_reachable = true;
     fixture.peers[3].status.settings_hash = 7;
     expect_issue(1, "node n4 runs with another regha.conf than this one");
     fixture.settings.config_text_hash = 7;
     expect_issue(0, NULL);
-    fixture.peers[3].reachable = false;
+    fixture.peers[3].is_reachable = false;
     fixture.world.started_at = fixture.now; /* Too soon after startup to report. */
     expect_issue(0, NULL);
     world_fixture_init_healthy(&fixture);
-    fixture.peers[3].reachable = false;
+    fixture.peers[3].is_reachable = false;
     fixture.peers[3].is_shutting_down = true;
     expect_issue(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
-    fixture.peers[3].last_seen.ns = 0;
-    fixture.peers[3].wrong_key_at = fixture.now;
+    fixture.peers[3].last_seen_at.ns = 0;
+    fixture.peers[3].wrong_cluster_key_at = fixture.now;
     expect_issue(1, "node n4 (10.0.0.14) has another cluster key");
     world_fixture_init_healthy(&fixture);
     for (int i = 0; i < 4; i++) {
-        fixture.peers[i].reachable = false;
-        fixture.peers[i].last_seen.ns = 0;
+        fixture.peers[i].is_reachable = false;
+        fixture.peers[i].last_seen_at.ns = 0;
     }
     expect_issue(0, "no other node has been heard");
-    fixture.peers[0].wrong_key_at = fixture.now; /* It is this node's key that is wrong. */
+    fixture.peers[0].wrong_cluster_key_at = fixture.now; /* It is this node's key that is wrong. */
     expect_issue(1, "node n1 (10.0.0.11) has another cluster key");
 }
 
@@ -545,13 +546,13 @@ static void test_reports_blocked_heartbeats(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     /* n1 is Active, this node is Backup. */
-    assert_true(world_node_sends_from(&fixture.peers[0], &status->active));
-    fixture.peers[0].reachable = false;
+    assert_true(world_node_has_source_address(&fixture.peers[0], &status->active));
+    fixture.peers[0].is_reachable = false;
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone: UDP 9652 does not pass, "
                     "or it has no cluster key");
     status->active.family = 0;
     status->state = VRRP_ACTIVE;
-    fixture.peers[0].last_seen.ns = 0;
+    fixture.peers[0].last_seen_at.ns = 0;
     expect_issue(1, "node n1 (10.0.0.11) is silent since reghad started; look at: the network, "
                     "UDP 9652 at firewalls, and reghad on that node");
 }
@@ -582,7 +583,7 @@ static void test_reports_lost_operator_overrides(void **state)
 {
     (void)state;
     world_fixture_init_healthy(&fixture);
-    fixture.world.operator_state_lost = true;
+    fixture.world.are_saved_overrides_lost = true;
     expect_issue(1, "what operators said of this node before could not be read, so it takes part");
 }
 
@@ -599,7 +600,7 @@ static void test_reports_clock_skew(void **state)
     expect_issue(0, "the clock of node n1 is 31 s ahead of this node's");
     node->clock_ahead_ns = -16 * 60 * NS_PER_S;
     expect_issue(1, "the clock of node n1 is 16 m 0 s behind this node's: S3 refuses");
-    node->reachable = false; /* The peer's clock may have been corrected since. */
+    node->is_reachable = false; /* The peer's clock may have been corrected since. */
     expect_issue(1, "is heard by its adverts alone");
     assert_null(strstr(last_report, "clock"));
 }
@@ -612,19 +613,19 @@ static void test_reports_split_brain(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    other->active_count = 1;
+    other->active_router_count = 1;
     other->active_routers[0] =
         (struct world_node_active_router){51, AF_INET, {fixture.now.ns - 60 * NS_PER_S}};
     expect_issue(2, "virtual router registry is Active here and on node n1 for 1 m 0 s: both hold "
                     "its addresses, for adverts do not pass between them; look at: IP protocol "
                     "112 to 224.0.0.18 on eth0");
-    other->reachable = false; /* The last status of an unreachable node is ignored. */
+    other->is_reachable = false; /* The last status of an unreachable node is ignored. */
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone");
-    other->reachable = true;
-    other->active_routers[0].since.ns =
+    other->is_reachable = true;
+    other->active_routers[0].active_since.ns =
         fixture.now.ns - NS_PER_S; /* A handover may be in progress. */
     expect_issue(0, NULL);
-    other->active_routers[0].since.ns = 1;
+    other->active_routers[0].active_since.ns = 1;
     router->status.since_ns = fixture.now.ns - NS_PER_S;
     expect_issue(0, NULL);
     router->status.since_ns = 1;
@@ -638,11 +639,11 @@ static void test_reports_split_brain(void **state)
  */
 static void test_reports_address_conflict(void **state)
 {
-    struct world_conflict *conflict = &fixture.routers[0].conflicts[0];
+    struct world_address_conflict *conflict = &fixture.routers[0].conflicts[0];
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    conflict->host =
+    conflict->last_report =
         (struct vrrp_address_conflict){.held = true,
                                        .address = fixture.routers[0].kernel_status.addresses[0],
                                        .count = 1,
@@ -653,10 +654,10 @@ static void test_reports_address_conflict(void **state)
     conflict->previously_seen_ns = fixture.now.ns - 16 * NS_PER_S;
     expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
     /* This node did not hold the address when the conflict was seen. */
-    conflict->host.held = false;
+    conflict->last_report.held = false;
     expect_issue(0, NULL);
-    conflict->host.held = true;
-    conflict->host.at_ns -= 20 * NS_PER_S;
+    conflict->last_report.held = true;
+    conflict->last_report.at_ns -= 20 * NS_PER_S;
     conflict->previously_seen_ns -= 20 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
 }

@@ -121,7 +121,7 @@ static void test_active_and_backup_reflect_vrrp_state(void **state)
     fixture.routers[0].status.state = VRRP_BACKUP;
     expect_role("/active", NULL, 503, "not active\n");
     expect_role("/backup", NULL, 200, "backup\n");
-    fixture.routers[0].is_reported = fixture.routers[1].is_reported = false;
+    fixture.routers[0].has_vrrp_status = fixture.routers[1].has_vrrp_status = false;
     expect_role("/active", NULL, 503, "not active\n");
     expect_role("/backup", NULL, 503, "not backup\n");
 }
@@ -133,10 +133,10 @@ static void test_ready_and_health_status_codes(void **state)
     (void)state;
     world_fixture_init(&fixture);
     expect("GET", "/ready", 200, "ready\n");
-    fixture.routers[1].is_reported = false;
+    fixture.routers[1].has_vrrp_status = false;
     expect("GET", "/ready", 503, "not ready\n");
     world_fixture_init(&fixture);
-    fixture.world.processes[WORLD_PROCESS_NET].connected = false;
+    fixture.world.processes[WORLD_PROCESS_NET].is_connected = false;
     expect("GET", "/ready", 503, "not ready\n");
     expect("GET", "/live", 200, "live\n");
     response = request_page("GET", "/health", NULL);
@@ -181,7 +181,8 @@ static void test_escapes_html(void **state)
     snprintf(fixture.nodes[1].name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.settings.cluster.name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.events[0].text, sizeof(fixture.events[0].text), "%s", evil);
-    snprintf(fixture.registries[0].reason, sizeof(fixture.registries[0].reason), "%s", evil);
+    snprintf(fixture.registries[0].decision_reason, sizeof(fixture.registries[0].decision_reason),
+             "%s", evil);
     response = request_page("GET", "/", NULL);
     assert_null(strstr(response.body, "<script"));
     assert_non_null(strstr(response.body, "&lt;script&gt;"));

@@ -96,12 +96,12 @@ static void test_promtool_accepts_output(void **state)
         change;                                                                                    \
     }
 
-DEFINE_CHANGE(mode, fixture.world.operator.mode = OPERATOR_MODE_DRAINED)
-DEFINE_CHANGE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER)
+DEFINE_CHANGE(mode, fixture.world.overrides.mode = OPERATOR_MODE_DRAINED)
+DEFINE_CHANGE(pause, fixture.world.overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER)
 DEFINE_CHANGE(state, ROUTER.status.state = VRRP_BACKUP)
 DEFINE_CHANGE(priority, ROUTER.status.priority = 5)
 DEFINE_CHANGE(left_active, ROUTER.left_active_at.ns = fixture.now.ns - 5 * NS_PER_S)
-DEFINE_CHANGE(eligible, ROUTER.eligible = false)
+DEFINE_CHANGE(eligible, ROUTER.is_eligible = false)
 DEFINE_CHANGE(gap, ROUTER.status.is_missing_adverts = true)
 DEFINE_CHANGE(group, ROUTER.settings.params.group[0] = 'x')
 DEFINE_CHANGE(virtual_mac, fixture.routers[1].kernel_status.device[5] = '3')
@@ -121,26 +121,26 @@ DEFINE_CHANGE(length, ROUTER.counters.discarded[VRRP_DROP_LENGTH]++)
 DEFINE_CHANGE(interval, ROUTER.counters.discarded[VRRP_DROP_INTERVAL]++)
 DEFINE_CHANGE(type, ROUTER.counters.discarded[VRRP_DROP_TYPE]++)
 DEFINE_CHANGE(list, ROUTER.counters.discarded[VRRP_DROP_ADDRESS_COUNT]++)
-DEFINE_CHANGE(stray, fixture.world.strays[0].discarded[VRRP_DROP_CARP]++)
+DEFINE_CHANGE(stray, fixture.world.unmatched_packets[0].discarded[VRRP_DROP_CARP]++)
 DEFINE_CHANGE(transition,
               ROUTER.transition_counts[VRRP_ACTIVE][VRRP_BACKUP][VRRP_REASON_PREEMPTED]++)
 DEFINE_CHANGE(became, ROUTER.transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT]++)
-DEFINE_CHANGE(failover, histogram_add(&ROUTER.failover_times, 200 * NS_PER_MS))
+DEFINE_CHANGE(failover, histogram_add(&ROUTER.failover_durations, 200 * NS_PER_MS))
 DEFINE_CHANGE(present, ROUTER.kernel_status.present[0] = false)
 DEFINE_CHANGE(settled, ROUTER.kernel_status.settled = false)
 DEFINE_CHANGE(announced, ROUTER.kernel_status.announcements++)
 DEFINE_CHANGE(restored, ROUTER.kernel_status.restored_count++)
 DEFINE_CHANGE(strays_removed, ROUTER.kernel_status.removed_strays++)
-DEFINE_CHANGE(conflict, ROUTER.conflicts[0].host = ((struct vrrp_address_conflict){
+DEFINE_CHANGE(conflict, ROUTER.conflicts[0].last_report = ((struct vrrp_address_conflict){
                             .address = ROUTER.kernel_status.addresses[0], .count = 3}))
 DEFINE_CHANGE(unguarded, ROUTER.kernel_status.guarded = false)
 DEFINE_CHANGE(guard_rebuilt, ROUTER.kernel_status.guard_rebuild_count++)
-DEFINE_CHANGE(share_state, fixture.world.shares[0].nodes[0].state = LB_NODE_STANDBY)
-DEFINE_CHANGE(share_connections, fixture.world.shares[0].nodes[1].report.connections++)
-DEFINE_CHANGE(share_sent, fixture.world.shares[0].nodes[1].report.sent_bytes++)
-DEFINE_CHANGE(share_received, fixture.world.shares[0].nodes[1].report.received_bytes++)
-DEFINE_CHANGE(share_ended, fixture.world.shares[0].nodes[1].report.orphan_reset_count++)
-DEFINE_CHANGE(share_lost, fixture.world.shares[0].nodes[2].lost_connections++)
+DEFINE_CHANGE(share_state, fixture.world.lb_ports[0].nodes[0].state = LB_NODE_STANDBY)
+DEFINE_CHANGE(share_connections, fixture.world.lb_ports[0].nodes[1].report.connections++)
+DEFINE_CHANGE(share_sent, fixture.world.lb_ports[0].nodes[1].report.sent_bytes++)
+DEFINE_CHANGE(share_received, fixture.world.lb_ports[0].nodes[1].report.received_bytes++)
+DEFINE_CHANGE(share_ended, fixture.world.lb_ports[0].nodes[1].report.orphan_reset_count++)
+DEFINE_CHANGE(share_lost, fixture.world.lb_ports[0].nodes[2].lost_connections++)
 DEFINE_CHANGE(probe_up, PROBE.health = PROBE_UP)
 DEFINE_CHANGE(probe_unknown, PROBE.health = PROBE_UNKNOWN)
 DEFINE_CHANGE(readable, fixture.probes.states[2].health = PROBE_DOWN)
@@ -157,12 +157,12 @@ DEFINE_CHANGE(clients, world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN))
 DEFINE_CHANGE(exits, REGISTRY.status.exit_counts[REGISTRY_EXIT_PORT_TAKEN]++)
 DEFINE_CHANGE(ready, histogram_add(&REGISTRY.time_to_ready, 50 * NS_PER_MS))
 DEFINE_CHANGE(digest, REGISTRY.status.digest[0] = '0')
-DEFINE_CHANGE(votes, (REGISTRY.bundle.can_agree = true))
+DEFINE_CHANGE(votes, (REGISTRY.bundle.is_consensus_possible = true))
 DEFINE_CHANGE(binary,
               (REGISTRY.bundle.binary_digest[0] = 'e', REGISTRY.bundle.binary_digest[1] = 0))
-DEFINE_CHANGE(binary_differs, REGISTRY.bundle.other_binary_count++)
+DEFINE_CHANGE(binary_differs, REGISTRY.bundle.binary_mismatch_count++)
 DEFINE_CHANGE(returned, REGISTRY.bundle.differs_from_local_files = true;
-              REGISTRY.bundle.trial.state = BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK)
+              REGISTRY.bundle.verification.state = BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK)
 DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                               .stored.bytes = 900,
                                                               .garbage.bytes = 300,
@@ -171,26 +171,27 @@ DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_
                                                    .outcome_counts[GC_PHASE_FAILED] = 1,
                                                    .freed_bytes = 200,
                                                    .last_success_wall_ns = 1000 * NS_PER_S}))
-DEFINE_CHANGE(closed,
-              (fixture.world.gc_pause = (struct world_gc_pause){"registry", WORLD_GC_STOPPED, {0}}))
-DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.mismatched_nodes++)
-DEFINE_CHANGE(offers, REGISTRY.bundle.offer_counts[BUNDLE_CONSENSUS_VOTE_CONFLICT]++)
-DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged_counts[WORLD_BUNDLE_FETCHED]++)
-DEFINE_CHANGE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
+DEFINE_CHANGE(closed, (fixture.world.gc_pause = (struct world_gc_pause){
+                           "registry", WORLD_GC_PAUSE_STOPS_REGISTRY, {0}}))
+DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.node_list_mismatch_count++)
+DEFINE_CHANGE(offers, REGISTRY.bundle.offer_result_counts[BUNDLE_CONSENSUS_VOTE_CONFLICT]++)
+DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_FETCH]++)
+DEFINE_CHANGE(confirmed,
+              (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed_by_majority = true))
 DEFINE_CHANGE(drift, REGISTRY.has_config_drift = true)
 DEFINE_CHANGE(peers, fixture.world.node_count--)
-DEFINE_CHANGE(reachable, fixture.peers[2].reachable = true)
-DEFINE_CHANGE(seen, fixture.peers[2].last_seen = fixture.now)
-DEFINE_CHANGE(rejected, fixture.peers[2].rejected_counts[VRRP_FRAME_AUTHENTICATION]++)
+DEFINE_CHANGE(reachable, fixture.peers[2].is_reachable = true)
+DEFINE_CHANGE(seen, fixture.peers[2].last_seen_at = fixture.now)
+DEFINE_CHANGE(rejected, fixture.peers[2].rejected_heartbeat_counts[VRRP_FRAME_AUTHENTICATION]++)
 DEFINE_CHANGE(reload, fixture.world.reload.last_succeeded = false)
-DEFINE_CHANGE(refused, fixture.world.reload.failures++)
+DEFINE_CHANGE(refused, fixture.world.reload.failure_count++)
 DEFINE_CHANGE(event, (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t"))
 DEFINE_CHANGE(command, fixture.world.command_results[1][WORLD_RESULT_DENIED]++)
 DEFINE_CHANGE(unknown_command,
               fixture.world.command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR]++)
-DEFINE_CHANGE(lost, LAUNCHER.connected = false)
-DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_PROCESS_VRRP].connected = false)
-DEFINE_CHANGE(restarted, LAUNCHER.restarts++)
+DEFINE_CHANGE(lost, LAUNCHER.is_connected = false)
+DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_PROCESS_VRRP].is_connected = false)
+DEFINE_CHANGE(restarted, LAUNCHER.restart_count++)
 DEFINE_CHANGE(cpu, LAUNCHER.state.cpu_ns += 1000)
 DEFINE_CHANGE(resident, LAUNCHER.state.resident_bytes++)
 DEFINE_CHANGE(lag, LAUNCHER.state.timer_lag_count++)
@@ -209,8 +210,8 @@ DEFINE_CHANGE(breaker_peers, fixture.world.breakers.peer_count = 0)
 DEFINE_CHANGE(breaker_state, fixture.world.breakers.peers[0].verdict.state = BREAKER_OPEN)
 DEFINE_CHANGE(breaker_opened,
               fixture.world.breakers.peers[0].open_counts[BREAKER_REASON_HOST_FROZEN]++)
-DEFINE_CHANGE(breaker_effect, fixture.world.breakers.peers[0].has_connected = false)
-DEFINE_CHANGE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing = true)
+DEFINE_CHANGE(breaker_effect, fixture.world.breakers.peers[0].has_seen_connection = false)
+DEFINE_CHANGE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing_connections = true)
 
 #define VROUTER_LABELS      "{vrouter=\"registry\",vrid=\"51\",family=\"ipv4\""
 #define KEEPALIVED_LABELS   "{iname=\"registry\",intf=\"eth0\",vrid=\"51\""
@@ -222,7 +223,7 @@ static void change_disabled(void)
 {
     const struct operator_probe_override override = {.name = "minio-read"};
 
-    assert_true(operator_disable_probe(&fixture.world.operator, & override));
+    assert_true(operator_disable_probe(&fixture.world.overrides, &override));
 }
 
 static const struct {

@@ -92,14 +92,14 @@ static void test_shows_unknown_and_empty_state(void **state)
     (void)state;
     world_fixture_init(&fixture);
     show.now = fixture.now;
-    fixture.routers[0].is_reported = fixture.routers[0].is_kernel_status_known = false;
-    fixture.registries[0].is_reported = false;
+    fixture.routers[0].has_vrrp_status = fixture.routers[0].has_kernel_status = false;
+    fixture.registries[0].has_launcher_status = false;
     fixture.probes.states[0].attempts = 0;
     fixture.probes.states[0].health = PROBE_UNKNOWN;
     fixture.probes.states[0].health_changed_at = fixture.probes.states[0].ended_at =
         (struct monotime){0};
-    fixture.peers[0].last_seen.ns = 0;
-    fixture.peers[0].reachable = false;
+    fixture.peers[0].last_seen_at.ns = 0;
+    fixture.peers[0].is_reachable = false;
     check_golden(&show, SHOW_TOPIC_ROUTERS, "routers_unknown");
     check_golden(&show, SHOW_TOPIC_VIPS, "vips_unknown");
     check_golden(&show, SHOW_TOPIC_FENCING_GUARD, "guard_unknown");

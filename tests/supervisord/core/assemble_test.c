@@ -12,7 +12,7 @@
 
 #include "base/macro.h"
 #include "supervisord/core/assemble.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 #define REGISTRIES_MAX 4
 #define NODES_MAX      4
@@ -144,16 +144,16 @@ static void dual_stack_router_splits_per_family(void **state)
     assert_int_equal(world->routers[0]->settings.params.family, AF_INET);
     assert_int_equal(world->routers[1]->settings.params.family, AF_INET6);
     assert_string_equal(world->routers[1]->settings.params.name, "vip");
-    assert_ptr_equal(world->routers[0]->leader, world->routers[0]);
-    assert_ptr_equal(world->routers[1]->leader, world->routers[0]);
-    fixture->core.world.routers[1]->is_reported = true;
+    assert_ptr_equal(world->routers[0]->group_leader, world->routers[0]);
+    assert_ptr_equal(world->routers[1]->group_leader, world->routers[0]);
+    fixture->core.world.routers[1]->has_vrrp_status = true;
     fixture->routers[0].params.address_count = 1;
     fixture->routers[0].params.addresses[0] = fixture->routers[0].params.addresses[1];
     apply_settings(fixture, 1, "");
     assert_int_equal(world->router_count, 1);
     /* The IPv6 router keeps its state and is now the leader. */
-    assert_true(world->routers[0]->is_reported);
-    assert_ptr_equal(world->routers[0]->leader, world->routers[0]);
+    assert_true(world->routers[0]->has_vrrp_status);
+    assert_ptr_equal(world->routers[0]->group_leader, world->routers[0]);
 }
 
 /*
@@ -174,10 +174,10 @@ static void routers_with_same_vrid_get_distinct_numbers(void **state)
     apply_settings(fixture, 0, "");
     assert_int_equal(world->router_count, 4);
     for (size_t i = 0; i < 4; i++)
-        assert_int_equal(world_leader_router_id(world->routers[i]), numbers[i]);
+        assert_int_equal(world_sync_group_router_id(world->routers[i]), numbers[i]);
     fixture->routers[1].params.vrid = 255;
     apply_settings(fixture, 1, "");
-    assert_int_equal(world_leader_router_id(world->routers[3]), 255);
+    assert_int_equal(world_sync_group_router_id(world->routers[3]), 255);
     assert_int_equal(world->routers[3]->vrid_alias, 0);
 }
 
@@ -195,17 +195,17 @@ static void router_leaves_and_joins_group_on_reload(void **state)
     for (size_t i = 0; i < 2; i++)
         snprintf(fixture->routers[i].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply_settings(fixture, 0, "a");
-    assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[0]);
+    assert_ptr_equal(core->world.routers[1]->group_leader, core->world.routers[0]);
     core->world.routers[0]->role_memory.is_startup_wait_over = true;
     fixture->routers[1].params.group[0] = '\0';
     apply_settings(fixture, 1, "a");
-    assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[1]);
+    assert_ptr_equal(core->world.routers[1]->group_leader, core->world.routers[1]);
     assert_true(core->world.routers[1]->role_memory.is_startup_wait_over);
     core->world.routers[1]->handover =
         (struct handover){.phase = HANDOVER_RELEASING, .started_at = {7}};
     snprintf(fixture->routers[1].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply_settings(fixture, 0, "a");
-    assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[0]);
+    assert_ptr_equal(core->world.routers[1]->group_leader, core->world.routers[0]);
     assert_int_equal(core->world.routers[1]->handover.phase, HANDOVER_FAILED);
 }
 

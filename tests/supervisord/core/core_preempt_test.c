@@ -158,9 +158,9 @@ static void no_preemption_unless_all_conditions_hold(void **state)
     assert_false(hands_over_at(context, 1));
     context->fixture.routers[0].pinned_until = (struct monotime){0};
     /* Maintenance mode starts its own handover. */
-    context->core.world.operator.mode = OPERATOR_MODE_MAINTENANCE;
+    context->core.world.overrides.mode = OPERATOR_MODE_MAINTENANCE;
     assert_false(hands_over_at(context, 1));
-    context->core.world.operator.mode = OPERATOR_MODE_READY;
+    context->core.world.overrides.mode = OPERATOR_MODE_READY;
     context->core.heartbeat_key_count = 0; /* Without a key the VRRP election decides. */
     assert_false(hands_over_at(context, 1));
     context->core.heartbeat_key_count = 1;
@@ -189,10 +189,10 @@ static void preempts_by_election_if_no_handover_applies(void **state)
     router->status.active.bytes[3] = 200;
     assert_true(core_preempt_uses_vrrp_election(&context->core, router));
     /* An ineligible node gets no handover, but it may be the better of two. */
-    router->eligible = false;
+    router->is_eligible = false;
     router->status.active = context->fixture.peers[0].settings.address;
     assert_true(core_preempt_uses_vrrp_election(&context->core, router));
-    router->eligible = true;
+    router->is_eligible = true;
     /* No advert received yet; the Active router may be one of our nodes. */
     router->status.active = (struct address){0};
     assert_false(core_preempt_uses_vrrp_election(&context->core, router));

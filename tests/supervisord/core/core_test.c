@@ -82,7 +82,7 @@ static void test_pause_survives_wall_clock_jumps(void **unused)
 {
     const int64_t hour_ns = 3600 * NS_PER_S, wall_ns = INT64_C(1795360800) * NS_PER_S;
     struct core core = {.world = {.wall_ns = wall_ns}};
-    struct operator_overrides *state = &core.world.operator;
+    struct operator_overrides *state = &core.world.overrides;
 
     (void)unused;
     state->paused_until_wall_ns = wall_ns + hour_ns;

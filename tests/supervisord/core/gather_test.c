@@ -149,7 +149,7 @@ static void test_bundle_trial_extends_start_timeout(void **unused)
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.registries[0].start_timeout_ns, usual_ns);
-    fixture.registries[0].bundle.trial.state = BUNDLE_CONSENSUS_TRIAL_NEW;
+    fixture.registries[0].bundle.verification.state = BUNDLE_CONSENSUS_TRIAL_NEW;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }
@@ -203,7 +203,7 @@ static void test_group_merges_inputs_of_members(void **unused)
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.required_probe_count, 1);
     assert_int_equal(got.inputs.registry_count, 0);
-    fixture.routers[1].leader = &fixture.routers[0];
+    fixture.routers[1].group_leader = &fixture.routers[0];
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.required_probe_count, 2);
     assert_string_equal(got.required_probe_names[1], other->required_probes[1]);
@@ -221,7 +221,7 @@ static void test_stop_override_is_inputs(void **unused)
     world_fixture_init(&fixture);
     struct core core = {.world = fixture.world};
     struct operator_registry_override *override = operator_add_registry_override(
-        &core.world.operator, fixture.registries[0].settings.params.name);
+        &core.world.overrides, fixture.registries[0].settings.params.name);
 
     override->write_override = OPERATOR_WRITE_OVERRIDE_READONLY;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
@@ -229,8 +229,8 @@ static void test_stop_override_is_inputs(void **unused)
     override->run_override = OPERATOR_RUN_OVERRIDE_STOP;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].is_stopped_by_operator);
-    fixture.peers[0].reachable = true;
-    fixture.peers[0].status_at = fixture.now;
+    fixture.peers[0].is_reachable = true;
+    fixture.peers[0].status_received_at = fixture.now;
     fixture.peers[0].status.registry_count = 1;
     fixture.peers[0].status.registries[0] =
         (struct peer_status_registry){.name_hash = peer_status_hash_name(override->name),
@@ -254,7 +254,7 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     struct vrrp_status *status = &fixture.routers[0].status;
     struct world_node *other = &fixture.peers[0];
 
-    other->reachable = false;
+    other->is_reachable = false;
     other->status.mode = OPERATOR_MODE_MAINTENANCE;
     status->state = VRRP_BACKUP;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
@@ -294,15 +294,15 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     storage_probe->health = PROBE_NOT_APPLICABLE;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.required_probes[0].is_storage_suspected); /* No node has a result. */
-    other->status_at = fixture.now;
+    other->status_received_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
         peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_AGE_NEVER, 0};
-    other->peer_success_since[0] = fixture.now;
+    other->probe_ok_on_peer_since[0] = fixture.now;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
     assert_true(got.inputs.required_probes[0].is_storage_suspected);
-    other->peer_success_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
+    other->probe_ok_on_peer_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.required_probes[0].is_storage_suspected);
 }

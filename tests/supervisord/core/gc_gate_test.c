@@ -27,7 +27,7 @@
 
 REPLACE(launcher_send_request_with_fd);
 
-#define FULLY_PAUSED (WORLD_GC_SYNS_HELD | WORLD_GC_STOPPED)
+#define FULLY_PAUSED (WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY)
 #define PENDING      "(waits)"
 
 static struct core *const core = &core_fixture.core;
@@ -121,12 +121,12 @@ static void pause_and_stop_registry(void)
 {
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     advance_time(NS_PER_MS);
-    assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
+    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
     core->syn_hold =
         (struct syn_hold_state){.status.is_installed = true, .confirmed_goal_sent_at = now};
     advance_time(0);
     advance_time(100 * NS_PER_MS);
-    assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
+    assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
     registry->last_goal.should_run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.code = 0;
@@ -163,12 +163,12 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     probe->params.type = PROBE_TYPE_MINIO;
     EXPECT_PAUSE_REFUSED(probe->health, PROBE_DOWN, "is down");
     EXPECT_PAUSE_REFUSED(probe->healing_drives, 1, "healing");
-    EXPECT_PAUSE_REFUSED(world->breakers.is_storage_unsettled, true, "silent");
-    EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing, true, "degraded");
+    EXPECT_PAUSE_REFUSED(world->breakers.has_recent_peer_failure, true, "silent");
+    EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing_connections, true, "degraded");
     EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "no cluster key");
-    EXPECT_PAUSE_REFUSED(world->nodes[2]->reachable, false, "n3 is not heard");
+    EXPECT_PAUSE_REFUSED(world->nodes[2]->is_reachable, false, "n3 is not heard");
     EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.is_witness, true, "list of nodes");
-    EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].connected, false, "is away");
+    EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].is_connected, false, "is away");
     EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
     EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
@@ -180,7 +180,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     send_order(GC_REQUEST_RESUME);
     assert_string_equal(send_order(GC_REQUEST_PAUSE), "that close is over");
-    assert_int_equal(world->gc_pause.effects, 0);
+    assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 
 /* Loads a bundle whose file has `bucket`, and whose environment overrides it with `override`. */
@@ -238,11 +238,11 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE), "not stayed closed");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME), "");
-    assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
+    assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
     advance_time(order.duration_ns);
     assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
     advance_time(NS_PER_MINUTE);
-    assert_int_equal(world->gc_pause.effects, 0);
+    assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 
 static void readonly_pause_waits_for_readonly_registry(void **state)
@@ -251,7 +251,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     order.readonly = true;
     registry->status.config_read_serial = UINT32_MAX;
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
-    assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
+    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
                       PENDING); /* The goal has not been sent to the launcher yet. */
     registry->last_goal.readonly = true;
@@ -263,7 +263,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
                       "not stayed closed");
     assert_string_equal(send_keep_order(), "");
     send_order(GC_REQUEST_RESUME);
-    assert_int_equal(world->gc_pause.effects, 0);
+    assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 
 static void pause_fails_if_registry_was_killed(void **state)
@@ -282,13 +282,13 @@ static void pause_survives_reghad_restart(void **state)
     EXPECT_WITH_VALUE(dir[strlen("/tmp/regha")], '/', send_keep_order(), "cannot be noted");
     assert_string_equal(send_keep_order(), "");
     gc_pause_fsm_free(gate);
-    world->gc_pause = (struct world_gc_pause){.effects = 0};
+    world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
     gate = gc_pause_fsm_new(core, dir, now);
     advance_time(order.duration_ns - 1);
-    assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
+    assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
     assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
     advance_time(1);
-    assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
+    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
 }
 
 static void round_succeeds_only_if_all_nodes_confirm(void **state)
@@ -341,8 +341,8 @@ static void only_active_node_runs_scheduled_gc(void **state)
     (void)state;
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_run_wall_ns;
-    EXPECT_WITH_VALUE(registry->tracked_router->leader->status.state, VRRP_BACKUP, tick_at(due_ns),
-                      "");
+    EXPECT_WITH_VALUE(registry->tracked_router->group_leader->status.state, VRRP_BACKUP,
+                      tick_at(due_ns), "");
     /* A node that becomes Active later does not catch up on the missed run. */
     tick_at(due_ns + NS_PER_HOUR - 1);
     assert_int_equal(collectors, 0);
@@ -356,8 +356,9 @@ static void due_gc_is_postponed_while_degraded_or_paused(void **state)
     (void)state;
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_run_wall_ns;
-    EXPECT_WITH_VALUE(world->breakers.peers[0].is_refusing, true, tick_at(due_ns), "degraded");
-    EXPECT_WITH_VALUE(world->operator.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S),
+    EXPECT_WITH_VALUE(world->breakers.peers[0].is_refusing_connections, true, tick_at(due_ns),
+                      "degraded");
+    EXPECT_WITH_VALUE(world->overrides.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S),
                       "paused");
     assert_int_equal(collectors, 0);
     assert_string_equal(tick_at(due_ns + NS_PER_MINUTE), "");

@@ -16,7 +16,7 @@
 
 #include "base/macro.h"
 #include "supervisord/core/handover/syn_hold.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 #include "tests/supervisord/pointers.h"
 
 struct fixture {
@@ -69,7 +69,7 @@ static void fixture_init(struct fixture *fixture)
     fixture->world.router_count = 3;
     fixture->world.registries = fixture->registry_pointers;
     fixture->world.registry_count = 2;
-    world_leader_assign(&fixture->world);
+    world_sync_group_assign_leaders(&fixture->world);
 }
 
 /* New connections are held in two of the four phases. */

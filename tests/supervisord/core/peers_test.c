@@ -17,7 +17,7 @@
 #include "supervisord/core/peers.h"
 #include "supervisord/world/candidate.h"
 #include "supervisord/world/event.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 #include "tests/supervisord/pointers.h"
 
 static const struct monotime now = {1000 * NS_PER_S};
@@ -70,7 +70,7 @@ static struct fixture *fixture_new(int self, char digest)
     world->nodes = fixture->node_pointers;
     world->router_count = world->registry_count = 1;
     world->node_count = 2;
-    world_leader_assign(world);
+    world_sync_group_assign_leaders(world);
     fixture->core.heartbeat_key_count = 1;
     return fixture;
 }
@@ -98,12 +98,12 @@ static void peer_status_is_received(void **unused)
     (void)unused;
     n1->registry.status.state = REGISTRY_RUNNING;
     deliver_heartbeat(n1, n2, true);
-    assert_true(n2->nodes[0].reachable);
-    assert_int_equal(n2->nodes[0].role, VRRP_ACTIVE);
+    assert_true(n2->nodes[0].is_reachable);
+    assert_int_equal(n2->nodes[0].vrrp_state, VRRP_ACTIVE);
     assert_int_equal(n2->nodes[0].registry_state, REGISTRY_RUNNING);
-    assert_string_equal(n2->nodes[0].digest, "aaaaaaaaaaaa");
+    assert_string_equal(n2->nodes[0].config_digest, "aaaaaaaaaaaa");
     assert_string_equal(n2->nodes[0].version, REGHA_VERSION);
-    assert_true(n2->nodes[1].reachable); /* The node itself. */
+    assert_true(n2->nodes[1].is_reachable); /* The node itself. */
     assert_false(n2->registry.has_config_drift);
     assert_int_equal(n2->core.world.event_count, 1); /* The event "n1 is reachable". */
     free(n1);
@@ -170,10 +170,10 @@ static void records_time_of_key_mismatch(void **unused)
     (void)unused;
     peers_handle_peer_state(&n2->core, &state, now);
     peers_handle_peer_state(&n2->core, &state, later);
-    assert_int_equal(n2->nodes[0].wrong_key_at.ns, now.ns);
+    assert_int_equal(n2->nodes[0].wrong_cluster_key_at.ns, now.ns);
     state.rejected[VRRP_FRAME_AUTHENTICATION]++;
     peers_handle_peer_state(&n2->core, &state, later);
-    assert_int_equal(n2->nodes[0].wrong_key_at.ns, later.ns);
+    assert_int_equal(n2->nodes[0].wrong_cluster_key_at.ns, later.ns);
     free(n2);
 }
 
@@ -232,9 +232,9 @@ static void undecodable_status_keeps_peer_reachable(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(states); i++)
         peers_handle_peer_state(&n2->core, &states[i], now);
-    assert_true(n2->nodes[0].reachable);
+    assert_true(n2->nodes[0].is_reachable);
     assert_string_equal(n2->nodes[0].version, "");
-    assert_int_equal(n2->nodes[0].last_seen.ns, 2);
+    assert_int_equal(n2->nodes[0].last_seen_at.ns, 2);
     free(n2);
 }
 
@@ -244,29 +244,29 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     struct fixture *n1 = fixture_new(0, 'a'), *n2 = fixture_new(1, 'a');
 
     (void)unused;
-    n1->core.world.operator.mode = OPERATOR_MODE_DRAINED;
-    n1->router.eligible = true;
+    n1->core.world.overrides.mode = OPERATOR_MODE_DRAINED;
+    n1->router.is_eligible = true;
     n1->registry.failed_at.ns = now.ns - 7 * NS_PER_S;
     snprintf(n1->registry.settings.router_name, SETTINGS_NAME_BYTES, "router");
     n2->registry.settings = n1->registry.settings;
     snprintf(n2->router.settings.params.name, SETTINGS_NAME_BYTES, "router");
     deliver_heartbeat(n1, n2, true);
-    assert_false(
-        world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
-    operator_add_registry_override(&n1->core.world.operator, "registry")->run_override =
+    assert_false(world_candidate_has_ready_registries(&n2->core.world, n2->core.world.routers[0],
+                                                      &n2->nodes[0]));
+    operator_add_registry_override(&n1->core.world.overrides, "registry")->run_override =
         OPERATOR_RUN_OVERRIDE_STOP;
     deliver_heartbeat(n1, n2, true);
-    assert_true(
-        world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
+    assert_true(world_candidate_has_ready_registries(&n2->core.world, n2->core.world.routers[0],
+                                                     &n2->nodes[0]));
     const struct peer_status *status = &n2->nodes[0].status;
     assert_int_equal(status->mode, OPERATOR_MODE_DRAINED);
     assert_int_equal(status->routers[51].flags, 0); /* The router has no link yet. */
-    n1->router.is_reported = n1->router.status.kernel_ready = true;
+    n1->router.has_vrrp_status = n1->router.status.kernel_ready = true;
     n1->router.status.state = VRRP_BACKUP;
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(status->routers[51].flags, PEER_STATUS_MAY_BECOME_ACTIVE);
     assert_int_equal(peer_status_registry(status, "registry")->last_failure_age_ns, 7 * NS_PER_S);
-    assert_int_equal(n2->nodes[0].status_at.ns, now.ns);
+    assert_int_equal(n2->nodes[0].status_received_at.ns, now.ns);
     /* The local node has a status in the same format. */
     assert_int_equal(n2->nodes[1].status.mode, OPERATOR_MODE_READY);
     free(n1);
@@ -292,7 +292,7 @@ static struct max_config *max_config_new(struct fixture *fixture)
     for (size_t i = 0; i < 2 * SETTINGS_ROUTERS_MAX; i++) {
         struct world_router *router = &max_config->routers[i];
 
-        router->eligible = router->is_reported = router->status.kernel_ready = true;
+        router->is_eligible = router->has_vrrp_status = router->status.kernel_ready = true;
         router->status.state = VRRP_BACKUP;
         router->settings.params.vrid = (uint8_t)(i / 2 + 1);
         router->settings.params.family = i % 2 ? AF_INET6 : AF_INET;
@@ -310,7 +310,7 @@ static struct max_config *max_config_new(struct fixture *fixture)
         snprintf(registry->settings.params.name, REGISTRY_NAME_BYTES, "registry-%zu", i);
     }
     world->registry_count = SETTINGS_REGISTRIES_MAX;
-    world_leader_assign(world);
+    world_sync_group_assign_leaders(world);
     return max_config;
 }
 
@@ -352,7 +352,7 @@ static void status_covers_max_routers_and_registries(void **unused)
 
 static void set_advert_source(struct fixture *fixture, uint8_t host)
 {
-    fixture->router.is_reported = true;
+    fixture->router.has_vrrp_status = true;
     fixture->router.status.source = (struct address){AF_INET, 32, {198, 51, 100, host}};
 }
 
@@ -393,7 +393,7 @@ static void advert_sources_are_learned_from_peers(void **unused)
     params = unknown;
     advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
-    n1->router.is_reported = false; /* regha-vrrp has not reported yet. */
+    n1->router.has_vrrp_status = false; /* regha-vrrp has not reported yet. */
     deliver_heartbeat(n1, n2, true);
     params = unknown;
     advert_sources_update_allowed_peers(&n2->core.world, &params);
@@ -440,7 +440,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
                                                   PEER_STATUS_AGE_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&status, state.blob, sizeof(state.blob));
     peers_handle_peer_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
-    assert_int_not_equal(n2->nodes[0].peer_success_since[0].ns, 0);
+    assert_int_not_equal(n2->nodes[0].probe_ok_on_peer_since[0].ns, 0);
     probe_set_free(core->world.probes);
     loop_free(core->loop);
     free(n2);
@@ -460,7 +460,7 @@ static void age_only_updates_are_rate_limited(void **unused)
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     first = goal;
-    n1->core.world.operator.mode = OPERATOR_MODE_MAINTENANCE;
+    n1->core.world.overrides.mode = OPERATOR_MODE_MAINTENANCE;
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     free(n1);

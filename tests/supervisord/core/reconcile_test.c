@@ -20,7 +20,7 @@
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/world/event.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 #define TIMEOUT_NS (20 * NS_PER_S)
 #define GOALS_MAX  8
@@ -168,7 +168,7 @@ static int setup(void **ret_fixture)
     core->world.registries = fixture->registries;
     core->world.router_count = core->world.registry_count = 1;
     core->world.events = fixture->events;
-    world_leader_assign(&core->world);
+    world_sync_group_assign_leaders(&core->world);
     core->loop = fixture->loop;
     core->may_send_goals = true;
     loop_timer_init(&core->evaluation_timer, "again", handle_timer, core);
@@ -180,9 +180,9 @@ static int setup(void **ret_fixture)
     loop_timer_set(fixture->loop, &fixture->timeout_timer,
                    monotime_add(monotime_now(), TIMEOUT_NS));
     loop_set_iteration_end_callback(fixture->loop, handle_pass_end, fixture);
-    fixture->router.is_reported = true;
+    fixture->router.has_vrrp_status = true;
     fixture->router.status.state = VRRP_ACTIVE;
-    fixture->router.is_decided = true;
+    fixture->router.is_initial_state_known = true;
     open_client(fixture, WORLD_PROCESS_LAUNCHER, fixture->path);
     open_client(fixture, WORLD_PROCESS_VRRP,
                 "/nowhere"); /* The test sets the VRRP states directly. */
@@ -234,7 +234,7 @@ static void late_launcher_gets_no_stale_goal(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.is_decided = false; /* regha-vrrp is disconnected too. */
+    fixture->router.is_initial_state_known = false; /* regha-vrrp is disconnected too. */
     fixture->launcher_status.should_run = true;
     fixture->launcher_status.state = REGISTRY_RUNNING;
     fixture->launcher_status.pid = 7;
@@ -253,7 +253,7 @@ static void registry_keeps_running_until_vrrp_decides(void **state)
     struct channel_message message = {&vrrp_message_status, &status, -1};
     struct monotime now = monotime_now();
 
-    fixture->registry.is_config_read = fixture->registry.is_reported =
+    fixture->registry.is_config_read = fixture->registry.has_launcher_status =
         fixture->registry.should_run = true;
     fixture->registry.status.should_run = true;
     reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
@@ -278,16 +278,17 @@ static void second_family_gets_verdict_of_first(void **state)
     routers[1].settings.params.family = AF_INET6;
     routers[1].settings.params.priority = 33; /* The priority that it would have on its own. */
     routers[1].status.state = VRRP_BACKUP;
-    routers[1].verdict.priority = 77;
+    routers[1].role_verdict.priority = 77;
     fixture->core.world.routers = pointers;
     fixture->core.world.router_count = 2;
-    world_leader_assign(&fixture->core.world);
-    fixture->registry.is_config_read = fixture->registry.is_reported = true;
+    world_sync_group_assign_leaders(&fixture->core.world);
+    fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
-    assert_int_not_equal(routers[0].verdict.priority, 33);
-    assert_memory_equal(&routers[1].verdict, &routers[0].verdict, sizeof(routers[0].verdict));
-    assert_int_equal(routers[1].eligible, routers[0].eligible);
+    assert_int_not_equal(routers[0].role_verdict.priority, 33);
+    assert_memory_equal(&routers[1].role_verdict, &routers[0].role_verdict,
+                        sizeof(routers[0].role_verdict));
+    assert_int_equal(routers[1].is_eligible, routers[0].is_eligible);
     fixture->core.world.router_count = 1;
 }
 
@@ -360,7 +361,7 @@ static void operator_override_beats_policy(void **state)
 {
     struct fixture *fixture = *state;
     struct operator_registry_override *override =
-        operator_add_registry_override(&fixture->core.world.operator, "registry");
+        operator_add_registry_override(&fixture->core.world.overrides, "registry");
 
     set_registry_running(fixture, false);
     override->write_override = OPERATOR_WRITE_OVERRIDE_READONLY;
@@ -369,7 +370,7 @@ static void operator_override_beats_policy(void **state)
     override->write_override = OPERATOR_WRITE_OVERRIDE_READWRITE;
     fixture->router.role_memory.is_readonly = true;
     reconcile_run(&fixture->core, monotime_now());
-    assert_false(fixture->registry.readonly);
+    assert_false(fixture->registry.should_be_readonly);
     override->run_override = OPERATOR_RUN_OVERRIDE_STOP;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
@@ -386,23 +387,23 @@ static void clearing_failures_restores_eligibility(void **state)
     struct fixture *fixture = *state;
     const struct monotime now = monotime_now();
 
-    fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
+    fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
     fixture->router.status.state =
         VRRP_BACKUP; /* An Active node without peers would retry on its own. */
     fixture->settings.policy.failure_lifetime_ns = 300 * NS_PER_S;
     fixture->registry.settings.start_timeout_ns = 10 * NS_PER_S;
-    fixture->registry.is_config_read = fixture->registry.is_reported = true;
+    fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
     fixture->registry.status.state = REGISTRY_FAILED;
     reconcile_run(&fixture->core, now);
-    assert_false(fixture->router.eligible);
+    assert_false(fixture->router.is_eligible);
     assert_int_not_equal(fixture->registry.failed_at.ns, 0);
     core_operator_clear_failures(&fixture->core, "another", 0);
     reconcile_run(&fixture->core, now);
-    assert_false(fixture->router.eligible);
+    assert_false(fixture->router.is_eligible);
     assert_int_equal(fixture->registry.restart_serial, 0);
     core_operator_clear_failures(&fixture->core, NULL, 0);
     reconcile_run(&fixture->core, now);
-    assert_true(fixture->router.eligible);
+    assert_true(fixture->router.is_eligible);
     assert_int_equal(fixture->registry.failed_at.ns, 0); /* This value is sent to the peers. */
     assert_int_equal(fixture->registry.restart_serial, 1);
 }
@@ -414,7 +415,7 @@ static void clearing_failures_restores_eligibility(void **state)
 static void override_affects_only_its_registry(void **state)
 {
     struct fixture *fixture = *state;
-    struct operator_overrides *overrides = &fixture->core.world.operator;
+    struct operator_overrides *overrides = &fixture->core.world.overrides;
     struct world_registry registries[2] = {fixture->registry, fixture->registry};
     struct world_registry *pointers[2] = {&registries[0], &registries[1]};
 
@@ -427,8 +428,8 @@ static void override_affects_only_its_registry(void **state)
     fixture->core.world.registry_count = 2;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(overrides->registry_count, 1);
-    assert_false(registries[0].readonly);
-    assert_true(registries[1].readonly);
+    assert_false(registries[0].should_be_readonly);
+    assert_true(registries[1].should_be_readonly);
     fixture->core.world.registry_count = 0;
 }
 
@@ -438,12 +439,12 @@ static void storage_failure_stops_active_active_registry(void **state)
     struct fixture *fixture = *state;
 
     fixture->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
-    fixture->registry.is_config_read = fixture->registry.is_reported =
+    fixture->registry.is_config_read = fixture->registry.has_launcher_status =
         fixture->registry.should_run = true;
     fixture->router.role_memory.is_stopped_for_storage = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
-    assert_non_null(strstr(fixture->registry.reason, "the storage is out of order"));
+    assert_non_null(strstr(fixture->registry.decision_reason, "the storage is out of order"));
     fixture->router.role_memory.is_stopped_for_storage = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
@@ -456,18 +457,18 @@ static void node_that_steps_aside_stays_eligible(void **state)
 {
     struct fixture *fixture = *state;
     const struct monotime now = monotime_now();
-    struct world_node other = {.reachable = true, .status_at = now}, *pointer = &other;
+    struct world_node other = {.is_reachable = true, .status_received_at = now}, *pointer = &other;
 
     other.status.routers[fixture->router.settings.params.vrid].handover_target_hash =
         peer_status_hash_name("n3");
     fixture->core.world.nodes = &pointer;
     fixture->core.world.node_count = 1;
     fixture->router.status.state = VRRP_BACKUP;
-    fixture->registry.is_config_read = fixture->registry.is_reported = true;
-    fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
+    fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
+    fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
     reconcile_run(&fixture->core, now);
-    assert_int_equal(fixture->router.verdict.cause, ROLE_CAUSE_OTHER_NODES_HANDOVER);
-    assert_true(fixture->router.eligible);
+    assert_int_equal(fixture->router.role_verdict.cause, ROLE_CAUSE_OTHER_NODES_HANDOVER);
+    assert_true(fixture->router.is_eligible);
     fixture->core.world.node_count = 0;
 }
 

@@ -14,7 +14,7 @@
 #include "base/macro.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/world/event.h"
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 
 #define S NS_PER_S
 
@@ -45,7 +45,7 @@ static int setup(void **ret_fixture)
     world->registries = fixture->registries;
     world->router_count = world->registry_count = 1;
     world->events = fixture->events;
-    world_leader_assign(world);
+    world_sync_group_assign_leaders(world);
     *ret_fixture = fixture;
     return 0;
 }
@@ -147,14 +147,14 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     reports_expire_router_states(&fixture->core, monotime_add(now, 14 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* regha-vrrp may still resume. */
-    assert_false(fixture->router.is_decided);
+    assert_false(fixture->router.is_initial_state_known);
     reports_expire_router_states(&fixture->core, monotime_add(now, 15 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_INITIALIZE);
-    assert_true(fixture->router.is_decided);
+    assert_true(fixture->router.is_initial_state_known);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns + 15 * NS_PER_S);
     reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, true, now);
     /* Undecided until regha-vrrp reports whether it resumes. */
-    assert_false(fixture->router.is_decided);
+    assert_false(fixture->router.is_initial_state_known);
 }
 
 /* The last status of a disconnected regha-net is no longer valid. */
@@ -165,11 +165,11 @@ static void net_disconnect_invalidates_address_status(void **test_state)
     struct channel_message message = {&kernel_message_status, &status, -1};
 
     reports_handle_net_message(&fixture->core, &message, now);
-    assert_true(fixture->router.is_kernel_status_known);
+    assert_true(fixture->router.has_kernel_status);
     reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
-    assert_true(fixture->router.is_kernel_status_known);
+    assert_true(fixture->router.has_kernel_status);
     reports_handle_connection_change(&fixture->core, WORLD_PROCESS_NET, false, now);
-    assert_false(fixture->router.is_kernel_status_known);
+    assert_false(fixture->router.has_kernel_status);
 }
 
 static void new_start_time_counts_as_restart(void **test_state)
@@ -179,10 +179,10 @@ static void new_start_time_counts_as_restart(void **test_state)
 
     report_from_vrrp(fixture, &process_stats_layout, &state);
     report_from_vrrp(fixture, &process_stats_layout, &state);
-    assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restarts, 0);
+    assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restart_count, 0);
     state.started_ns = 2; /* A PID can be reused. */
     report_from_vrrp(fixture, &process_stats_layout, &state);
-    assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restarts, 1);
+    assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restart_count, 1);
     assert_string_equal(last_event(fixture)->object_name, "regha-vrrp");
 }
 
@@ -220,8 +220,8 @@ static void failover_is_timed_until_first_probe_success(void **test_state)
     reports_handle_probe_result(&fixture->core, &state, false, now);
     assert_int_equal(fixture->registry.time_to_ready.count, 1);
     assert_int_equal(fixture->registry.time_to_ready.sum_ns, 1 * S);
-    assert_int_equal(fixture->router.failover_times.count, 1);
-    assert_int_equal(fixture->router.failover_times.sum_ns, 3 * S);
+    assert_int_equal(fixture->router.failover_durations.count, 1);
+    assert_int_equal(fixture->router.failover_durations.sum_ns, 3 * S);
 }
 
 /*
@@ -241,7 +241,7 @@ static void start_before_reghad_is_not_timed(void **test_state)
     report_from_launcher(fixture, &registry_message_status_layout, &status);
     reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
-    assert_int_equal(fixture->router.failover_times.count, 0);
+    assert_int_equal(fixture->router.failover_durations.count, 0);
     assert_int_equal(fixture->registry.ready_pid, 7);
     status.pid = 8;
     status.started_ns = 910 * S;
@@ -249,7 +249,7 @@ static void start_before_reghad_is_not_timed(void **test_state)
     state = success_at(911 * S, 912 * S);
     reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_int_equal(fixture->registry.time_to_ready.sum_ns, 2 * S);
-    assert_int_equal(fixture->router.failover_times.count, 0);
+    assert_int_equal(fixture->router.failover_durations.count, 0);
 }
 
 /* A problem that only an operator can fix is logged once, not at every attempt. */
@@ -294,7 +294,8 @@ static void registry_events_name_their_cause(void **test_state)
 
     report_from_launcher(fixture, &registry_message_status_layout, &status);
     fixture->registry.should_run = true;
-    snprintf(fixture->registry.reason, sizeof(fixture->registry.reason), "registry is active here");
+    snprintf(fixture->registry.decision_reason, sizeof(fixture->registry.decision_reason),
+             "registry is active here");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         status.state = (uint8_t)rows[i].state;
         status.exit_counts[rows[i].cause] += status.pid != 0 && status.pid != rows[i].pid;
@@ -339,7 +340,7 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
 
     report_from_launcher(fixture, &registry_message_status_layout, &status);
     reports_handle_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
-    assert_false(fixture->registry.is_reported);
+    assert_false(fixture->registry.has_launcher_status);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;
     snprintf(status.detail, sizeof(status.detail), "killed by signal 9");
@@ -348,7 +349,7 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
     assert_string_equal(last_event(fixture)->to_state,
                         registry_message_state_name(REGISTRY_BACKOFF));
     assert_string_equal(last_event(fixture)->text, "killed by signal 9");
-    assert_true(fixture->registry.is_reported);
+    assert_true(fixture->registry.has_launcher_status);
 }
 
 static void report_from_net(struct fixture *fixture, const struct kernel_status *status)

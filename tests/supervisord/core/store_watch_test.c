@@ -45,7 +45,7 @@ static void test_failing_peer_needs_newer_success(void **unused)
         struct probe_state state = {.health = row->health,
                                     .success_started_at = {now.ns - row->success_ago_ns}};
         struct world_node node = {
-            .is_local = row->is_self, .reachable = true, .status_at = {now.ns - S}};
+            .is_local = row->is_self, .is_reachable = true, .status_received_at = {now.ns - S}};
         struct world_node *pointer = &node;
         const struct world world = {.nodes = &pointer, .node_count = 1};
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which router leads a group, and which router a registry follows. */
-#include "supervisord/world/leader.h"
+#include "supervisord/world/sync_group.h"
 #include "tests/supervisord/pointers.h"
 
 #include <setjmp.h>
@@ -54,7 +54,7 @@ static void fixture_init(const struct row *row)
     }
     snprintf(fixture.registry.settings.router_name, sizeof(fixture.registry.settings.router_name),
              "d");
-    world_leader_assign(&fixture.world);
+    world_sync_group_assign_leaders(&fixture.world);
 }
 
 static void first_router_of_group_is_leader(void **unused)
@@ -63,7 +63,7 @@ static void first_router_of_group_is_leader(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         fixture_init(&rows[i]);
         for (size_t router = 0; router < ROUTERS; router++)
-            if (fixture.routers[router].leader != &fixture.routers[rows[i].leaders[router]])
+            if (fixture.routers[router].group_leader != &fixture.routers[rows[i].leaders[router]])
                 fail_msg("%s: %zu is led by another one", rows[i].rule, router);
     }
 }
@@ -74,10 +74,12 @@ static void registry_follows_group_leader(void **unused)
     (void)unused;
     fixture_init(&rows[2]);
     for (size_t i = 0; i < ROUTERS; i++)
-        assert_int_equal(world_leader_has_registry(&fixture.routers[i], &fixture.registry), i == 1);
+        assert_int_equal(world_sync_group_has_registry(&fixture.routers[i], &fixture.registry),
+                         i == 1);
     fixture_init(&rows[0]);
     for (size_t i = 0; i < ROUTERS; i++)
-        assert_int_equal(world_leader_has_registry(&fixture.routers[i], &fixture.registry), i == 3);
+        assert_int_equal(world_sync_group_has_registry(&fixture.routers[i], &fixture.registry),
+                         i == 3);
 }
 
 int main(void)

@@ -13,8 +13,8 @@
  * is evaluated with the required probes and the registries of all members, and the other members
  * copy the result. Nodes with the same configuration have the same leaders.
  */
-#ifndef SUPERVISORD_WORLD_LEADER_H
-#define SUPERVISORD_WORLD_LEADER_H
+#ifndef SUPERVISORD_WORLD_SYNC_GROUP_H
+#define SUPERVISORD_WORLD_SYNC_GROUP_H
 
 #include "supervisord/world/world.h"
 
@@ -22,26 +22,26 @@
  * Links each virtual router to the leader of its sync group, and each registry to its virtual
  * router.
  */
-void world_leader_assign(struct world *world);
+void world_sync_group_assign_leaders(struct world *world);
 
 /*
  * Whether the registry's virtual router is in the sync group of `leader`. Always false if `leader`
  * does not lead a group.
  */
-bool world_leader_has_registry(const struct world_router *leader,
-                               const struct world_registry *registry);
+bool world_sync_group_has_registry(const struct world_router *group_leader,
+                                   const struct world_registry *registry);
 
 /*
  * Whether preemption is enabled for the sync group, which requires it on all members.
  * `ret_delay_ns` receives the longest preempt delay of the members.
  */
-bool world_leader_preempts(const struct world *world, const struct world_router *leader,
-                           int64_t *ret_delay_ns);
+bool world_sync_group_may_preempt(const struct world *world,
+                                  const struct world_router *group_leader, int64_t *ret_delay_ns);
 
 /*
  * Returns the ID of a virtual router in messages between nodes, normally its VRID. Both address
  * families have the same ID.
  */
-uint8_t world_leader_router_id(const struct world_router *router);
+uint8_t world_sync_group_router_id(const struct world_router *router);
 
 #endif

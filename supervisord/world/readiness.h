@@ -6,13 +6,13 @@
  * If a registry has no ready probe, or an operator has disabled it, a running registry counts as
  * serving.
  */
-#ifndef SUPERVISORD_WORLD_READY_H
-#define SUPERVISORD_WORLD_READY_H
+#ifndef SUPERVISORD_WORLD_READINESS_H
+#define SUPERVISORD_WORLD_READINESS_H
 
 #include "supervisord/world/world.h"
 
 /* Whether the registry is starting or running, and not being stopped. */
-bool world_ready_is_alive(const struct world_registry *registry);
+bool world_readiness_is_registry_alive(const struct world_registry *registry);
 
 /*
  * Whether a probe should run on this node:
@@ -20,37 +20,39 @@ bool world_ready_is_alive(const struct world_registry *registry);
  * - A probe of a registry's VIP runs only while this node is not Active.
  * - A disabled probe never runs.
  */
-bool world_ready_should_run_probe(const struct world *world, const char *probe);
+bool world_readiness_should_run_probe(const struct world *world, const char *probe_name);
 
 /*
  * Whether a probe may write to the storage with a registry's credentials. This is allowed only
  * where the registry should run, because writes cost more than reads and matter only to that
  * registry.
  */
-bool world_ready_may_write(const struct world *world, const struct probe_params *params);
+bool world_readiness_may_probe_write(const struct world *world, const struct probe_params *params);
 
 /* Like probe_health_name(), but returns "disabled" for a disabled probe. */
-const char *world_ready_health_name(const struct world *world, const struct probe_state *probe);
+const char *world_readiness_probe_health_name(const struct world *world,
+                                              const struct probe_state *probe);
 
 /* Returns the registry's ready probe, or NULL if it has none or it is disabled. */
-const struct probe_state *world_ready_probe(const struct world *world,
-                                            const struct world_registry *registry);
+const struct probe_state *world_readiness_find_probe(const struct world *world,
+                                                     const struct world_registry *registry);
 
 /*
  * Returns the S3 probe that reads the registry's bucket with the registry's credentials. Returns
  * NULL if there is none, or if the readiness probe already covers the bucket.
  */
-const struct probe_state *world_ready_bucket_probe(const struct world *world,
-                                                   const struct world_registry *registry);
+const struct probe_state *world_readiness_find_bucket_probe(const struct world *world,
+                                                            const struct world_registry *registry);
 
 /* Whether the registry has passed its ready probe since it started. */
-bool world_ready_serves(const struct world *world, const struct world_registry *registry);
+bool world_readiness_has_passed_probe(const struct world *world,
+                                      const struct world_registry *registry);
 
 /*
  * Whether a registry that should run here is down and cannot be started, because regha-launcher has
  * been gone for longer than a restart takes.
  */
-bool world_ready_is_lost(const struct world *world, const struct world_registry *registry,
-                         struct monotime now);
+bool world_readiness_is_unstartable(const struct world *world,
+                                    const struct world_registry *registry, struct monotime now);
 
 #endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/readiness.h"
+
+#include <string.h>
+
+#include "supervisord/world/vip_health.h"
+
+#define LAUNCHER_RESTART_GRACE_NS (3 * NS_PER_S)
+
+bool world_readiness_is_registry_alive(const struct world_registry *registry)
+{
+    return registry->status.state == REGISTRY_STARTING ||
+           registry->status.state == REGISTRY_RUNNING;
+}
+
+bool world_readiness_should_run_probe(const struct world *world, const char *probe_name)
+{
+    bool is_independent_probe = true, has_running_registry = false;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const bool is_readiness_probe =
+            strcmp(world->registries[i]->settings.readiness_probe, probe_name) == 0;
+
+        is_independent_probe &= !is_readiness_probe;
+        has_running_registry |=
+            is_readiness_probe && world_readiness_is_registry_alive(world->registries[i]);
+    }
+    const struct world_registry *probed_registry =
+        world_vip_health_find_probed_registry(world, probe_name);
+    if (probed_registry && (!probed_registry->tracked_router ||
+                            probed_registry->tracked_router->status.state == VRRP_ACTIVE))
+        return false; /* Probing the VIP from the Active node would not test the network path. */
+    return (is_independent_probe || has_running_registry) &&
+           !operator_probe_override(&world->overrides, probe_name);
+}
+
+bool world_readiness_may_probe_write(const struct world *world, const struct probe_params *params)
+{
+    if (params->registry_config_path[0] == '\0' || params->bucket.write_key[0] == '\0')
+        return true;
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (strcmp(world->registries[i]->settings.params.config_path,
+                   params->registry_config_path) == 0 &&
+            world->registries[i]->should_run)
+            return true;
+    return false;
+}
+
+const char *world_readiness_probe_health_name(const struct world *world,
+                                              const struct probe_state *probe)
+{
+    return operator_probe_override(&world->overrides, probe->params.name)
+               ? "disabled"
+               : probe_health_name(probe->health);
+}
+
+const struct probe_state *world_readiness_find_probe(const struct world *world,
+                                                     const struct world_registry *registry)
+{
+    const char *name = registry->settings.readiness_probe;
+
+    return world->probes && name[0] != '\0' && !operator_probe_override(&world->overrides, name)
+               ? probe_set_find(world->probes, name)
+               : NULL;
+}
+
+const struct probe_state *world_readiness_find_bucket_probe(const struct world *world,
+                                                            const struct world_registry *registry)
+{
+    const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);
+
+    if (!readiness_probe ||
+        (readiness_probe->params.type == PROBE_TYPE_REGISTRY && !readiness_probe->storage_untested))
+        return NULL;
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+
+        if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
+            strcmp(probe->params.registry_config_path, registry->settings.params.config_path) ==
+                0 &&
+            !operator_probe_override(&world->overrides, probe->params.name))
+            return probe;
+    }
+    return NULL;
+}
+
+bool world_readiness_has_passed_probe(const struct world *world,
+                                      const struct world_registry *registry)
+{
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
+
+    return probe ? probe->success_started_at.ns > registry->status.started_ns
+                 : registry->status.state == REGISTRY_RUNNING;
+}
+
+bool world_readiness_is_unstartable(const struct world *world,
+                                    const struct world_registry *registry, struct monotime now)
+{
+    const struct world_process *launcher = &world->processes[WORLD_PROCESS_LAUNCHER];
+    const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);
+    const bool is_registry_up = world_readiness_is_registry_alive(registry) &&
+                                !(readiness_probe && readiness_probe->health == PROBE_DOWN);
+
+    /* Nothing is known about a registry that regha-launcher has never reported. */
+    return registry->should_run && registry->status.name[0] != '\0' && !is_registry_up &&
+           !launcher->is_connected &&
+           monotime_since(launcher->connection_changed_at, now) >= LAUNCHER_RESTART_GRACE_NS;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/vip_health.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NODE_NAMES_BYTES 128
+
+static void append_name(char names[NODE_NAMES_BYTES], const char *name)
+{
+    const size_t used_bytes = strlen(names);
+
+    snprintf(names + used_bytes, NODE_NAMES_BYTES - used_bytes, "%s%s", used_bytes > 0 ? ", " : "",
+             name);
+}
+
+enum world_vip_health world_vip_health_evaluate(const struct world *world,
+                                                const struct world_registry *registry,
+                                                struct monotime now,
+                                                char ret_node_names[NODE_NAMES_BYTES])
+{
+    char names[NODE_NAMES_BYTES] = "";
+    size_t reachable_count = 0, unreachable_count = 0, pull_failure_count = 0;
+
+    for (size_t i = 0; i < world->node_count && registry->settings.vip_probe[0] != '\0'; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *result =
+            world_node_has_recent_status(node, now)
+                ? peer_status_probe(&node->status, registry->settings.vip_probe)
+                : NULL;
+
+        reachable_count += result && result->health == PROBE_UP;
+        pull_failure_count += result && result->pull_blocker != PROBE_PULL_ERROR_NONE;
+        unreachable_count += result && result->health == PROBE_DOWN;
+        if (result && result->health == PROBE_DOWN)
+            append_name(names, node->settings.name);
+    }
+    if (ret_node_names)
+        memcpy(ret_node_names, names, sizeof(names));
+    if (reachable_count == 0)
+        return unreachable_count == 0 ? WORLD_VIP_HEALTH_UNKNOWN : WORLD_VIP_UNREACHABLE;
+    return unreachable_count + pull_failure_count == 0 ? WORLD_VIP_REACHABLE
+                                                       : WORLD_VIP_PARTLY_REACHABLE;
+}
+
+const struct world_node *world_vip_health_find_pull_failure(const struct world *world,
+                                                            const struct world_registry *registry,
+                                                            struct monotime now,
+                                                            const char **ret_reason)
+{
+    static const char *const reasons[PROBE_PULL_ERROR_COUNT] = {
+        [PROBE_PULL_ERROR_BLOB] = "a manifest is read, but not its blob",
+        [PROBE_PULL_ERROR_REDIRECT] =
+            "blobs are redirected to a server that does not hand them out",
+        [PROBE_PULL_ERROR_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
+        [PROBE_PULL_ERROR_CERT_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_PULL_ERROR_TOKEN_SERVER] = "its token server is away, or fails",
+    };
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *result =
+            peer_status_probe(&node->status, registry->settings.vip_probe);
+
+        if (!result || result->pull_blocker == PROBE_PULL_ERROR_NONE ||
+            !world_node_has_recent_status(node, now))
+            continue;
+        *ret_reason = result->pull_blocker < PROBE_PULL_ERROR_COUNT ? reasons[result->pull_blocker]
+                                                                    : "see its probe";
+        return node;
+    }
+    return NULL;
+}
+
+const struct world_registry *world_vip_health_find_probed_registry(const struct world *world,
+                                                                   const char *probe_name)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (strcmp(world->registries[i]->settings.vip_probe, probe_name) == 0)
+            return world->registries[i];
+    return NULL;
+}
+
+const char *world_vip_health_name(enum world_vip_health health)
+{
+    static const char *const names[] = {"unknown", "served", "partly", "not served"};
+
+    return names[health];
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * clients - whether clients are served at a registry's virtual address.
+ *
+ * Nodes that are not Active probe the VIP as a client would, and exchange the results. The probe is
+ * derived from the readiness probe (settings/derive/clients.c). It detects that clients cannot
+ * reach the VIP, which the Active node cannot test by itself.
+ */
+#ifndef SUPERVISORD_WORLD_VIP_HEALTH_H
+#define SUPERVISORD_WORLD_VIP_HEALTH_H
+
+#include "supervisord/world/world.h"
+
+enum world_vip_health {
+    WORLD_VIP_HEALTH_UNKNOWN, /* No node probes the address, or none has a result yet. */
+    WORLD_VIP_REACHABLE,
+    /* Some nodes get a reply; others get none or cannot complete a pull. */
+    WORLD_VIP_PARTLY_REACHABLE,
+    WORLD_VIP_UNREACHABLE,
+};
+
+/*
+ * Combines the results of all nodes' probes of the registry's VIP. `ret_names`, which may be NULL,
+ * receives the nodes that get no reply, such as "n2, n3".
+ */
+enum world_vip_health world_vip_health_evaluate(const struct world *world,
+                                                const struct world_registry *registry,
+                                                struct monotime now, char ret_node_names[128]);
+
+/*
+ * Returns the first node that reaches the VIP but cannot complete a test pull, or NULL.
+ * `ret_reason` receives the cause.
+ */
+const struct world_node *world_vip_health_find_pull_failure(const struct world *world,
+                                                            const struct world_registry *registry,
+                                                            struct monotime now,
+                                                            const char **ret_reason);
+
+/* Returns the registry whose VIP the probe named `probe` tests, or NULL. */
+const struct world_registry *world_vip_health_find_probed_registry(const struct world *world,
+                                                                   const char *probe_name);
+
+/* For example "served" or "not served". */
+const char *world_vip_health_name(enum world_vip_health health);
+
+#endif
