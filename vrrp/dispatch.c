@@ -19,7 +19,7 @@
 #define DISCARD_LOG_INTERVAL_NS (30 * NS_PER_S)
 #define VRID_OFFSET             1
 
-static bool is_slot_free(const struct vrrp_discards_source *slot, struct monotime now)
+static bool is_slot_free(const struct vrrp_discard_log_slot *slot, struct monotime now)
 {
     return slot->drop_reason == VRRP_ACCEPTED ||
            monotime_reached(slot->log_limit.next_allowed_at, now);
@@ -29,21 +29,22 @@ static bool is_slot_free(const struct vrrp_discards_source *slot, struct monotim
  * Returns the log rate limit slot for this source address and drop reason. Reuses an empty or
  * expired slot if needed, and returns NULL if the table is full.
  */
-static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
-                                              const struct address *source, enum vrrp_drop drop,
-                                              struct monotime now)
+static struct vrrp_discard_log_slot *find_log_slot(struct vrrp_discard_log *discard_log,
+                                                   const struct address *source,
+                                                   enum vrrp_drop_reason drop_reason,
+                                                   struct monotime now)
 {
-    struct vrrp_discards_source *free_slot = NULL;
+    struct vrrp_discard_log_slot *free_slot = NULL;
 
-    for (size_t i = 0; i < VRRP_DISCARDS_SOURCES; i++) {
-        struct vrrp_discards_source *slot = &discards->sources[i];
-        if (slot->drop_reason == drop && address_is_same(&slot->source, source))
+    for (size_t i = 0; i < VRRP_DISCARD_LOG_SLOTS; i++) {
+        struct vrrp_discard_log_slot *slot = &discard_log->slots[i];
+        if (slot->drop_reason == drop_reason && address_is_same(&slot->source, source))
             return slot;
         if (is_slot_free(slot, now) && (!free_slot || slot->drop_reason == VRRP_ACCEPTED))
             free_slot = slot;
     }
     if (free_slot)
-        *free_slot = (struct vrrp_discards_source){.source = *source, .drop_reason = drop};
+        *free_slot = (struct vrrp_discard_log_slot){.source = *source, .drop_reason = drop_reason};
     return free_slot;
 }
 
@@ -51,24 +52,25 @@ static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
  * An advert with an unknown VRID is not a fault, because other virtual routers may use the same
  * segment. It is logged once at info level, and afterwards at debug level.
  */
-static enum log_level choose_log_level(const struct vrrp_discards_source *slot)
+static enum log_level choose_log_level(const struct vrrp_discard_log_slot *slot)
 {
-    if (slot->drop_reason != VRRP_DROP_VRID)
+    if (slot->drop_reason != VRRP_DROP_UNKNOWN_VRID)
         return LOG_LEVEL_WARNING;
     return slot->log_limit.next_allowed_at.ns == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG;
 }
 
-static void log_discarded_packet(struct vrrp_discards *discards, const char *interface,
-                                 enum vrrp_drop drop, const struct vrrp_datagram *datagram,
-                                 struct monotime now)
+static void log_discarded_packet(struct vrrp_discard_log *discard_log, const char *interface,
+                                 enum vrrp_drop_reason drop_reason,
+                                 const struct vrrp_datagram *datagram, struct monotime now)
 {
-    struct vrrp_discards_source *slot = find_slot(discards, &datagram->source, drop, now);
+    struct vrrp_discard_log_slot *slot =
+        find_log_slot(discard_log, &datagram->source, drop_reason, now);
     char source[ADDRESS_TEXT_BYTES];
     char quoted_interface[4 * IFNAMSIZ];
     uint64_t suppressed_count;
 
     if (!slot) {
-        discards->unlogged_count++;
+        discard_log->unlogged_count++;
         return;
     }
     const enum log_level level = choose_log_level(slot);
@@ -77,13 +79,13 @@ static void log_discarded_packet(struct vrrp_discards *discards, const char *int
     log_write(level, "packet discarded",
               "reason=%s interface=%s source=%s vrid=%u ttl=%u length=%zu suppressed=%llu "
               "unheard=%llu",
-              vrrp_message_drop_name(drop),
+              vrrp_message_drop_name(drop_reason),
               log_quote(interface, quoted_interface, sizeof(quoted_interface)),
               address_format_host(&datagram->source, source),
               datagram->length_bytes > VRID_OFFSET ? datagram->bytes[VRID_OFFSET] : 0,
               datagram->ttl, datagram->length_bytes, (unsigned long long)suppressed_count,
-              (unsigned long long)discards->unlogged_count);
-    discards->unlogged_count = 0;
+              (unsigned long long)discard_log->unlogged_count);
+    discard_log->unlogged_count = 0;
 }
 
 /* Dispatch of received adverts. */
@@ -96,17 +98,17 @@ static void log_discarded_packet(struct vrrp_discards *discards, const char *int
  * Limit on receive batches per read. It exceeds what the socket can queue, so the socket is
  * normally empty afterwards. During a flood, the limit keeps the timers from starving.
  */
-#define BATCHES_MAX (VRRP_SOCKET_QUEUED_MAX / VRRP_SOCKET_BATCH + 1)
+#define BATCHES_PER_READ_MAX (VRRP_SOCKET_QUEUED_PACKETS_MAX / VRRP_SOCKET_BATCH_SIZE + 1)
 
-static void handle_poll(struct loop_timer *timer, struct monotime now);
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now);
 
-static struct vrrp_rx *rx_for_family(struct vrrp_dispatch *dispatch, uint8_t family)
+static struct vrrp_receiver *get_family_receiver(struct vrrp_dispatch *dispatch, uint8_t family)
 {
-    return &dispatch->rx[family == AF_INET6];
+    return &dispatch->receivers[family == AF_INET6];
 }
 
-struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_socket_batch *batch,
-                                        const char *interface)
+struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_process_context *shared,
+                                        struct vrrp_socket_batch *batch, const char *interface)
 {
     struct vrrp_dispatch *dispatch = calloc(1, sizeof(*dispatch));
 
@@ -115,20 +117,20 @@ struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_
     dispatch->shared = shared;
     dispatch->batch = batch;
     memcpy(dispatch->interface, interface, strnlen(interface, IFNAMSIZ - 1));
-    memcpy(dispatch->stray_counters.interface, dispatch->interface, IFNAMSIZ);
-    rx_for_family(dispatch, AF_INET)->family = AF_INET;
-    rx_for_family(dispatch, AF_INET6)->family = AF_INET6;
-    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++) {
-        struct vrrp_rx *rx = &dispatch->rx[i];
+    memcpy(dispatch->unmatched_counters.interface, dispatch->interface, IFNAMSIZ);
+    get_family_receiver(dispatch, AF_INET)->family = AF_INET;
+    get_family_receiver(dispatch, AF_INET6)->family = AF_INET6;
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++) {
+        struct vrrp_receiver *rx = &dispatch->receivers[i];
 
         rx->dispatch = dispatch;
         rx->io.fd = -1;
-        loop_timer_init(&rx->poll_timer, "adverts in a row", handle_poll, rx);
+        loop_timer_init(&rx->poll_timer, "adverts in a row", handle_poll_timer, rx);
     }
     return dispatch;
 }
 
-static void close_socket(struct vrrp_rx *rx)
+static void close_socket(struct vrrp_receiver *rx)
 {
     if (rx->io.fd < 0)
         return;
@@ -144,21 +146,22 @@ void vrrp_dispatch_free(struct vrrp_dispatch *dispatch)
 {
     if (!dispatch)
         return;
-    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
-        close_socket(&dispatch->rx[i]);
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++)
+        close_socket(&dispatch->receivers[i]);
     free(dispatch);
 }
 
 bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
                                const struct vrrp_params *params)
 {
-    return vrrp_filter_has_vrid(&dispatch->rx[params->family == AF_INET6].vrids, params->vrid);
+    return vrrp_filter_has_vrid(&dispatch->receivers[params->family == AF_INET6].vrids,
+                                params->vrid);
 }
 
 void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
                               struct vrrp_router *router)
 {
-    struct vrrp_rx *rx = rx_for_family(dispatch, params->family);
+    struct vrrp_receiver *rx = get_family_receiver(dispatch, params->family);
     struct vrrp_router **slot = &rx->routers[params->vrid];
 
     rx->router_count += (router != NULL);
@@ -168,34 +171,37 @@ void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_
 
 bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch)
 {
-    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
-        if (dispatch->rx[i].router_count > 0)
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++)
+        if (dispatch->receivers[i].router_count > 0)
             return false;
     return true;
 }
 
-static struct vrrp_filter_vrids collect_configured_vrids(const struct vrrp_rx *rx)
+static struct vrrp_filter_vrids collect_configured_vrids(const struct vrrp_receiver *rx)
 {
     struct vrrp_filter_vrids vrids = {{0}};
 
-    for (unsigned vrid = 0; vrid < VRRP_DISPATCH_VRIDS; vrid++)
+    for (unsigned vrid = 0; vrid < VRRP_DISPATCH_VRID_COUNT; vrid++)
         if (rx->routers[vrid])
             vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
     return vrids;
 }
 
-enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
-                                    const struct vrrp_datagram *datagram, struct monotime now)
+enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
+                                           const struct vrrp_datagram *datagram,
+                                           struct monotime now)
 {
-    const struct vrrp_shared *shared = dispatch->shared;
+    const struct vrrp_process_context *shared = dispatch->shared;
     struct vrrp_router *router = NULL;
     struct vrrp_advert advert;
     uint8_t vrid = 0;
-    enum vrrp_drop drop = datagram->bytes ? vrrp_packet_peek(datagram, &vrid) : VRRP_DROP_IP_HEADER;
+    enum vrrp_drop_reason drop =
+        datagram->bytes ? vrrp_packet_check_header(datagram, &vrid) : VRRP_DROP_BAD_IP_HEADER;
 
     if (drop == VRRP_ACCEPTED) {
-        router = rx_for_family(dispatch, datagram->source.family)->routers[vrid];
-        drop = router ? vrrp_router_receive(router, datagram, &advert, now) : VRRP_DROP_VRID;
+        router = get_family_receiver(dispatch, datagram->source.family)->routers[vrid];
+        drop =
+            router ? vrrp_router_receive(router, datagram, &advert, now) : VRRP_DROP_UNKNOWN_VRID;
     }
     if (drop == VRRP_ACCEPTED) {
         /*
@@ -210,7 +216,7 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
         return drop;
     }
     if (!router)
-        dispatch->stray_counters.discarded[drop]++;
+        dispatch->unmatched_counters.discarded[drop]++;
     log_discarded_packet(&dispatch->discard_log, dispatch->interface, drop, datagram, now);
     return drop;
 }
@@ -219,10 +225,10 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
  * Converts a packet's kernel timestamp to monotonic time. The timestamp uses the wall clock, which
  * may jump. The result is therefore never earlier than the last time the socket was empty.
  */
-static struct monotime compute_arrival_time(const struct vrrp_rx *rx, int64_t timestamp_ns,
+static struct monotime compute_arrival_time(const struct vrrp_receiver *rx, int64_t timestamp_ns,
                                             int64_t wall_ns, struct monotime now)
 {
-    const int64_t max_age_ns = monotime_since(rx->last_drained, now);
+    const int64_t max_age_ns = monotime_since(rx->last_drained_at, now);
     int64_t age_ns = timestamp_ns > 0 ? wall_ns - timestamp_ns : 0;
 
     if (age_ns > max_age_ns)
@@ -230,7 +236,7 @@ static struct monotime compute_arrival_time(const struct vrrp_rx *rx, int64_t ti
     return age_ns > 0 ? monotime_add(now, -age_ns) : now;
 }
 
-static void prefetch(const void *memory, size_t length_bytes)
+static void prefetch_memory(const void *memory, size_t length_bytes)
 {
     const char *end = (const char *)memory + length_bytes;
     const char *line = (const char *)memory - (uintptr_t)memory % CACHE_LINE_BYTES;
@@ -243,32 +249,33 @@ static void prefetch(const void *memory, size_t length_bytes)
  * Prefetches the router structs for a batch of adverts, so that their cache misses overlap.
  * Hundreds of virtual routers do not fit in the CPU cache.
  */
-static void prefetch_routers(const struct vrrp_rx *rx, const struct vrrp_datagram *datagrams,
+static void prefetch_routers(const struct vrrp_receiver *rx, const struct vrrp_datagram *datagrams,
                              int count)
 {
-    const struct vrrp_router *routers[VRRP_SOCKET_BATCH];
+    const struct vrrp_router *routers[VRRP_SOCKET_BATCH_SIZE];
     int router_count = 0;
 
     for (int i = 0; i < count; i++) {
         uint8_t vrid;
 
-        if (!datagrams[i].bytes || vrrp_packet_peek(&datagrams[i], &vrid) != VRRP_ACCEPTED ||
-            !rx->routers[vrid])
+        if (!datagrams[i].bytes ||
+            vrrp_packet_check_header(&datagrams[i], &vrid) != VRRP_ACCEPTED || !rx->routers[vrid])
             continue;
         const struct vrrp_router *router = rx->routers[vrid];
-        prefetch(router, offsetof(struct vrrp_router, params.addresses[1]));
-        prefetch(router->params.peers, sizeof(router->params.peers[0]));
-        prefetch(&router->counters.adverts_received, sizeof(router->counters.adverts_received));
+        prefetch_memory(router, offsetof(struct vrrp_router, params.addresses[1]));
+        prefetch_memory(router->params.peers, sizeof(router->params.peers[0]));
+        prefetch_memory(&router->counters.adverts_received,
+                        sizeof(router->counters.adverts_received));
         routers[router_count++] = router;
     }
     for (int i = 0; i < router_count; i++)
-        prefetch(routers[i]->group, sizeof(struct vrrp_group));
+        prefetch_memory(routers[i]->group, sizeof(struct vrrp_group));
 }
 
-static int receive_batch(struct vrrp_rx *rx, struct monotime now)
+static int receive_batch(struct vrrp_receiver *rx, struct monotime now)
 {
     struct vrrp_socket_batch *batch = rx->dispatch->batch;
-    struct vrrp_datagram datagrams[VRRP_SOCKET_BATCH];
+    struct vrrp_datagram datagrams[VRRP_SOCKET_BATCH_SIZE];
     const int count = vrrp_socket_receive(rx->io.fd, batch);
     const int64_t wall_ns = wall_clock_ns();
 
@@ -289,15 +296,15 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
  * Reads and dispatches the queued packets. Returns whether any packet was read. A read error from a
  * removed device is ignored, because the link event closes the socket.
  */
-static bool read_queued_packets(struct vrrp_rx *rx, struct monotime now)
+static bool read_queued_packets(struct vrrp_receiver *rx, struct monotime now)
 {
     int count = receive_batch(rx, now);
     const bool got_packets = count > 0;
 
-    for (int batch = 1; batch < BATCHES_MAX && count == VRRP_SOCKET_BATCH; batch++)
+    for (int batch = 1; batch < BATCHES_PER_READ_MAX && count == VRRP_SOCKET_BATCH_SIZE; batch++)
         count = receive_batch(rx, now);
-    if (count < VRRP_SOCKET_BATCH)
-        rx->last_drained = now;
+    if (count < VRRP_SOCKET_BATCH_SIZE)
+        rx->last_drained_at = now;
     return got_packets;
 }
 
@@ -307,20 +314,20 @@ static bool read_queued_packets(struct vrrp_rx *rx, struct monotime now)
  */
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct vrrp_rx *rx = io->owner;
-    const bool is_burst = monotime_since(rx->last_wakeup, now) < POLL_INTERVAL_NS;
+    struct vrrp_receiver *rx = io->owner;
+    const bool is_burst = monotime_since(rx->last_wakeup_at, now) < POLL_INTERVAL_NS;
 
     (void)events;
-    rx->last_wakeup = now;
+    rx->last_wakeup_at = now;
     if (read_queued_packets(rx, now) && is_burst &&
         loop_timer_set(rx->dispatch->shared->loop, &rx->poll_timer,
                        monotime_add(now, POLL_INTERVAL_NS)) == 0)
         (void)loop_io_start(rx->dispatch->shared->loop, io, 0);
 }
 
-static void handle_poll(struct loop_timer *timer, struct monotime now)
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct vrrp_rx *rx = timer->owner;
+    struct vrrp_receiver *rx = timer->owner;
     struct loop *loop = rx->dispatch->shared->loop;
 
     if (!read_queued_packets(rx, now) ||
@@ -331,15 +338,15 @@ static void handle_poll(struct loop_timer *timer, struct monotime now)
 void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadline,
                          struct monotime now)
 {
-    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++) {
-        struct vrrp_rx *rx = &dispatch->rx[i];
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++) {
+        struct vrrp_receiver *rx = &dispatch->receivers[i];
 
-        if (rx->io.fd >= 0 && !monotime_reached(deadline, rx->last_drained))
+        if (rx->io.fd >= 0 && !monotime_reached(deadline, rx->last_drained_at))
             (void)read_queued_packets(rx, now);
     }
 }
 
-static void log_listen_failure(struct vrrp_rx *rx, const struct err *err, struct monotime now)
+static void log_listen_failure(struct vrrp_receiver *rx, const struct err *err, struct monotime now)
 {
     uint64_t suppressed_count;
 
@@ -348,7 +355,7 @@ static void log_listen_failure(struct vrrp_rx *rx, const struct err *err, struct
                     rx->dispatch->interface, err->text);
 }
 
-static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime now)
+static bool open_socket(struct vrrp_receiver *rx, unsigned ifindex, struct monotime now)
 {
     const struct vrrp_socket_iface iface = {
         .interface = rx->dispatch->interface, .ifindex = ifindex, .family = rx->family};
@@ -362,7 +369,7 @@ static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime no
     }
     rx->io = (struct loop_io){.name = "adverts", .fd = fd, .handler = handle_readable, .owner = rx};
     rx->ifindex = ifindex;
-    rx->last_drained = now;
+    rx->last_drained_at = now;
     rx->vrids = vrids;
     if (loop_io_start(rx->dispatch->shared->loop, &rx->io, LOOP_READ) == 0)
         return true;
@@ -370,7 +377,7 @@ static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime no
     return false;
 }
 
-static bool update_filter(struct vrrp_rx *rx, struct monotime now)
+static bool update_filter(struct vrrp_receiver *rx, struct monotime now)
 {
     const struct vrrp_filter_vrids vrids = collect_configured_vrids(rx);
     struct err err;
@@ -385,7 +392,7 @@ static bool update_filter(struct vrrp_rx *rx, struct monotime now)
     return true;
 }
 
-static bool reconcile_rx(struct vrrp_rx *rx, unsigned ifindex, struct monotime now)
+static bool reconcile_receiver(struct vrrp_receiver *rx, unsigned ifindex, struct monotime now)
 {
     if (rx->router_count == 0)
         ifindex = 0;
@@ -397,10 +404,12 @@ static bool reconcile_rx(struct vrrp_rx *rx, unsigned ifindex, struct monotime n
 
 bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now)
 {
-    const struct kernel_link *link = vrrp_view_link(&dispatch->shared->view, dispatch->interface);
+    const struct kernel_link *link =
+        vrrp_net_cache_find_link(&dispatch->shared->view, dispatch->interface);
     bool are_sockets_ready = true;
 
-    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
-        are_sockets_ready &= reconcile_rx(&dispatch->rx[i], link ? link->ifindex : 0, now);
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++)
+        are_sockets_ready &=
+            reconcile_receiver(&dispatch->receivers[i], link ? link->ifindex : 0, now);
     return are_sockets_ready;
 }

@@ -35,30 +35,30 @@
 #include "vrrp/router.h"
 #include "vrrp/socket.h"
 
-#define VRRP_DISCARDS_SOURCES 16
+#define VRRP_DISCARD_LOG_SLOTS 16
 
-struct vrrp_discards_source {
+struct vrrp_discard_log_slot {
     struct address source;
     /* Why the packets are dropped; VRRP_ACCEPTED marks an unused slot. */
-    enum vrrp_drop drop_reason;
+    enum vrrp_drop_reason drop_reason;
     struct log_limit log_limit;
 };
 
-struct vrrp_discards {
-    struct vrrp_discards_source sources[VRRP_DISCARDS_SOURCES];
+struct vrrp_discard_log {
+    struct vrrp_discard_log_slot slots[VRRP_DISCARD_LOG_SLOTS];
     uint64_t unlogged_count; /* Packets dropped without a log line because `sources` was full. */
 };
 
-#define VRRP_DISPATCH_VRIDS    256
-#define VRRP_DISPATCH_FAMILIES 2 /* IPv4, IPv6 */
+#define VRRP_DISPATCH_VRID_COUNT   256
+#define VRRP_DISPATCH_FAMILY_COUNT 2 /* IPv4, IPv6 */
 
 /* The advert receive socket for one address family. */
-struct vrrp_rx {
+struct vrrp_receiver {
     struct vrrp_dispatch *dispatch;
     uint8_t family;
-    unsigned ifindex;                                 /* Interface that the socket is bound to. */
-    struct loop_io io;                                /* fd is -1 while the socket is closed. */
-    struct vrrp_router *routers[VRRP_DISPATCH_VRIDS]; /* Indexed by VRID; not owned. */
+    unsigned ifindex;  /* Interface that the socket is bound to. */
+    struct loop_io io; /* fd is -1 while the socket is closed. */
+    struct vrrp_router *routers[VRRP_DISPATCH_VRID_COUNT]; /* Indexed by VRID; not owned. */
     size_t router_count;
     /* VRIDs that the kernel filter accepts; empty while the socket is closed. */
     struct vrrp_filter_vrids vrids;
@@ -68,27 +68,27 @@ struct vrrp_rx {
      * event loop.
      */
     struct loop_timer poll_timer;
-    struct monotime last_wakeup;  /* When the descriptor last became readable. */
-    struct monotime last_drained; /* When the socket was last found empty. */
+    struct monotime last_wakeup_at;  /* When the descriptor last became readable. */
+    struct monotime last_drained_at; /* When the socket was last found empty. */
 };
 
 struct vrrp_dispatch {
-    struct vrrp_shared *shared;
+    struct vrrp_process_context *shared;
     /*
      * Receive buffers. All dispatchers use the same buffers, because only one socket is read at a
      * time.
      */
     struct vrrp_socket_batch *batch;
     char interface[IFNAMSIZ];
-    struct vrrp_rx rx[VRRP_DISPATCH_FAMILIES];
-    struct vrrp_strays stray_counters;
-    struct vrrp_discards discard_log;
+    struct vrrp_receiver receivers[VRRP_DISPATCH_FAMILY_COUNT];
+    struct vrrp_unmatched_counters unmatched_counters;
+    struct vrrp_discard_log discard_log;
     struct vrrp_dispatch *next;
 };
 
 /* Returns NULL if out of memory. */
-struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_socket_batch *batch,
-                                        const char *interface);
+struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_process_context *shared,
+                                        struct vrrp_socket_batch *batch, const char *interface);
 void vrrp_dispatch_free(struct vrrp_dispatch *dispatch);
 
 /*
@@ -118,7 +118,8 @@ void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadlin
  * Validates, counts, logs and delivers one packet. `datagram->bytes` is NULL if its IP header is
  * unreadable.
  */
-enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
-                                    const struct vrrp_datagram *datagram, struct monotime now);
+enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
+                                           const struct vrrp_datagram *datagram,
+                                           struct monotime now);
 
 #endif

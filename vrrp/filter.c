@@ -4,32 +4,32 @@
 #include <assert.h>
 #include <sys/socket.h>
 
-#define VRID_OFFSET         1
-#define ACCEPT_PACKET       UINT32_MAX
-#define IP_HEADER_OFFSET    0
-#define LEAF_INSTRUCTIONS   4 /* Instructions per range. */
-#define BRANCH_INSTRUCTIONS 2 /* Instructions per branch of the binary search. */
+#define VRID_OFFSET             1
+#define ACCEPT_PACKET           UINT32_MAX
+#define IP_HEADER_OFFSET        0
+#define INSTRUCTIONS_PER_RANGE  4 /* Instructions per range. */
+#define INSTRUCTIONS_PER_BRANCH 2 /* Instructions per branch of the binary search. */
 /* Stack size, enough for a binary search over VRRP_FILTER_RANGES ranges. */
 #define SEARCH_DEPTH_MAX 16
 
-struct writer {
+struct bpf_writer {
     struct sock_filter *program;
     unsigned short count;
 };
 
 void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid)
 {
-    vrids->words[vrid / VRRP_FILTER_WORD_BITS] |= UINT32_C(1) << vrid % VRRP_FILTER_WORD_BITS;
+    vrids->bitmap[vrid / VRRP_FILTER_WORD_BITS] |= UINT32_C(1) << vrid % VRRP_FILTER_WORD_BITS;
 }
 
 bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid)
 {
-    return vrids->words[vrid / VRRP_FILTER_WORD_BITS] >> vrid % VRRP_FILTER_WORD_BITS & 1;
+    return vrids->bitmap[vrid / VRRP_FILTER_WORD_BITS] >> vrid % VRRP_FILTER_WORD_BITS & 1;
 }
 
-static void emit_instruction(struct writer *writer, struct sock_filter instruction)
+static void emit_instruction(struct bpf_writer *bpf_writer, struct sock_filter instruction)
 {
-    writer->program[writer->count++] = instruction;
+    bpf_writer->program[bpf_writer->count++] = instruction;
 }
 
 /*
@@ -45,30 +45,33 @@ struct search_branch {
  * Emits BPF instructions that accept the packet if register A is in `range`, and otherwise jump to
  * instruction `miss_index`.
  */
-static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *range,
-                      size_t miss_index)
+static void emit_range_test(struct bpf_writer *bpf_writer, const struct vrrp_filter_range *range,
+                            size_t miss_index)
 {
-    emit_instruction(writer,
+    emit_instruction(bpf_writer,
                      (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
-    emit_instruction(writer,
+    emit_instruction(bpf_writer,
                      (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(
-                                 BPF_JMP | BPF_JA, (uint32_t)(miss_index - writer->count - 1)));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_instruction(bpf_writer,
+                     (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA,
+                                                  (uint32_t)(miss_index - bpf_writer->count - 1)));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
 }
 
 /*
  * Emits a binary search for register A in the ranges. A number in no range falls through to the
  * next instruction.
  */
-static void emit_search(struct writer *writer, const struct vrrp_filter_range *ranges, size_t count)
+static void emit_binary_search(struct bpf_writer *bpf_writer,
+                               const struct vrrp_filter_range *ranges, size_t count)
 {
-    const size_t miss_index =
-        writer->count + count * (LEAF_INSTRUCTIONS + BRANCH_INSTRUCTIONS) - BRANCH_INSTRUCTIONS;
+    const size_t miss_index = bpf_writer->count +
+                              count * (INSTRUCTIONS_PER_RANGE + INSTRUCTIONS_PER_BRANCH) -
+                              INSTRUCTIONS_PER_BRANCH;
     struct search_branch pending_branches[SEARCH_DEPTH_MAX] = {{0, count, 0}};
     size_t depth = count > 0;
 
-    assert(count <= VRRP_FILTER_RANGES);
+    assert(count <= VRRP_FILTER_RANGES_MAX);
     while (depth > 0) {
         struct search_branch search_branch = pending_branches[--depth];
 
@@ -77,20 +80,20 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
          * reached by an unconditional jump. Set its target now.
          */
         if (search_branch.first > 0)
-            writer->program[search_branch.jump_index].k =
-                (uint32_t)(writer->count - search_branch.jump_index - 1);
+            bpf_writer->program[search_branch.jump_index].k =
+                (uint32_t)(bpf_writer->count - search_branch.jump_index - 1);
         while (search_branch.end - search_branch.first > 1) {
             const size_t middle =
                 search_branch.first + (search_branch.end - search_branch.first) / 2;
 
-            emit_instruction(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
-                                                                  ranges[middle].first, 0, 1));
+            emit_instruction(bpf_writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
+                                                                      ranges[middle].first, 0, 1));
             pending_branches[depth++] =
-                (struct search_branch){middle, search_branch.end, writer->count};
-            emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
+                (struct search_branch){middle, search_branch.end, bpf_writer->count};
+            emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
             search_branch.end = middle;
         }
-        emit_leaf(writer, &ranges[search_branch.first], miss_index);
+        emit_range_test(bpf_writer, &ranges[search_branch.first], miss_index);
     }
 }
 
@@ -98,57 +101,59 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
  * Emits BPF instructions that load the VRID into register A. A packet too short to have a VRID is
  * accepted, so that it is counted; reading past its end would drop it silently.
  */
-static void emit_vrid_load(struct writer *writer, uint8_t family)
+static void emit_vrid_load(struct bpf_writer *bpf_writer, uint8_t family)
 {
     if (family == AF_INET6)
-        emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
+        emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
     else
-        emit_instruction(writer,
+        emit_instruction(bpf_writer,
                          (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
     /*
      * If the IP header is longer than the packet, the subtraction wraps around and the VRID load
      * drops the packet. This is harmless, because the kernel's IP layer has already discarded such
      * packets.
      */
-    emit_instruction(writer,
+    emit_instruction(bpf_writer,
                      (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_instruction(bpf_writer,
+                     (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));
 }
 
-static void emit_random_sampling(struct writer *writer)
+static void emit_random_sampling(struct bpf_writer *bpf_writer)
 {
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-                                                          (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
-    emit_instruction(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
-                                                          VRRP_FILTER_SAMPLE_RATE - 1, 1, 0));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
-    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit_instruction(bpf_writer,
+                     (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+                                                  (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
+                                                              VRRP_FILTER_SAMPLE_ONE_IN - 1, 1, 0));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
 }
 
-unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,
-                                 struct sock_filter program[VRRP_FILTER_INSTRUCTIONS])
+unsigned short vrrp_filter_build_for_vrids(const struct vrrp_filter_vrids *vrids, uint8_t family,
+                                           struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX])
 {
-    struct vrrp_filter_range ranges[VRRP_FILTER_RANGES] = {{0, 0}};
-    struct writer writer = {program, 0};
+    struct vrrp_filter_range ranges[VRRP_FILTER_RANGES_MAX] = {{0, 0}};
+    struct bpf_writer bpf_writer = {program, 0};
     size_t count = 0;
 
-    for (uint32_t vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid++) {
+    for (uint32_t vrid = 0; vrid < VRRP_FILTER_VRID_COUNT; vrid++) {
         if (!vrrp_filter_has_vrid(vrids, (uint8_t)vrid))
             continue;
         if (count == 0 || ranges[count - 1].last + 1 < vrid)
             ranges[count++].first = vrid;
         ranges[count - 1].last = vrid;
     }
-    emit_vrid_load(&writer, family);
-    emit_search(&writer, ranges, count);
-    emit_random_sampling(&writer);
-    return writer.count;
+    emit_vrid_load(&bpf_writer, family);
+    emit_binary_search(&bpf_writer, ranges, count);
+    emit_random_sampling(&bpf_writer);
+    return bpf_writer.count;
 }
 
-static size_t merge_close_ranges(struct vrrp_filter_range *ranges, size_t count, uint32_t max_gap)
+static size_t merge_nearby_ranges(struct vrrp_filter_range *ranges, size_t count, uint32_t max_gap)
 {
     size_t last_kept_index = 0;
 
@@ -167,22 +172,22 @@ size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
 
     for (size_t i = 0; i < count; i++)
         ranges[i] = (struct vrrp_filter_range){numbers[i], numbers[i]};
-    count = merge_close_ranges(ranges, count, max_gap);
-    while (count > VRRP_FILTER_RANGES) {
+    count = merge_nearby_ranges(ranges, count, max_gap);
+    while (count > VRRP_FILTER_RANGES_MAX) {
         max_gap = max_gap > UINT32_MAX / 2 ? UINT32_MAX : max_gap * 2;
-        count = merge_close_ranges(ranges, count, max_gap);
+        count = merge_nearby_ranges(ranges, count, max_gap);
     }
     return count;
 }
 
-unsigned short vrrp_filter_build_ranges(const struct vrrp_filter_range *ranges, size_t count,
-                                        uint32_t offset,
-                                        struct sock_filter program[VRRP_FILTER_INSTRUCTIONS])
+unsigned short
+vrrp_filter_build_for_ranges(const struct vrrp_filter_range *ranges, size_t count, uint32_t offset,
+                             struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX])
 {
-    struct writer writer = {program, 0};
+    struct bpf_writer bpf_writer = {program, 0};
 
-    emit_instruction(&writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
-    emit_search(&writer, ranges, count);
-    emit_instruction(&writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
-    return writer.count;
+    emit_instruction(&bpf_writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
+    emit_binary_search(&bpf_writer, ranges, count);
+    emit_instruction(&bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    return bpf_writer.count;
 }

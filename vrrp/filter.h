@@ -22,27 +22,27 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VRRP_FILTER_RANGES 128
+#define VRRP_FILTER_RANGES_MAX 128
 /*
  * Maximum BPF program length: 6 instructions to load the VRID, 4 per range, 2 per search branch,
  * and 4 at the end.
  */
-#define VRRP_FILTER_INSTRUCTIONS (6 + 6 * VRRP_FILTER_RANGES + 4)
+#define VRRP_FILTER_INSTRUCTIONS_MAX (6 + 6 * VRRP_FILTER_RANGES_MAX + 4)
 
 struct vrrp_filter_range {
     uint32_t first, last;
 };
 
-#define VRRP_FILTER_VRIDS     256
-#define VRRP_FILTER_WORD_BITS 32
-#define VRRP_FILTER_WORDS     (VRRP_FILTER_VRIDS / VRRP_FILTER_WORD_BITS)
+#define VRRP_FILTER_VRID_COUNT   256
+#define VRRP_FILTER_WORD_BITS    32
+#define VRRP_FILTER_BITMAP_WORDS (VRRP_FILTER_VRID_COUNT / VRRP_FILTER_WORD_BITS)
 
 /* On average, one in this many adverts with an unconfigured VRID passes the filter. */
-#define VRRP_FILTER_SAMPLE_RATE 16
+#define VRRP_FILTER_SAMPLE_ONE_IN 16
 
 /* A set of VRIDs. */
 struct vrrp_filter_vrids {
-    uint32_t words[VRRP_FILTER_WORDS];
+    uint32_t bitmap[VRRP_FILTER_BITMAP_WORDS];
 };
 
 void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid);
@@ -52,8 +52,9 @@ bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
  * Builds the BPF filter for adverts with the given VRIDs. Returns the instruction count, at most
  * VRRP_FILTER_INSTRUCTIONS.
  */
-unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,
-                                 struct sock_filter program[VRRP_FILTER_INSTRUCTIONS]);
+unsigned short
+vrrp_filter_build_for_vrids(const struct vrrp_filter_vrids *vrids, uint8_t family,
+                            struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX]);
 
 /*
  * Merges the ascending `numbers` into at most VRRP_FILTER_RANGES ascending ranges and returns their
@@ -66,8 +67,8 @@ size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
  * Builds a filter that accepts packets whose 4 bytes at `offset` are in one of the ranges. Returns
  * the instruction count.
  */
-unsigned short vrrp_filter_build_ranges(const struct vrrp_filter_range *ranges, size_t count,
-                                        uint32_t offset,
-                                        struct sock_filter program[VRRP_FILTER_INSTRUCTIONS]);
+unsigned short
+vrrp_filter_build_for_ranges(const struct vrrp_filter_range *ranges, size_t count, uint32_t offset,
+                             struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX]);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/goal_check.h"
 
-#define HEARTBEAT_MIN_NS (10 * NS_PER_MS)
+#define HEARTBEAT_INTERVAL_MIN_NS (10 * NS_PER_MS)
 
 static const char *find_version_error(const struct vrrp_params *params)
 {
@@ -31,7 +31,7 @@ const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
     if (params->address_count == 0)
         return "it has no address";
     if (params->transport == VRRP_TRANSPORT_UNICAST && params->peer_count == 0 &&
-        params->foreign_count == 0)
+        params->foreign_router_count == 0)
         return "it is unicast and has no peers";
     for (size_t i = 0; i < params->address_count; i++)
         if (params->addresses[i].family != params->family)
@@ -43,13 +43,13 @@ const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
 
 const char *vrrp_goal_check_cluster(const struct vrrp_cluster_goal *goal)
 {
-    if (goal->self >= goal->node_count)
+    if (goal->self_index >= goal->node_count)
         return "this node is none of the nodes";
     if (goal->key_count == 0)
         return "it has no key";
     if (goal->port == 0)
         return "its port is 0";
-    if (goal->heartbeat_ns < HEARTBEAT_MIN_NS)
+    if (goal->heartbeat_interval_ns < HEARTBEAT_INTERVAL_MIN_NS)
         return "its heartbeat is below 10 ms";
     for (size_t i = 0; i < goal->node_count; i++)
         if (goal->nodes[i].address.family != AF_INET && goal->nodes[i].address.family != AF_INET6)

@@ -7,27 +7,27 @@
 #define VRRP_GOALS_H
 
 #include "base/ipc/channel.h"
+#include "vrrp/lb/forwarding_ring.h"
 #include "vrrp/peers/peers.h"
-#include "vrrp/share/ring.h"
 
-struct vrrp_goals {
+struct vrrp_goal_server {
     struct vrrp_routers *routers;
     struct vrrp_peers *peers;
-    struct vrrp_ring ring;
+    struct vrrp_forwarding_ring lb_ring;
     struct channel_server *channel;
     /* The connection that last sent desired state; NULL if it has closed. */
     struct channel_peer *reghad_connection;
     struct loop_timer report_timer; /* Sends the counters to reghad once a second. */
-    bool stopping; /* The process is shutting down and ignores new desired state. */
+    bool is_stopping; /* The process is shutting down and ignores new desired state. */
     /* Called after an update of the desired state from reghad has been applied. */
     void (*on_applied)(void *owner, struct monotime now);
     void *owner;
 };
 
-struct vrrp_goals_access {
+struct vrrp_goal_socket_params {
     const char *path;
     /* User that may connect to the socket, in addition to root and this process's own user. */
-    uid_t user;
+    uid_t allowed_uid;
     gid_t group; /* Group that owns the socket. */
 };
 
@@ -35,11 +35,11 @@ struct vrrp_goals_access {
  * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`, `on_applied` and
  * `owner`. Returns 0, or a negative errno with the reason in `err`.
  */
-int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *access,
-                    struct err *err);
-void vrrp_goals_close(struct vrrp_goals *goals);
+int vrrp_goals_open(struct vrrp_goal_server *goals,
+                    const struct vrrp_goal_socket_params *socket_params, struct err *err);
+void vrrp_goals_close(struct vrrp_goal_server *goals);
 
 /* Sends reghad the router and peer states that have changed since the last call. */
-void vrrp_goals_report(struct vrrp_goals *goals);
+void vrrp_goals_report_changes(struct vrrp_goal_server *goals);
 
 #endif

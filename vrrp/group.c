@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 /* An advert counts as late if it is delayed by more than a tenth of the interval. */
-#define LATE_ADVERT_DIVISOR 10
+#define LATE_ADVERT_INTERVAL_DIVISOR 10
 /* A group starts without a router that has been unable to run for this long. */
 #define PARTIAL_START_DELAY_NS (5 * NS_PER_S)
 /*
@@ -15,7 +15,7 @@
 
 static struct vrrp_router *first_router(const struct vrrp_group *group)
 {
-    return group->election.first ? group->election.first->owner : NULL;
+    return group->election.first_member ? group->election.first_member->owner : NULL;
 }
 
 static struct vrrp_router *next_router(const struct vrrp_router *router)
@@ -27,17 +27,18 @@ static struct vrrp_router *next_router(const struct vrrp_router *router)
  * Merges the election inputs (priority, candidacy, intervals) of all routers in the group. The
  * group must not be empty.
  */
-static struct vrrp_conditions merge_router_conditions(const struct vrrp_group *group)
+static struct vrrp_election_conditions merge_router_conditions(const struct vrrp_group *group)
 {
-    const struct vrrp_router *router = group->election.first->owner;
-    struct vrrp_conditions merged = vrrp_router_conditions(router);
+    const struct vrrp_router *router = group->election.first_member->owner;
+    struct vrrp_election_conditions merged = vrrp_router_get_election_inputs(router);
 
     while ((router = next_router(router))) {
-        const struct vrrp_conditions router_conditions = vrrp_router_conditions(router);
+        const struct vrrp_election_conditions router_conditions =
+            vrrp_router_get_election_inputs(router);
         merged = vrrp_conditions_merge(&merged, &router_conditions);
     }
-    merged.addresses_failed = group->missing_addresses.has_failed;
-    if (group->is_partial && merged.priority > PARTIAL_GROUP_PRIORITY)
+    merged.has_address_failure = group->missing_addresses.has_failed;
+    if (group->is_running_partially && merged.priority > PARTIAL_GROUP_PRIORITY)
         merged.priority = PARTIAL_GROUP_PRIORITY;
     return merged;
 }
@@ -61,9 +62,10 @@ static void mark_status_dirty(const struct vrrp_group *group)
 /* Whether two snapshots of the state machine would produce the same status report for reghad. */
 static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
 {
-    return a->state == b->state && address_is_same(&a->active_address, &b->active_address) &&
+    return a->state == b->state &&
+           address_is_same(&a->active_router_address, &b->active_router_address) &&
            a->active_priority == b->active_priority &&
-           vrrp_fsm_active_down_ns(a) == vrrp_fsm_active_down_ns(b);
+           vrrp_fsm_active_down_interval_ns(a) == vrrp_fsm_active_down_interval_ns(b);
 }
 
 /*
@@ -79,8 +81,8 @@ static void execute_actions(struct vrrp_group *group, unsigned actions,
     for (struct vrrp_router *router = actions ? first_router(group) : NULL; router;
          router = next_router(router))
         vrrp_router_execute_actions(router, actions, now);
-    if (state_changed && group->shared->tx)
-        vrrp_outbox_flush(&group->shared->tx->outbox);
+    if (state_changed && group->shared->transmitter)
+        vrrp_outbox_flush(&group->shared->transmitter->outbox);
     for (struct vrrp_router *router = state_changed ? first_router(group) : NULL; router;
          router = next_router(router))
         if (router->member.has_joined)
@@ -110,62 +112,65 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
      * deadline moves and the timer event has no effect.
      */
     if (fsm->state == VRRP_BACKUP && group->shared->drain_adverts)
-        group->shared->drain_adverts(group->shared->rx, fsm->deadline, now);
-    if (fsm->state == VRRP_ACTIVE && monotime_since(fsm->deadline, now) >
-                                         fsm->conditions.advert_interval_ns / LATE_ADVERT_DIVISOR)
+        group->shared->drain_adverts(group->shared->receive_owner, fsm->deadline, now);
+    if (fsm->state == VRRP_ACTIVE &&
+        monotime_since(fsm->deadline, now) >
+            fsm->conditions.advert_interval_ns / LATE_ADVERT_INTERVAL_DIVISOR)
         for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
             router->counters.adverts_late++;
     vrrp_group_handle_event(group, &event, now);
 }
 
-static void log_silent_router(struct vrrp_router *router, struct monotime now)
+static void log_missing_adverts(struct vrrp_router *router, struct monotime now)
 {
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     if (log_limit_allows(&router->log_limits.missing_adverts, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                         &suppressed))
+                         &suppressed_count))
         log_warning("no adverts for this virtual router, while another one of its group has an "
                     "Active: its segment may be cut" LOG_ID(
                         "nobody is heard for this virtual router, while another one of its group "
                         "has an active router: a segment is cut, or it holds a part only"),
                     "vrouter=%s vrid=%u interface=%s suppressed=%llu", router->params.name,
-                    router->params.vrid, router->params.interface, (unsigned long long)suppressed);
+                    router->params.vrid, router->params.interface,
+                    (unsigned long long)suppressed_count);
 }
 
 /*
  * Detects a router that receives no adverts while another router of its group does. Either the
  * Active node runs only part of the group, or a network segment is partitioned.
  */
-static void check_for_silent_router(struct vrrp_group *group, struct monotime now)
+static void check_for_missing_adverts(struct vrrp_group *group, struct monotime now)
 {
-    if (!group->election.first->next || !monotime_reached(group->next_silent_router_check, now))
+    if (!group->election.first_member->next ||
+        !monotime_reached(group->next_missing_adverts_check, now))
         return;
-    group->next_silent_router_check =
-        monotime_add(now, vrrp_fsm_active_down_ns(&group->election.fsm));
-    const struct vrrp_election_member *silent_member =
+    group->next_missing_adverts_check =
+        monotime_add(now, vrrp_fsm_active_down_interval_ns(&group->election.fsm));
+    const struct vrrp_election_member *member_without_adverts =
         vrrp_election_find_silent_member(&group->election, now);
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
-        if (router->is_missing_adverts != (&router->member == silent_member))
+        if (router->is_missing_adverts != (&router->member == member_without_adverts))
             vrrp_router_mark_status_dirty(router);
-        router->is_missing_adverts = &router->member == silent_member;
+        router->is_missing_adverts = &router->member == member_without_adverts;
         if (router->is_missing_adverts)
-            log_silent_router(router, now);
+            log_missing_adverts(router, now);
     }
 }
 
-static void log_second_active(struct vrrp_router *router, const struct vrrp_advert *advert,
-                              struct monotime now)
+static void log_other_active_router(struct vrrp_router *router, const struct vrrp_advert *advert,
+                                    struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    if (log_limit_allows(&router->log_limits.second_active, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                         &suppressed))
+    if (log_limit_allows(&router->log_limits.other_active_router, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                         &suppressed_count))
         log_warning("a router of lower rank is Active at the same time as this one" LOG_ID(
                         "a lesser router advertises while we are active"),
                     "vrouter=%s vrid=%u source=%s priority=%u suppressed=%llu", router->params.name,
                     router->params.vrid, address_format_host(&advert->sender, text),
-                    advert->priority, (unsigned long long)suppressed);
+                    advert->priority, (unsigned long long)suppressed_count);
 }
 
 void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,
@@ -174,20 +179,20 @@ void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_adve
     struct vrrp_group *group = router->group;
     const struct vrrp_fsm *fsm = &group->election.fsm;
     const struct vrrp_fsm previous_fsm = *fsm;
-    const struct address previous_active = router->member.active_address;
+    const struct address previous_active = router->member.active_router_address;
 
     execute_actions(group,
                     vrrp_election_handle_advert(&group->election, &router->member, advert, now),
                     &previous_fsm, now);
     if (fsm->reply_advert_count != previous_fsm.reply_advert_count)
-        log_second_active(router, advert, now);
-    if (!address_is_same(&previous_active, &router->member.active_address))
+        log_other_active_router(router, advert, now);
+    if (!address_is_same(&previous_active, &router->member.active_router_address))
         vrrp_router_mark_status_dirty(router);
     router->counters.reply_adverts_sent +=
         fsm->reply_advert_count - previous_fsm.reply_advert_count;
     router->counters.resignations_ignored +=
         fsm->resignations_ignored - previous_fsm.resignations_ignored;
-    check_for_silent_router(group, now);
+    check_for_missing_adverts(group, now);
 }
 
 void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotime now)
@@ -198,9 +203,9 @@ void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotim
                     &previous_fsm, now);
 }
 
-static void update_conditions(struct vrrp_group *group, struct monotime now)
+static void update_election_inputs(struct vrrp_group *group, struct monotime now)
 {
-    const struct vrrp_event event = {.kind = VRRP_EVENT_CONDITIONS,
+    const struct vrrp_event event = {.kind = VRRP_EVENT_CONDITIONS_CHANGED,
                                      .conditions = merge_router_conditions(group)};
 
     if (vrrp_conditions_equal(&event.conditions, &group->election.fsm.conditions))
@@ -215,7 +220,7 @@ static bool has_any_address(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = first_router(group);
 
-    while (router && !vrrp_view_has_any_address(&group->shared->view, &router->params))
+    while (router && !vrrp_net_cache_has_any_address(&group->shared->view, &router->params))
         router = next_router(router);
     return router != NULL;
 }
@@ -223,22 +228,22 @@ static bool has_any_address(const struct vrrp_group *group)
 void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const enum vrrp_address_presence presence = fsm->state != VRRP_ACTIVE || fsm->is_yielding
-                                                    ? VRRP_PRESENCE_NOT_NEEDED
-                                                : has_any_address(group) ? VRRP_PRESENCE_SOME
-                                                                         : VRRP_PRESENCE_NONE;
+    const enum vrrp_address_presence presence =
+        fsm->state != VRRP_ACTIVE || fsm->is_handing_over ? VRRP_ADDRESSES_NOT_NEEDED
+        : has_any_address(group)                          ? VRRP_ADDRESSES_SOME_PRESENT
+                                                          : VRRP_ADDRESSES_ALL_MISSING;
 
-    vrrp_no_address_update(&group->missing_addresses, presence, group->shared->kernel_ready,
-                           fsm->active_priority, now);
-    if (group->election.first)
-        update_conditions(group, now);
+    vrrp_address_failure_update(&group->missing_addresses, presence,
+                                group->shared->is_regha_net_ready, fsm->active_priority, now);
+    if (group->election.first_member)
+        update_election_inputs(group, now);
 }
 
 /* Adding and removing routers. */
 
-struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now)
+struct vrrp_group *vrrp_group_new(struct vrrp_process_context *shared, struct monotime now)
 {
-    static const struct vrrp_conditions defaults = {.advert_interval_ns = NS_PER_S};
+    static const struct vrrp_election_conditions defaults = {.advert_interval_ns = NS_PER_S};
     struct vrrp_group *group = calloc(1, sizeof(*group));
 
     if (!group)
@@ -270,9 +275,9 @@ static bool has_any_router_joined(const struct vrrp_group *group)
 
 static void mark_joined(struct vrrp_router *router, struct monotime now)
 {
-    if (vrrp_state_file_is_waiting(&router->state_file))
+    if (vrrp_state_file_is_waiting_to_join(&router->state_file))
         vrrp_state_file_record_inactive(&router->state_file);
-    router->waiting_to_join = false;
+    router->is_waiting_to_join = false;
     router->member.has_joined = true;
     router->member.joined_at = now;
 }
@@ -280,15 +285,15 @@ static void mark_joined(struct vrrp_router *router, struct monotime now)
 void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
                            struct monotime now)
 {
-    const bool is_first = !group->election.first;
+    const bool is_first = !group->election.first_member;
 
-    router->waiting_to_join |= has_any_router_joined(group);
+    router->is_waiting_to_join |= has_any_router_joined(group);
     router->group = group;
     router->fsm = &group->election.fsm;
     router->is_missing_adverts = router->member.has_joined = false;
     vrrp_election_add(&group->election, &router->member);
     if (is_first && group->election.fsm.state == VRRP_INITIALIZE) {
-        const struct vrrp_conditions conditions = merge_router_conditions(group);
+        const struct vrrp_election_conditions conditions = merge_router_conditions(group);
         vrrp_fsm_init(&group->election.fsm, &conditions);
         group->election.fsm.changed_at = now;
     }
@@ -299,10 +304,11 @@ void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
  * group's last router. Otherwise, peers that still have it in the group would conclude that the
  * whole group resigns.
  */
-static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
+static void leave_election(struct vrrp_router *router, enum vrrp_transition_reason reason,
+                           struct monotime now)
 {
     const enum vrrp_state state = vrrp_router_state(router);
-    const bool should_resign = state == VRRP_ACTIVE && !router->group->election.first->next;
+    const bool should_resign = state == VRRP_ACTIVE && !router->group->election.first_member->next;
 
     vrrp_router_execute_actions(
         router, VRRP_REMOVE_ADDRESSES | (should_resign ? VRRP_SEND_RESIGNATION : 0), now);
@@ -311,7 +317,7 @@ static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, 
     router->has_resigned = should_resign; /* The resignation is also announced in the heartbeats. */
 }
 
-void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
+void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_transition_reason reason,
                             struct monotime now)
 {
     if (vrrp_router_state(router) != VRRP_INITIALIZE)
@@ -332,14 +338,14 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *targe
 {
     struct vrrp_group *source_group = router->group;
     const bool had_joined = router->member.has_joined;
-    const bool was_yielding = source_group->election.fsm.is_yielding;
+    const bool was_yielding = source_group->election.fsm.is_handing_over;
 
-    if (!target_group->election.first)
+    if (!target_group->election.first_member)
         inherit_election(target_group, source_group);
     const bool keeps_state =
         had_joined && target_group->election.fsm.state == source_group->election.fsm.state;
     if (had_joined && !keeps_state && source_group->election.fsm.state == VRRP_ACTIVE)
-        leave_election(router, VRRP_REASON_NOT_CANDIDATE, now);
+        leave_election(router, VRRP_REASON_NOT_ELIGIBLE, now);
     vrrp_election_remove(&source_group->election, &router->member);
     vrrp_group_add_router(target_group, router, now);
     if (keeps_state)
@@ -348,9 +354,11 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *targe
      * Both groups are Active, but one of them is handing over and has already removed its
      * addresses. Adjust the router's addresses to its new group.
      */
-    if (keeps_state && target_group->election.fsm.is_yielding != was_yielding)
-        vrrp_router_execute_actions(
-            router, was_yielding ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE : VRRP_REMOVE_ADDRESSES, now);
+    if (keeps_state && target_group->election.fsm.is_handing_over != was_yielding)
+        vrrp_router_execute_actions(router,
+                                    was_yielding ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES
+                                                 : VRRP_REMOVE_ADDRESSES,
+                                    now);
     set_timer(target_group);
 }
 
@@ -359,15 +367,15 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *targe
  * to join are ignored.
  */
 
-static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
+static bool may_all_routers_resume(const struct vrrp_group *group, struct monotime now)
 {
     bool has_resumable_router = false;
 
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router)) {
-        if (!router->waiting_to_join && !vrrp_router_may_resume(router, now))
+        if (!router->is_waiting_to_join && !vrrp_router_may_resume(router, now))
             return false;
-        has_resumable_router |= !router->waiting_to_join;
+        has_resumable_router |= !router->is_waiting_to_join;
     }
     return has_resumable_router;
 }
@@ -380,13 +388,13 @@ static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
 static void enable_kernel_goals(struct vrrp_group *group, struct monotime now)
 {
     if (!group->kernel_goals_enabled)
-        group->should_resume = may_all_resume(group, now);
+        group->should_resume = may_all_routers_resume(group, now);
     group->kernel_goals_enabled = true;
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
-        vrrp_router_enable_kernel_goal(router, group->should_resume && !router->waiting_to_join);
+        vrrp_router_enable_kernel_goal(router, group->should_resume && !router->is_waiting_to_join);
 }
 
-static void end_resumption(struct vrrp_group *group)
+static void finish_resume_attempt(struct vrrp_group *group)
 {
     const bool must_release = group->should_resume && group->election.fsm.state != VRRP_ACTIVE;
 
@@ -400,16 +408,16 @@ static void end_resumption(struct vrrp_group *group)
 static void join_running_election(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const bool has_addresses = fsm->state == VRRP_ACTIVE && !fsm->is_yielding;
+    const bool has_addresses = fsm->state == VRRP_ACTIVE && !fsm->is_handing_over;
 
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
         if (router->member.has_joined || router->readiness != VRRP_ROUTER_READY)
             continue;
         mark_joined(router, now);
         vrrp_router_execute_actions(router,
-                                    has_addresses
-                                        ? VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE
-                                        : VRRP_REMOVE_ADDRESSES,
+                                    has_addresses ? VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES |
+                                                        VRRP_ANNOUNCE_ADDRESSES
+                                                  : VRRP_REMOVE_ADDRESSES,
                                     now);
         vrrp_router_record_transition(router, VRRP_INITIALIZE, VRRP_REASON_STARTUP, now);
     }
@@ -426,7 +434,8 @@ static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group,
 
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router))
-        if ((include_waiting || !router->waiting_to_join) && router->readiness < lowest_readiness)
+        if ((include_waiting || !router->is_waiting_to_join) &&
+            router->readiness < lowest_readiness)
             lowest_readiness = router->readiness;
     return lowest_readiness;
 }
@@ -434,14 +443,14 @@ static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group,
 static void log_not_ready(struct vrrp_router *router, struct monotime now)
 {
     const struct vrrp_params *params = &router->params;
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     if (log_limit_allows(&router->log_limits.not_ready, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                         &suppressed))
+                         &suppressed_count))
         log_warning("virtual router cannot run with its group yet",
                     "vrouter=%s vrid=%u interface=%s family=%s missing=\"%s\"", params->name,
                     params->vrid, params->interface, params->family == AF_INET6 ? "IPv6" : "IPv4",
-                    router->readiness == VRRP_ROUTER_DOWN
+                    router->readiness == VRRP_ROUTER_LINK_DOWN
                         ? "the link"
                         : "an address of this family on the interface, or a socket");
 }
@@ -450,18 +459,18 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
  * Prepares each router's sockets. Returns whether all routers are still waiting to join the
  * election.
  */
-static bool prepare_routers(struct vrrp_group *group, struct monotime now)
+static bool prepare_router_sockets(struct vrrp_group *group, struct monotime now)
 {
-    const bool is_single_router = !group->election.first->next;
+    const bool is_single_router = !group->election.first_member->next;
     bool are_all_waiting = true;
 
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
         router->readiness = vrrp_router_prepare_sockets(router, now);
-        are_all_waiting &= router->waiting_to_join;
-        if (router->waiting_to_join && router->readiness != VRRP_ROUTER_READY)
+        are_all_waiting &= router->is_waiting_to_join;
+        if (router->is_waiting_to_join && router->readiness != VRRP_ROUTER_READY)
             vrrp_state_file_record_waiting(&router->state_file);
         if (!is_single_router && !router->member.has_joined &&
-            router->readiness < VRRP_ROUTER_UNKNOWN)
+            router->readiness < VRRP_ROUTER_LINK_UNKNOWN)
             log_not_ready(router, now);
     }
     return are_all_waiting;
@@ -471,7 +480,7 @@ static bool prepare_routers(struct vrrp_group *group, struct monotime now)
  * Starts the group without the routers that have been unable to run for PARTIAL_START_DELAY_NS,
  * because partial service is better than none. Ends this mode once all routers are ready.
  */
-static void update_partial_mode(struct vrrp_group *group, struct monotime now)
+static void update_partial_operation(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
     bool any_ready = false, any_unknown = false, all_ready = true;
@@ -479,27 +488,27 @@ static void update_partial_mode(struct vrrp_group *group, struct monotime now)
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router)) {
         any_ready |= router->readiness == VRRP_ROUTER_READY;
-        any_unknown |= router->readiness == VRRP_ROUTER_UNKNOWN;
+        any_unknown |= router->readiness == VRRP_ROUTER_LINK_UNKNOWN;
         all_ready &= router->readiness == VRRP_ROUTER_READY;
     }
-    if (all_ready && group->is_partial) {
-        group->is_partial = false;
-        update_conditions(group, now);
+    if (all_ready && group->is_running_partially) {
+        group->is_running_partially = false;
+        update_election_inputs(group, now);
     }
     if (fsm->state != VRRP_INITIALIZE || !any_ready || any_unknown || all_ready ||
         monotime_since(fsm->changed_at, now) < PARTIAL_START_DELAY_NS)
         return;
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
-        router->waiting_to_join |= router->readiness != VRRP_ROUTER_READY;
-    group->is_partial = true;
-    update_conditions(group, now);
+        router->is_waiting_to_join |= router->readiness != VRRP_ROUTER_READY;
+    group->is_running_partially = true;
+    update_election_inputs(group, now);
 }
 
 static void start_election(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_STARTUP,
-        .should_resume = group->should_resume && may_all_resume(group, now),
+        .should_resume_active = group->should_resume && may_all_routers_resume(group, now),
     };
 
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
@@ -514,13 +523,13 @@ static void start_election(struct vrrp_group *group, struct monotime now)
  */
 static void check_addresses_released(struct vrrp_group *group, struct monotime now)
 {
-    const struct vrrp_event event = {.kind = VRRP_EVENT_RELEASED};
+    const struct vrrp_event event = {.kind = VRRP_EVENT_ADDRESSES_REMOVED};
 
-    if (!group->election.fsm.is_yielding && !group->election.fsm.is_conceding)
+    if (!group->election.fsm.is_handing_over && !group->election.fsm.is_stepping_down)
         return;
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router))
-        if (router->member.has_joined && !vrrp_router_is_released(router))
+        if (router->member.has_joined && !vrrp_router_are_addresses_released(router))
             return;
     vrrp_group_handle_event(group, &event, now);
 }
@@ -531,38 +540,40 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
      * The link states are unknown until regha-net first connects. After a later disconnect, its
      * last report is used.
      */
-    if (group->shared->stopping || (!group->kernel_goals_enabled && !group->shared->kernel_ready))
+    if (group->shared->is_stopping ||
+        (!group->kernel_goals_enabled && !group->shared->is_regha_net_ready))
         return true;
     /* Reset the retry delay, because a restarted regha-net may succeed in adding the addresses. */
-    if (!group->shared->kernel_ready)
+    if (!group->shared->is_regha_net_ready)
         group->missing_addresses.retry_delay_ns = 0;
-    update_conditions(group, now);
+    update_election_inputs(group, now);
     check_addresses_released(group, now);
     enable_kernel_goals(group, now);
 
-    const bool are_all_waiting = prepare_routers(group, now);
-    update_partial_mode(group, now);
+    const bool are_all_waiting = prepare_router_sockets(group, now);
+    update_partial_operation(group, now);
     const enum vrrp_router_readiness readiness =
-        min_readiness(group, are_all_waiting && !group->is_partial);
+        min_readiness(group, are_all_waiting && !group->is_running_partially);
     const bool is_running = group->election.fsm.state != VRRP_INITIALIZE;
     if (readiness == VRRP_ROUTER_READY && !is_running)
         start_election(group, now);
-    else if (readiness < VRRP_ROUTER_UNKNOWN && is_running)
+    else if (readiness < VRRP_ROUTER_LINK_UNKNOWN && is_running)
         vrrp_group_stop(group, VRRP_REASON_INTERFACE_DOWN, now);
     else if (is_running)
         join_running_election(group, now);
-    if (readiness != VRRP_ROUTER_UNKNOWN)
-        end_resumption(group);
+    if (readiness != VRRP_ROUTER_LINK_UNKNOWN)
+        finish_resume_attempt(group);
     /*
      * Request a retry if a socket is missing, or if a group with several routers is stopped. Such a
      * group may start without its failed routers after a delay, and no link event would trigger
      * that.
      */
     return min_readiness(group, true) != VRRP_ROUTER_NO_SOCKET &&
-           (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first->next);
+           (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first_member->next);
 }
 
-void vrrp_group_stop(struct vrrp_group *group, enum vrrp_reason reason, struct monotime now)
+void vrrp_group_stop(struct vrrp_group *group, enum vrrp_transition_reason reason,
+                     struct monotime now)
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_SHUTDOWN, .reason = reason};
 

@@ -27,11 +27,11 @@
 #ifndef VRRP_GROUP_H
 #define VRRP_GROUP_H
 
-#include "vrrp/protocol/no_address.h"
+#include "vrrp/protocol/address_failure.h"
 #include "vrrp/router.h"
 
 struct vrrp_group {
-    struct vrrp_shared *shared;
+    struct vrrp_process_context *shared;
     /* The `owner` of each election member is a struct vrrp_router. */
     struct vrrp_election election;
     struct loop_timer timer;
@@ -43,15 +43,16 @@ struct vrrp_group {
      */
     bool should_resume;
     /* When to check next whether one router of the group receives no adverts. */
-    struct monotime next_silent_router_check;
+    struct monotime next_missing_adverts_check;
     /* Tracks how long the group has been Active without any of its virtual addresses. */
-    struct vrrp_no_address missing_addresses;
-    bool is_partial; /* The group runs without some routers that cannot run on this node. */
+    struct vrrp_address_failure missing_addresses;
+    bool
+        is_running_partially; /* The group runs without some routers that cannot run on this node. */
     struct vrrp_group *next;
 };
 
 /* Returns a group without routers, or NULL if out of memory. */
-struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now);
+struct vrrp_group *vrrp_group_new(struct vrrp_process_context *shared, struct monotime now);
 void vrrp_group_free(struct vrrp_group *group);
 
 /*
@@ -62,7 +63,7 @@ void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
                            struct monotime now);
 
 /* Stops a router that is about to be removed; the rest of its group may keep running. */
-void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
+void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_transition_reason reason,
                             struct monotime now);
 
 /*
@@ -96,6 +97,7 @@ void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotim
 void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now);
 
 /* Resigns if Active, and enters the Initialize state. */
-void vrrp_group_stop(struct vrrp_group *group, enum vrrp_reason reason, struct monotime now);
+void vrrp_group_stop(struct vrrp_group *group, enum vrrp_transition_reason reason,
+                     struct monotime now);
 
 #endif

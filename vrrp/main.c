@@ -53,32 +53,32 @@ struct program {
     struct systemd_notifier service;
     struct vrrp_routers routers;
     struct vrrp_peers peers;
-    struct vrrp_goals goals;
+    struct vrrp_goal_server goal_server;
     struct vrrp_net_client net_client;
     /* At shutdown, limits the wait for regha-net to remove the addresses. */
     struct loop_timer stop_timer;
     /* The shortest advert interval, as last passed to vrrp_realtime_configure(). */
     int64_t min_advert_interval_ns;
-    bool stopping;
+    bool is_stopping;
 };
 
 /* The user IDs of reghad and regha-net, and the group of the IPC socket. */
-struct peer_users {
+struct ipc_users {
     uid_t reghad_uid, net_uid;
     gid_t group;
 };
 
 static void notify_systemd_status(struct program *program)
 {
-    unsigned state_counts[VRRP_STATES] = {0};
+    unsigned state_counts[VRRP_STATE_COUNT] = {0};
 
     for (const struct vrrp_router *router = program->routers.first; router; router = router->next)
         state_counts[vrrp_router_state(router)]++;
     systemd_notify_status(&program->service, "active %u, backup %u, initialize %u%s%s",
                           state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP],
                           state_counts[VRRP_INITIALIZE],
-                          program->routers.shared.orphaned ? ", orphaned" : "",
-                          program->routers.shared.kernel_ready ? "" : ", without regha-net");
+                          program->routers.shared.is_reghad_lost ? ", orphaned" : "",
+                          program->routers.shared.is_regha_net_ready ? "" : ", without regha-net");
 }
 
 /*
@@ -89,16 +89,16 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
 {
     struct program *program = owner;
 
-    vrrp_routers_flush(&program->routers);
-    vrrp_peers_flush(&program->peers, now);
+    vrrp_routers_flush_adverts(&program->routers);
+    vrrp_peers_send_pending_resignations(&program->peers, now);
     if (!program->routers.shared.flush_pending)
         return;
     program->routers.shared.flush_pending = false;
     vrrp_net_client_flush(&program->net_client);
-    vrrp_goals_report(&program->goals);
+    vrrp_goals_report_changes(&program->goal_server);
     notify_systemd_status(program);
-    if (program->stopping &&
-        (!program->routers.shared.kernel_ready || vrrp_routers_are_released(&program->routers)))
+    if (program->is_stopping && (!program->routers.shared.is_regha_net_ready ||
+                                 vrrp_routers_are_addresses_released(&program->routers)))
         loop_stop(program->loop, EXIT_SUCCESS);
 }
 
@@ -129,9 +129,9 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     struct program *program = owner;
 
     (void)signal;
-    if (program->stopping)
+    if (program->is_stopping)
         return;
-    program->stopping = program->goals.stopping = true;
+    program->is_stopping = program->goal_server.is_stopping = true;
     systemd_notify_stopping(&program->service);
     log_info("stopping: resigns everywhere", "");
     vrrp_routers_stop(&program->routers, now);
@@ -141,13 +141,13 @@ static void handle_signal(void *owner, int signal, struct monotime now)
 }
 
 /* Users are looked up before privileges are dropped; no system file is read afterwards. */
-static int lookup_peer_users(struct peer_users *peer_users, struct err *err)
+static int lookup_ipc_users(struct ipc_users *ipc_users, struct err *err)
 {
     gid_t group;
     const int r =
-        confine_lookup_user(PROCESS_REGHAD_USER, &peer_users->reghad_uid, &peer_users->group, err);
+        confine_lookup_user(PROCESS_REGHAD_USER, &ipc_users->reghad_uid, &ipc_users->group, err);
 
-    return r < 0 ? r : confine_lookup_user(PROCESS_NET_USER, &peer_users->net_uid, &group, err);
+    return r < 0 ? r : confine_lookup_user(PROCESS_NET_USER, &ipc_users->net_uid, &group, err);
 }
 
 static int drop_privileges(struct err *err)
@@ -168,26 +168,26 @@ static int drop_privileges(struct err *err)
     return confine_self(&params, err);
 }
 
-static int open_channels(struct program *program, const struct peer_users *peer_users,
-                         struct err *err)
+static int open_ipc_channels(struct program *program, const struct ipc_users *ipc_users,
+                             struct err *err)
 {
-    const struct vrrp_goals_access access = {
+    const struct vrrp_goal_socket_params socket_params = {
         .path = PROCESS_VRRP_SOCKET,
-        .user = peer_users->reghad_uid,
-        .group = peer_users->group,
+        .allowed_uid = ipc_users->reghad_uid,
+        .group = ipc_users->group,
     };
-    const int r = vrrp_goals_open(&program->goals, &access, err);
+    const int r = vrrp_goals_open(&program->goal_server, &socket_params, err);
 
     return r < 0 ? r
                  : vrrp_net_client_open(&program->net_client, &program->routers, PROCESS_NET_SOCKET,
-                                        peer_users->net_uid, err);
+                                        ipc_users->net_uid, err);
 }
 
 static int start_program(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
-    struct peer_users peer_users;
-    int r = lookup_peer_users(&peer_users, err);
+    struct ipc_users ipc_users;
+    int r = lookup_ipc_users(&ipc_users, err);
 
     process_raise_priority(NICE_VALUE);
     process_exit_on_signal(SIGUSR2);
@@ -209,19 +209,19 @@ static int start_program(struct program *program, struct err *err)
     r = vrrp_peers_init(&program->peers, &program->routers, err);
     if (r < 0)
         return r;
-    program->goals = (struct vrrp_goals){
+    program->goal_server = (struct vrrp_goal_server){
         .routers = &program->routers,
         .peers = &program->peers,
         .on_applied = handle_goals_applied,
         .owner = program,
     };
-    return open_channels(program, &peer_users, err);
+    return open_ipc_channels(program, &ipc_users, err);
 }
 
-static void finish_program(struct program *program)
+static void clean_up_program(struct program *program)
 {
     vrrp_net_client_close(&program->net_client);
-    vrrp_goals_close(&program->goals);
+    vrrp_goals_close(&program->goal_server);
     vrrp_peers_fini(&program->peers);
     vrrp_routers_fini(&program->routers);
     loop_free(program->loop);
@@ -244,6 +244,6 @@ int main(int argc, char **argv)
     systemd_notify_ready(&program.service);
     log_info("regha-vrrp is ready", "version=%s", REGHA_VERSION);
     status = loop_run(program.loop);
-    finish_program(&program);
+    clean_up_program(&program);
     return status;
 }

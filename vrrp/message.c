@@ -5,30 +5,32 @@
 
 #include "base/macro.h"
 
-#define LAYOUT_OF(message, owner, type_, version_, fields_)                                        \
+#define DEFINE_LAYOUT_FOR_STRUCT(message, struct_tag, type_, version_, fields_)                    \
     const struct wire_layout vrrp_message_##message = {                                            \
         .type = type_,                                                                             \
         .version = version_,                                                                       \
-        .struct_bytes = sizeof(struct owner),                                                      \
+        .struct_bytes = sizeof(struct struct_tag),                                                 \
         .fields = fields_,                                                                         \
-        .name = #owner,                                                                            \
+        .name = #struct_tag,                                                                       \
     }
-#define LAYOUT(message, type_, version_, fields_)                                                  \
-    LAYOUT_OF(message, vrrp_##message, type_, version_, fields_)
+#define DEFINE_LAYOUT(message, type_, version_, fields_)                                           \
+    DEFINE_LAYOUT_FOR_STRUCT(message, vrrp_##message, type_, version_, fields_)
 
-#define ADDRESS(owner, name)                                                                       \
-    WIRE_BOUNDED_INT(owner, name.family, AF_INET6),                                                \
-        WIRE_BOUNDED_INT(owner, name.prefix_bits, 128), WIRE_BYTES(owner, name.bytes)
+#define ADDRESS_FIELDS(struct_tag, name)                                                           \
+    WIRE_BOUNDED_INT(struct_tag, name.family, AF_INET6),                                           \
+        WIRE_BOUNDED_INT(struct_tag, name.prefix_bits, 128), WIRE_BYTES(struct_tag, name.bytes)
 
 /* A fixed-size array is encoded as its individual elements. */
-#define FOUR_INTS(owner, array, first)                                                             \
-    WIRE_INT(owner, array[first]), WIRE_INT(owner, array[first + 1]),                              \
-        WIRE_INT(owner, array[first + 2]), WIRE_INT(owner, array[first + 3])
-#define DISCARDED(owner)                                                                           \
-    FOUR_INTS(owner, discarded, 0), FOUR_INTS(owner, discarded, 4),                                \
-        FOUR_INTS(owner, discarded, 8), FOUR_INTS(owner, discarded, 12),                           \
-        FOUR_INTS(owner, discarded, 16), WIRE_INT(owner, discarded[20])
-static_assert(VRRP_DROP_REASONS == 21, "DISCARDED() lists each reason");
+#define FOUR_ARRAY_INT_FIELDS(struct_tag, array, first)                                            \
+    WIRE_INT(struct_tag, array[first]), WIRE_INT(struct_tag, array[first + 1]),                    \
+        WIRE_INT(struct_tag, array[first + 2]), WIRE_INT(struct_tag, array[first + 3])
+#define DISCARD_COUNTER_FIELDS(struct_tag)                                                         \
+    FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 0),                                               \
+        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 4),                                           \
+        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 8),                                           \
+        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 12),                                          \
+        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 16), WIRE_INT(struct_tag, discarded[20])
+static_assert(VRRP_DROP_REASON_COUNT == 21, "DISCARDED() lists each reason");
 
 static const struct wire_field goal_fields[] = {
     WIRE_TEXT(vrrp_goal, params.name),
@@ -39,65 +41,65 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOUNDED_INT(vrrp_goal, params.version, 3),
     WIRE_INT(vrrp_goal, params.priority),
     WIRE_BOUNDED_INT(vrrp_goal, params.transport, VRRP_TRANSPORT_UNICAST),
-    WIRE_BOUNDED_INT(vrrp_goal, params.checksum, VRRP_CHECKSUM_RFC9568),
+    WIRE_BOUNDED_INT(vrrp_goal, params.checksum_mode, VRRP_CHECKSUM_RFC9568),
     WIRE_BOOL(vrrp_goal, params.preempt),
     WIRE_BOOL(vrrp_goal, params.virtual_mac),
     WIRE_ARRAY(vrrp_goal, params.addresses, params.address_count, wire_address_fields),
-    ADDRESS(vrrp_goal, params.source),
+    ADDRESS_FIELDS(vrrp_goal, params.source),
     WIRE_BOOL(vrrp_goal, params.accept_any_source),
     WIRE_ARRAY(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
-    WIRE_ARRAY(vrrp_goal, params.foreign, params.foreign_count, wire_address_fields),
+    WIRE_ARRAY(vrrp_goal, params.foreign_routers, params.foreign_router_count, wire_address_fields),
     WIRE_BOUNDED_INT(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
     WIRE_BYTES(vrrp_goal, params.password),
     WIRE_BOUNDED_INT(vrrp_goal, params.advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
     WIRE_BOUNDED_INT(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(vrrp_goal, params.link_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_goal, params.link_up_delay_ns, INT64_MAX),
     WIRE_BOUNDED_INT(vrrp_goal, params.guard_ns, INT64_MAX),
-    WIRE_INT(vrrp_goal, params.announce_repeat),
+    WIRE_INT(vrrp_goal, params.announce_repeat_count),
     WIRE_BOUNDED_INT(vrrp_goal, params.announce_refresh_ns, INT64_MAX),
     WIRE_INT(vrrp_goal, priority),
-    WIRE_BOOL(vrrp_goal, candidate),
-    WIRE_BOOL(vrrp_goal, yield),
-    WIRE_BOOL(vrrp_goal, successor),
+    WIRE_BOOL(vrrp_goal, may_be_active),
+    WIRE_BOOL(vrrp_goal, is_handing_over),
+    WIRE_BOOL(vrrp_goal, is_handover_target),
     WIRE_BOUNDED_INT(vrrp_goal, orphan_grace_ns, INT64_MAX),
     WIRE_END,
 };
-LAYOUT(goal, VRRP_MESSAGE_GOAL, 5, goal_fields);
+DEFINE_LAYOUT(goal, VRRP_MESSAGE_GOAL, 5, goal_fields);
 
 static const struct wire_field status_fields[] = {
     WIRE_TEXT(vrrp_status, name),
     WIRE_TEXT(vrrp_status, interface),
     WIRE_INT(vrrp_status, vrid),
     WIRE_BOUNDED_INT(vrrp_status, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_status, state, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_status, state, VRRP_STATE_COUNT - 1),
     WIRE_INT(vrrp_status, priority),
-    WIRE_BOOL(vrrp_status, candidate),
-    WIRE_BOOL(vrrp_status, orphaned),
-    WIRE_BOOL(vrrp_status, kernel_ready),
-    WIRE_INT(vrrp_status, since_ns),
-    ADDRESS(vrrp_status, active),
+    WIRE_BOOL(vrrp_status, may_be_active),
+    WIRE_BOOL(vrrp_status, is_reghad_lost),
+    WIRE_BOOL(vrrp_status, is_regha_net_connected),
+    WIRE_INT(vrrp_status, state_changed_ns),
+    ADDRESS_FIELDS(vrrp_status, active_address),
     WIRE_INT(vrrp_status, active_priority),
     WIRE_INT(vrrp_status, advert_interval_ns),
-    WIRE_INT(vrrp_status, down_interval_ns),
+    WIRE_INT(vrrp_status, active_down_interval_ns),
     WIRE_BOOL(vrrp_status, is_missing_adverts),
-    ADDRESS(vrrp_status, source),
+    ADDRESS_FIELDS(vrrp_status, source),
     WIRE_INT(vrrp_status, last_stall_ns),
     WIRE_END,
 };
-LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
+DEFINE_LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
 
 static const struct wire_field transition_fields[] = {
     WIRE_TEXT(vrrp_transition, name),
     WIRE_INT(vrrp_transition, vrid),
     WIRE_BOUNDED_INT(vrrp_transition, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_transition, from, VRRP_STATES - 1),
-    WIRE_BOUNDED_INT(vrrp_transition, to, VRRP_STATES - 1),
-    WIRE_BOUNDED_INT(vrrp_transition, reason, VRRP_REASONS - 1),
+    WIRE_BOUNDED_INT(vrrp_transition, from_state, VRRP_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT(vrrp_transition, to_state, VRRP_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT(vrrp_transition, reason, VRRP_REASON_COUNT - 1),
     WIRE_INT(vrrp_transition, at_ns),
     WIRE_INT(vrrp_transition, last_advert_ns),
     WIRE_END,
 };
-LAYOUT(transition, VRRP_MESSAGE_TRANSITION, 1, transition_fields);
+DEFINE_LAYOUT(transition, VRRP_MESSAGE_TRANSITION, 1, transition_fields);
 
 static const struct wire_field counters_fields[] = {
     WIRE_TEXT(vrrp_counters, name),
@@ -110,21 +112,21 @@ static const struct wire_field counters_fields[] = {
     WIRE_INT(vrrp_counters, resignations_received),
     WIRE_INT(vrrp_counters, resignations_ignored),
     WIRE_INT(vrrp_counters, reply_adverts_sent),
-    WIRE_INT(vrrp_counters, checksums_rfc9568),
+    WIRE_INT(vrrp_counters, rfc9568_checksum_count),
     WIRE_INT(vrrp_counters, interval_mismatches),
     WIRE_INT(vrrp_counters, address_mismatches),
     WIRE_INT(vrrp_counters, send_errors),
-    DISCARDED(vrrp_counters),
+    DISCARD_COUNTER_FIELDS(vrrp_counters),
     WIRE_END,
 };
-LAYOUT(counters, VRRP_MESSAGE_COUNTERS, 2, counters_fields);
+DEFINE_LAYOUT(counters, VRRP_MESSAGE_COUNTERS, 2, counters_fields);
 
-static const struct wire_field strays_fields[] = {
-    WIRE_TEXT(vrrp_strays, interface),
-    DISCARDED(vrrp_strays),
+static const struct wire_field unmatched_counters_fields[] = {
+    WIRE_TEXT(vrrp_unmatched_counters, interface),
+    DISCARD_COUNTER_FIELDS(vrrp_unmatched_counters),
     WIRE_END,
 };
-LAYOUT(strays, VRRP_MESSAGE_STRAYS, 2, strays_fields);
+DEFINE_LAYOUT(unmatched_counters, VRRP_MESSAGE_UNMATCHED_COUNTERS, 2, unmatched_counters_fields);
 
 static const struct wire_field key_fields[] = {
     WIRE_BYTES(vrrp_cluster_key, bytes),
@@ -133,80 +135,80 @@ static const struct wire_field key_fields[] = {
 
 static const struct wire_field node_fields[] = {
     WIRE_TEXT(vrrp_cluster_node, name),
-    ADDRESS(vrrp_cluster_node, address),
-    ADDRESS(vrrp_cluster_node, link_local),
+    ADDRESS_FIELDS(vrrp_cluster_node, address),
+    ADDRESS_FIELDS(vrrp_cluster_node, link_local),
     WIRE_END,
 };
 
 static const struct wire_field cluster_fields[] = {
-    WIRE_BOUNDED_INT(vrrp_cluster_goal, self, VRRP_CLUSTER_NODES - 1),
+    WIRE_BOUNDED_INT(vrrp_cluster_goal, self_index, VRRP_CLUSTER_NODES_MAX - 1),
     WIRE_INT(vrrp_cluster_goal, port),
-    WIRE_BOUNDED_INT(vrrp_cluster_goal, heartbeat_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_cluster_goal, heartbeat_interval_ns, INT64_MAX),
     WIRE_ARRAY(vrrp_cluster_goal, keys, key_count, key_fields),
     WIRE_ARRAY(vrrp_cluster_goal, nodes, node_count, node_fields),
-    WIRE_VARIABLE_BYTES(vrrp_cluster_goal, blob, blob_bytes),
+    WIRE_VARIABLE_BYTES(vrrp_cluster_goal, status_blob, status_blob_bytes),
     WIRE_END,
 };
-LAYOUT_OF(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER, 2, cluster_fields);
+DEFINE_LAYOUT_FOR_STRUCT(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER, 2, cluster_fields);
 
 static const struct wire_field router_fields[] = {
     WIRE_INT(vrrp_peer_router, vrid),
     WIRE_BOUNDED_INT(vrrp_peer_router, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_peer_router, state, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_peer_router, state, VRRP_STATE_COUNT - 1),
     WIRE_INT(vrrp_peer_router, priority),
     WIRE_END,
 };
 
 static const struct wire_field peer_fields[] = {
     WIRE_TEXT(vrrp_peer_state, name),
-    WIRE_BOUNDED_INT(vrrp_peer_state, node, VRRP_CLUSTER_NODES - 1),
-    WIRE_BOOL(vrrp_peer_state, reachable),
-    WIRE_BOOL(vrrp_peer_state, leaving),
-    WIRE_INT(vrrp_peer_state, seen_ns),
-    WIRE_INT(vrrp_peer_state, since_ns),
-    WIRE_INT(vrrp_peer_state, missed_ns),
-    WIRE_BOOL(vrrp_peer_state, silent),
-    WIRE_INT(vrrp_peer_state, incarnation),
-    WIRE_INT(vrrp_peer_state, received),
-    FOUR_INTS(vrrp_peer_state, rejected, 0),
-    FOUR_INTS(vrrp_peer_state, rejected, 4),
-    WIRE_INT(vrrp_peer_state, rejected[8]),
-    ADDRESS(vrrp_peer_state, unlisted_node),
-    WIRE_INT(vrrp_peer_state, unlisted_node_ns),
+    WIRE_BOUNDED_INT(vrrp_peer_state, node_index, VRRP_CLUSTER_NODES_MAX - 1),
+    WIRE_BOOL(vrrp_peer_state, is_reachable),
+    WIRE_BOOL(vrrp_peer_state, is_shutting_down),
+    WIRE_INT(vrrp_peer_state, last_heartbeat_ns),
+    WIRE_INT(vrrp_peer_state, reachable_changed_ns),
+    WIRE_INT(vrrp_peer_state, overdue_since_ns),
+    WIRE_BOOL(vrrp_peer_state, is_presumed_down),
+    WIRE_INT(vrrp_peer_state, process_instance_id),
+    WIRE_INT(vrrp_peer_state, accepted_heartbeats),
+    FOUR_ARRAY_INT_FIELDS(vrrp_peer_state, rejected_heartbeats, 0),
+    FOUR_ARRAY_INT_FIELDS(vrrp_peer_state, rejected_heartbeats, 4),
+    WIRE_INT(vrrp_peer_state, rejected_heartbeats[8]),
+    ADDRESS_FIELDS(vrrp_peer_state, unlisted_node),
+    WIRE_INT(vrrp_peer_state, unlisted_node_seen_ns),
     WIRE_ARRAY(vrrp_peer_state, routers, router_count, router_fields),
-    WIRE_VARIABLE_BYTES(vrrp_peer_state, blob, blob_bytes),
+    WIRE_VARIABLE_BYTES(vrrp_peer_state, status_blob, status_blob_bytes),
     WIRE_END,
 };
-static_assert(VRRP_FRAME_DROPS == 9, "peer_fields lists each reason");
-LAYOUT_OF(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
+static_assert(VRRP_HEARTBEAT_DROP_COUNT == 9, "peer_fields lists each reason");
+DEFINE_LAYOUT_FOR_STRUCT(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
 
 static const struct wire_field conflict_fields[] = {
     WIRE_TEXT(vrrp_address_conflict, name),
     WIRE_TEXT(vrrp_address_conflict, interface),
     WIRE_BOUNDED_INT(vrrp_address_conflict, family, AF_INET6),
-    WIRE_BOOL(vrrp_address_conflict, held),
-    ADDRESS(vrrp_address_conflict, address),
+    WIRE_BOOL(vrrp_address_conflict, was_local_address),
+    ADDRESS_FIELDS(vrrp_address_conflict, address),
     WIRE_BYTES(vrrp_address_conflict, mac),
-    ADDRESS(vrrp_address_conflict, source),
+    ADDRESS_FIELDS(vrrp_address_conflict, source),
     WIRE_INT(vrrp_address_conflict, count),
-    WIRE_BOUNDED_INT(vrrp_address_conflict, at_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_address_conflict, detected_ns, INT64_MAX),
     WIRE_END,
 };
-LAYOUT(address_conflict, VRRP_MESSAGE_CONFLICT, 1, conflict_fields);
+DEFINE_LAYOUT(address_conflict, VRRP_MESSAGE_CONFLICT, 1, conflict_fields);
 
-static const struct wire_field ring_node_fields[] = {
-    WIRE_INT(vrrp_ring_node, id),
-    WIRE_BOUNDED_INT(vrrp_ring_node, path, VRRP_RING_BROKEN),
+static const struct wire_field lb_node_path_fields[] = {
+    WIRE_INT(vrrp_lb_node_path, id),
+    WIRE_BOUNDED_INT(vrrp_lb_node_path, path_state, VRRP_LB_PATH_BROKEN),
     WIRE_END,
 };
 
-static const struct wire_field ring_fields[] = {
-    WIRE_INT(vrrp_ring_state, id),
-    WIRE_INT(vrrp_ring_state, terminated_count),
-    WIRE_ARRAY(vrrp_ring_state, nodes, node_count, ring_node_fields),
+static const struct wire_field lb_state_fields[] = {
+    WIRE_INT(vrrp_lb_state, id),
+    WIRE_INT(vrrp_lb_state, orphan_reset_count),
+    WIRE_ARRAY(vrrp_lb_state, nodes, node_count, lb_node_path_fields),
     WIRE_END,
 };
-LAYOUT(ring_state, VRRP_MESSAGE_RING, 1, ring_fields);
+DEFINE_LAYOUT(lb_state, VRRP_MESSAGE_LB_STATE, 1, lb_state_fields);
 
 const char *vrrp_message_state_name(enum vrrp_state state)
 {
@@ -215,74 +217,78 @@ const char *vrrp_message_state_name(enum vrrp_state state)
         [VRRP_BACKUP] = "backup",
         [VRRP_ACTIVE] = "active",
     };
-    static_assert(ARRAY_SIZE(names) == VRRP_STATES, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_STATE_COUNT, "a name each");
 
-    return state < VRRP_STATES ? names[state] : "unknown";
+    return state < VRRP_STATE_COUNT ? names[state] : "unknown";
 }
 
-const char *vrrp_message_reason_name(enum vrrp_reason reason)
+const char *vrrp_message_reason_name(enum vrrp_transition_reason reason)
 {
     static const char *const names[] = {
         [VRRP_REASON_STARTUP] = "startup",
         [VRRP_REASON_RESUMED] = "resumed",
-        [VRRP_REASON_TIMEOUT] = "timeout",
+        [VRRP_REASON_ACTIVE_TIMED_OUT] = "timeout",
         [VRRP_REASON_PEER_RESIGNED] = "peer-resigned",
         [VRRP_REASON_PEER_DEGRADED] = "peer-degraded",
         [VRRP_REASON_PREEMPTED] = "preempted",
-        [VRRP_REASON_PREEMPT] = "preempt",
-        [VRRP_REASON_NOT_CANDIDATE] = "not-candidate",
+        [VRRP_REASON_PREEMPTING] = "preempt",
+        [VRRP_REASON_NOT_ELIGIBLE] = "not-candidate",
         [VRRP_REASON_INTERFACE_DOWN] = "interface-down",
-        [VRRP_REASON_NO_KERNEL] = "no-kernel",
-        [VRRP_REASON_STALLED] = "overslept",
-        [VRRP_REASON_REMOVED] = "removed",
+        [VRRP_REASON_CANNOT_ADD_ADDRESSES] = "no-kernel",
+        [VRRP_REASON_PROCESS_STALLED] = "overslept",
+        [VRRP_REASON_ROUTER_REMOVED] = "removed",
         [VRRP_REASON_SHUTDOWN] = "shutdown",
         [VRRP_REASON_HANDED_OVER] = "handed-over",
     };
-    static_assert(ARRAY_SIZE(names) == VRRP_REASONS, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_REASON_COUNT, "a name each");
 
-    return reason < VRRP_REASONS ? names[reason] : "unknown";
+    return reason < VRRP_REASON_COUNT ? names[reason] : "unknown";
 }
 
-const char *vrrp_message_drop_name(enum vrrp_drop drop)
+const char *vrrp_message_drop_name(enum vrrp_drop_reason drop)
 {
     static const char *const names[] = {
         [VRRP_ACCEPTED] = "accepted",
-        [VRRP_DROP_IP_HEADER] = "ip-header",
-        [VRRP_DROP_TTL] = "ttl",
+        [VRRP_DROP_BAD_IP_HEADER] = "ip-header",
+        [VRRP_DROP_BAD_TTL] = "ttl",
         [VRRP_DROP_TRUNCATED] = "truncated",
-        [VRRP_DROP_VERSION] = "version",
-        [VRRP_DROP_TYPE] = "type",
+        [VRRP_DROP_BAD_VERSION] = "version",
+        [VRRP_DROP_BAD_TYPE] = "type",
         [VRRP_DROP_CARP] = "carp",
-        [VRRP_DROP_VRID] = "vrid",
+        [VRRP_DROP_UNKNOWN_VRID] = "vrid",
         [VRRP_DROP_VERSION_MISMATCH] = "version-mismatch",
-        [VRRP_DROP_ADDRESS_COUNT] = "address-count",
-        [VRRP_DROP_LENGTH] = "length",
-        [VRRP_DROP_CHECKSUM] = "checksum",
-        [VRRP_DROP_INTERVAL] = "interval",
-        [VRRP_DROP_DESTINATION] = "destination",
+        [VRRP_DROP_NO_ADDRESSES] = "address-count",
+        [VRRP_DROP_BAD_LENGTH] = "length",
+        [VRRP_DROP_BAD_CHECKSUM] = "checksum",
+        [VRRP_DROP_ZERO_INTERVAL] = "interval",
+        [VRRP_DROP_BAD_DESTINATION] = "destination",
         [VRRP_DROP_OWN_SOURCE] = "own-source",
-        [VRRP_DROP_FOREIGN_SOURCE] = "foreign-source",
-        [VRRP_DROP_SOURCE] = "source",
-        [VRRP_DROP_LINK_LOCAL] = "link-local",
+        [VRRP_DROP_UNKNOWN_SOURCE] = "foreign-source",
+        [VRRP_DROP_BAD_SOURCE] = "source",
+        [VRRP_DROP_MISSING_LINK_LOCAL] = "link-local",
         [VRRP_DROP_AUTHENTICATION] = "authentication",
         [VRRP_DROP_INTERVAL_MISMATCH] = "interval-mismatch",
-        [VRRP_DROP_ADDRESSES] = "addresses",
+        [VRRP_DROP_ADDRESS_MISMATCH] = "addresses",
     };
-    static_assert(ARRAY_SIZE(names) == VRRP_DROP_REASONS, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_DROP_REASON_COUNT, "a name each");
 
-    return drop < VRRP_DROP_REASONS ? names[drop] : "unknown";
+    return drop < VRRP_DROP_REASON_COUNT ? names[drop] : "unknown";
 }
 
-const char *vrrp_message_frame_drop_name(enum vrrp_frame_drop drop)
+const char *vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop)
 {
     static const char *const names[] = {
-        [VRRP_FRAME_ACCEPTED] = "accepted", [VRRP_FRAME_UNKNOWN_SENDER] = "stranger",
-        [VRRP_FRAME_LENGTH] = "length",     [VRRP_FRAME_AUTHENTICATION] = "seal",
-        [VRRP_FRAME_VERSION] = "version",   [VRRP_FRAME_MALFORMED] = "malformed",
-        [VRRP_FRAME_RECEIVER] = "receiver", [VRRP_FRAME_INCARNATION] = "incarnation",
-        [VRRP_FRAME_REPLAY] = "replay",
+        [VRRP_HEARTBEAT_ACCEPTED] = "accepted",
+        [VRRP_HEARTBEAT_UNKNOWN_SENDER] = "stranger",
+        [VRRP_HEARTBEAT_BAD_LENGTH] = "length",
+        [VRRP_HEARTBEAT_AUTH_FAILED] = "seal",
+        [VRRP_HEARTBEAT_BAD_VERSION] = "version",
+        [VRRP_HEARTBEAT_MALFORMED] = "malformed",
+        [VRRP_HEARTBEAT_WRONG_RECEIVER] = "receiver",
+        [VRRP_HEARTBEAT_UNVERIFIED_SENDER] = "incarnation",
+        [VRRP_HEARTBEAT_REPLAYED] = "replay",
     };
-    static_assert(ARRAY_SIZE(names) == VRRP_FRAME_DROPS, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_HEARTBEAT_DROP_COUNT, "a name each");
 
-    return drop < VRRP_FRAME_DROPS ? names[drop] : "unknown";
+    return drop < VRRP_HEARTBEAT_DROP_COUNT ? names[drop] : "unknown";
 }

@@ -3,20 +3,20 @@
 
 #include "base/os/process.h"
 
-#define KEEPALIVE_INTERVAL_NS NS_PER_S
-#define AFTER_STALL_DELAY_NS  (10 * NS_PER_MS)
+#define KEEPALIVE_INTERVAL_NS          NS_PER_S
+#define KEEPALIVE_DELAY_AFTER_STALL_NS (10 * NS_PER_MS)
 
 static void handle_net_message(void *owner, struct channel_message *message, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
     struct vrrp_routers *routers = client->routers;
-    struct vrrp_view *view = &routers->shared.view;
+    struct vrrp_net_cache *view = &routers->shared.view;
     int r = 0;
 
     if (message->layout == &kernel_message_status)
-        r = vrrp_view_store_status(view, message->value);
+        r = vrrp_net_cache_store_status(view, message->value);
     if (message->layout == &kernel_message_link)
-        r = vrrp_view_store_link(view, message->value);
+        r = vrrp_net_cache_store_link(view, message->value);
     if (message->layout == &kernel_message_macs)
         memcpy(&client->conflicts.local_macs, message->value, sizeof(client->conflicts.local_macs));
     if (r < 0)
@@ -28,9 +28,9 @@ static void handle_net_message(void *owner, struct channel_message *message, str
      * `kernel_ready` is false while regha-net sends its initial state after connecting. That state
      * is evaluated only once it is complete.
      */
-    if (routers->shared.kernel_ready && message->layout == &kernel_message_link)
+    if (routers->shared.is_regha_net_ready && message->layout == &kernel_message_link)
         vrrp_routers_reconcile(routers, now);
-    else if (routers->shared.kernel_ready && message->layout == &kernel_message_status)
+    else if (routers->shared.is_regha_net_ready && message->layout == &kernel_message_status)
         vrrp_routers_handle_kernel_status(routers, message->value, now);
 }
 
@@ -39,7 +39,7 @@ static void handle_connected(void *owner, struct monotime now)
     struct vrrp_net_client *client = owner;
 
     log_info("regha-net is there", "");
-    client->routers->shared.kernel_ready = true;
+    client->routers->shared.is_regha_net_ready = true;
     client->routers->needs_full_kernel_update = client->routers->shared.flush_pending = true;
     vrrp_routers_reconcile(client->routers, now);
 }
@@ -49,8 +49,8 @@ static void handle_disconnected(void *owner, struct monotime now)
     struct vrrp_net_client *client = owner;
 
     log_warning("regha-net is gone: what is active resigns unless it is back soon", "");
-    client->routers->shared.kernel_ready = false;
-    vrrp_view_clear_statuses(&client->routers->shared.view);
+    client->routers->shared.is_regha_net_ready = false;
+    vrrp_net_cache_clear_statuses(&client->routers->shared.view);
     vrrp_routers_reconcile(client->routers, now);
 }
 
@@ -66,9 +66,9 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
     struct vrrp_net_client *client = timer->owner;
 
     const bool has_stalled =
-        monotime_since(client->last_keepalive, now) > 2 * KEEPALIVE_INTERVAL_NS;
+        monotime_since(client->last_keepalive_at, now) > 2 * KEEPALIVE_INTERVAL_NS;
 
-    client->last_keepalive = now;
+    client->last_keepalive_at = now;
     /*
      * A send error is ignored, because the complete desired state is sent again after reconnecting.
      */
@@ -79,18 +79,18 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
     /* -ENOMEM is ignored, because every other message to regha-net also counts as a keepalive. */
     (void)loop_timer_set(
         client->routers->shared.loop, timer,
-        monotime_add(now, has_stalled ? AFTER_STALL_DELAY_NS : KEEPALIVE_INTERVAL_NS));
+        monotime_add(now, has_stalled ? KEEPALIVE_DELAY_AFTER_STALL_NS : KEEPALIVE_INTERVAL_NS));
 }
 
 int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *routers,
-                         const char *path, uid_t server_user, struct err *err)
+                         const char *path, uid_t server_uid, struct err *err)
 {
     static const struct wire_layout *const message_layouts[] = {
         &process_stats_layout, &kernel_message_status, &kernel_message_link, &kernel_message_macs,
         NULL};
     const struct channel_client_params params = {
         .path = path,
-        .server_uid = server_user,
+        .server_uid = server_uid,
         .state_layouts = message_layouts,
         .owner = client,
         .on_state_received = handle_net_message,
@@ -129,12 +129,12 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     if (!routers->has_received_goals || !channel_client_is_ready(client->channel))
         return;
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
-        if (!router->kernel_goal_enabled || !(send_all || router->kernel_dirty))
+        if (!router->kernel_goal_enabled || !(send_all || router->is_kernel_goal_dirty))
             continue;
         if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
             0)
             return; /* The complete desired state is sent again after reconnecting. */
-        router->kernel_dirty = false;
+        router->is_kernel_goal_dirty = false;
         count++;
     }
     if (count == 0 && !send_all)

@@ -17,7 +17,7 @@ struct vrrp_net_client {
     struct vrrp_conflicts conflicts;
     struct channel_client *channel;
     struct loop_timer keepalive_timer;
-    struct monotime last_keepalive; /* When the keepalive timer last ran. */
+    struct monotime last_keepalive_at; /* When the keepalive timer last ran. */
 };
 
 /*
@@ -25,7 +25,7 @@ struct vrrp_net_client {
  * or a negative errno with the reason in `err`.
  */
 int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *routers,
-                         const char *path, uid_t server_user, struct err *err);
+                         const char *path, uid_t server_uid, struct err *err);
 void vrrp_net_client_close(struct vrrp_net_client *client);
 
 /* Sends regha-net the desired address state of each router for which it has changed. */

@@ -6,12 +6,12 @@
 
 struct vrrp_outbox_packet *vrrp_outbox_add_packet(struct vrrp_outbox *outbox)
 {
-    if (outbox->count == VRRP_OUTBOX_PACKETS)
+    if (outbox->count == VRRP_OUTBOX_PACKETS_MAX)
         vrrp_outbox_flush(outbox);
     return &outbox->packets[outbox->count++];
 }
 
-static void write_mark_cmsg(uint8_t control[VRRP_OUTBOX_CONTROL_BYTES], uint32_t mark)
+static void write_mark_cmsg(uint8_t control[VRRP_OUTBOX_CMSG_BYTES], uint32_t mark)
 {
     const struct cmsghdr header = {
         .cmsg_level = SOL_SOCKET,
@@ -19,7 +19,7 @@ static void write_mark_cmsg(uint8_t control[VRRP_OUTBOX_CONTROL_BYTES], uint32_t
         .cmsg_len = CMSG_LEN(sizeof(mark)),
     };
 
-    memset(control, 0, VRRP_OUTBOX_CONTROL_BYTES);
+    memset(control, 0, VRRP_OUTBOX_CMSG_BYTES);
     memcpy(control, &header, sizeof(header));
     memcpy(control + CMSG_LEN(0), &mark, sizeof(mark));
 }

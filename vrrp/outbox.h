@@ -10,8 +10,8 @@
 
 #include "vrrp/socket.h"
 
-#define VRRP_OUTBOX_PACKETS       64
-#define VRRP_OUTBOX_CONTROL_BYTES CMSG_SPACE(sizeof(uint32_t))
+#define VRRP_OUTBOX_PACKETS_MAX 64
+#define VRRP_OUTBOX_CMSG_BYTES  CMSG_SPACE(sizeof(uint32_t))
 
 struct vrrp_outbox_packet {
     int fd;
@@ -27,11 +27,11 @@ struct vrrp_outbox_packet {
 
 struct vrrp_outbox {
     size_t count;
-    struct vrrp_outbox_packet packets[VRRP_OUTBOX_PACKETS];
-    struct mmsghdr headers[VRRP_OUTBOX_PACKETS];
-    struct iovec iovecs[VRRP_OUTBOX_PACKETS];
+    struct vrrp_outbox_packet packets[VRRP_OUTBOX_PACKETS_MAX];
+    struct mmsghdr headers[VRRP_OUTBOX_PACKETS_MAX];
+    struct iovec iovecs[VRRP_OUTBOX_PACKETS_MAX];
     _Alignas(struct cmsghdr) uint8_t
-        control_buffers[VRRP_OUTBOX_PACKETS][VRRP_OUTBOX_CONTROL_BYTES];
+        control_buffers[VRRP_OUTBOX_PACKETS_MAX][VRRP_OUTBOX_CMSG_BYTES];
 };
 
 /*

@@ -18,8 +18,8 @@
 #include "base/net/address.h"
 
 #define VRRP_PARAMS_NAME_BYTES          32
-#define VRRP_PARAMS_ADDRESSES           20
-#define VRRP_PARAMS_PEERS               32
+#define VRRP_PARAMS_ADDRESSES_MAX       20
+#define VRRP_PARAMS_PEERS_MAX           32
 #define VRRP_PARAMS_FOREIGN_ROUTERS_MAX 8
 #define VRRP_PARAMS_PASSWORD_BYTES      8 /* Bytes of authentication data in version 2. */
 
@@ -32,18 +32,18 @@
  * working registry or reghad advertises a degraded priority. A healthy Backup then takes over even
  * if preemption is off.
  */
-#define VRRP_PRIORITY_ORPHANED     1
-#define VRRP_PRIORITY_DEGRADED_MAX 8
-#define VRRP_PRIORITY_MIN          9
-#define VRRP_PRIORITY_MAX          254
-#define VRRP_PRIORITY_OWNER        255 /* The address owner, RFC 9568 section 6.4.1. */
+#define VRRP_PRIORITY_WITHOUT_REGHAD 1
+#define VRRP_PRIORITY_DEGRADED_MAX   8
+#define VRRP_PRIORITY_MIN            9
+#define VRRP_PRIORITY_MAX            254
+#define VRRP_PRIORITY_OWNER          255 /* The address owner, RFC 9568 section 6.4.1. */
 
 enum vrrp_transport {
     VRRP_TRANSPORT_MULTICAST,
     VRRP_TRANSPORT_UNICAST,
 };
 
-enum vrrp_checksum {
+enum vrrp_checksum_mode {
     /*
      * Accept both checksum forms. Send the RFC 5798 form, unless peers use only the RFC 9568 form.
      */
@@ -66,7 +66,7 @@ struct vrrp_params {
     uint8_t version;  /* 2 (IPv4 only, intervals in whole seconds) or 3. */
     uint8_t priority; /* 1..255 */
     uint8_t transport;
-    uint8_t checksum;
+    uint8_t checksum_mode;
     /*
      * Preempt_Mode. False if preemption is off, or if reghad preempts with a graceful handover
      * instead.
@@ -77,7 +77,7 @@ struct vrrp_params {
     bool accept_any_source;
     uint8_t address_count;
     uint8_t peer_count;
-    uint8_t foreign_count;
+    uint8_t foreign_router_count;
     /*
      * Length of the version 2 password (RFC 2338 authentication type 1); 0 means no authentication.
      */
@@ -86,24 +86,24 @@ struct vrrp_params {
     struct address source;
     int64_t advert_interval_ns;
     /* The virtual addresses. For IPv6, the first one is link-local. */
-    struct address addresses[VRRP_PARAMS_ADDRESSES];
+    struct address addresses[VRRP_PARAMS_ADDRESSES_MAX];
     /* Source addresses of the other nodes' adverts; adverts from unlisted senders are rejected. */
-    struct address peers[VRRP_PARAMS_PEERS];
+    struct address peers[VRRP_PARAMS_PEERS_MAX];
     /* Routers that are not regha nodes but whose adverts are accepted. */
-    struct address foreign[VRRP_PARAMS_FOREIGN_ROUTERS_MAX];
+    struct address foreign_routers[VRRP_PARAMS_FOREIGN_ROUTERS_MAX];
     uint8_t password[VRRP_PARAMS_PASSWORD_BYTES];
     char name[VRRP_PARAMS_NAME_BYTES];
     /* Group name. Routers of one group fail over together; empty means no group. */
     char group[VRRP_PARAMS_NAME_BYTES];
     char interface[IFNAMSIZ];
     int64_t preempt_delay_ns;
-    int64_t link_delay_ns; /* Listen-only period after startup and after the link comes up. */
+    int64_t link_up_delay_ns; /* Listen-only period after startup and after the link comes up. */
     /*
      * Self-fencing timeout: the kernel blocks the virtual addresses if this node sends no advert
      * for this long; 0 means never.
      */
     int64_t guard_ns;
-    uint8_t announce_repeat;
+    uint8_t announce_repeat_count;
     int64_t announce_refresh_ns;
 };
 
@@ -131,23 +131,23 @@ static inline int64_t vrrp_params_skew_ns(uint8_t version, uint8_t priority,
 }
 
 /* Active_Down_Interval without the skew; no Backup takes over sooner. */
-static inline int64_t vrrp_params_down_timeout_ns(int64_t interval_ns)
+static inline int64_t vrrp_params_min_active_down_ns(int64_t interval_ns)
 {
     return 3 * interval_ns;
 }
 
 struct vrrp_goal {
     struct vrrp_params params; /* params.priority is the configured priority. */
-    uint8_t priority; /* Effective priority: params.priority, or one in the degraded range. */
-    bool candidate;   /* This node may be Active. If false, it resigns and stays Backup. */
+    uint8_t priority;   /* Effective priority: params.priority, or one in the degraded range. */
+    bool may_be_active; /* This node may be Active. If false, it resigns and stays Backup. */
     /* Graceful handover: if `candidate` is false, remove the addresses before resigning. */
-    bool yield;
+    bool is_handing_over;
     /* This node is the handover target and becomes Active as soon as the Active router resigns. */
-    bool successor;
+    bool is_handover_target;
     int64_t orphan_grace_ns;
 };
 
-#define VRRP_CLUSTER_NODES     32
+#define VRRP_CLUSTER_NODES_MAX 32
 #define VRRP_CLUSTER_KEY_BYTES 32
 
 struct vrrp_cluster_key {
@@ -166,8 +166,8 @@ static inline bool vrrp_cluster_node_has_address(const struct vrrp_cluster_node 
     return address_is_same(&node->address, source) || address_is_same(&node->link_local, source);
 }
 
-#define VRRP_PEER_BLOB_BYTES 1024
-#define VRRP_PEER_ROUTERS    64
+#define VRRP_PEER_STATUS_BLOB_BYTES 1024
+#define VRRP_PEER_ROUTERS_MAX       64
 
 /* State of a virtual router on another node. */
 struct vrrp_peer_router {
@@ -182,16 +182,16 @@ struct vrrp_peer_router {
  * the cluster keys and used only for heartbeats. The first key is used for sending.
  */
 struct vrrp_cluster_goal {
-    uint8_t self; /* Index of this node in `nodes`. */
+    uint8_t self_index; /* Index of this node in `nodes`. */
     uint16_t port;
-    int64_t heartbeat_ns;
+    int64_t heartbeat_interval_ns;
     uint8_t key_count;
     struct vrrp_cluster_key keys[2];
     uint8_t node_count;
-    struct vrrp_cluster_node nodes[VRRP_CLUSTER_NODES];
+    struct vrrp_cluster_node nodes[VRRP_CLUSTER_NODES_MAX];
     /* Length of `blob`, the opaque status that this node's reghad sends to the other nodes. */
-    uint16_t blob_bytes;
-    uint8_t blob[VRRP_PEER_BLOB_BYTES];
+    uint16_t status_blob_bytes;
+    uint8_t status_blob[VRRP_PEER_STATUS_BLOB_BYTES];
 };
 
 #endif

@@ -14,7 +14,7 @@
 
 #include "base/log.h"
 
-#define FIFO_PRIORITY 50
+#define SCHED_FIFO_PRIORITY 50
 /*
  * Value of RLIMIT_RTTIME. The kernel kills a real-time process that runs this long without
  * blocking, because it would monopolise its core. The process is then restarted.
@@ -90,7 +90,7 @@ static void enable_realtime(int64_t interval_ns)
         log_warning(
             "the CPU time of a runaway process is not limited" LOG_ID("a runaway is not limited"),
             "error=\"%s\"", strerror(errno));
-    if (set_sched_policy(SCHED_FIFO, FIFO_PRIORITY) < 0)
+    if (set_sched_policy(SCHED_FIFO, SCHED_FIFO_PRIORITY) < 0)
         log_warning("adverts may be late under load: SCHED_FIFO is not allowed",
                     "interval_ms=%lld needs=CAP_SYS_NICE error=\"%s\"",
                     (long long)(interval_ns / NS_PER_MS), strerror(errno));
@@ -108,7 +108,7 @@ static void disable_realtime(void)
 
 void vrrp_realtime_configure(int64_t interval_ns)
 {
-    if (interval_ns >= VRRP_REALTIME_THRESHOLD_NS)
+    if (interval_ns >= VRRP_REALTIME_BELOW_INTERVAL_NS)
         disable_realtime();
     else if (!has_sched_policy(SCHED_FIFO))
         enable_realtime(interval_ns);

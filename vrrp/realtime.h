@@ -13,7 +13,7 @@
  * Advert intervals below this threshold need real-time scheduling. The normal scheduler's latency
  * would otherwise reach a third of the peers' timeout.
  */
-#define VRRP_REALTIME_THRESHOLD_NS (100 * INT64_C(1000000))
+#define VRRP_REALTIME_BELOW_INTERVAL_NS (100 * INT64_C(1000000))
 
 /*
  * Configures the process for the advert interval `interval_ns`.

@@ -7,37 +7,39 @@
 #include "base/macro.h"
 #include "vrrp/kernel_goal.h"
 
-static void mark_kernel_dirty(struct vrrp_router *router)
+static void mark_kernel_goal_dirty(struct vrrp_router *router)
 {
-    router->kernel_dirty = router->shared->flush_pending = true;
+    router->is_kernel_goal_dirty = router->shared->flush_pending = true;
 }
 
-bool vrrp_router_has_no_active(const struct vrrp_router *router)
+bool vrrp_router_is_backup_without_active(const struct vrrp_router *router)
 {
-    return vrrp_router_state(router) == VRRP_BACKUP && router->fsm->active_address.family == 0;
+    return vrrp_router_state(router) == VRRP_BACKUP &&
+           router->fsm->active_router_address.family == 0;
 }
 
 void vrrp_router_mark_status_dirty(struct vrrp_router *router)
 {
-    router->status_dirty = router->shared->flush_pending = true;
+    router->is_status_dirty = router->shared->flush_pending = true;
 }
 
-struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router)
+struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrrp_router *router)
 {
     const struct vrrp_params *params = &router->params;
 
-    return (struct vrrp_conditions){
+    return (struct vrrp_election_conditions){
         .advert_interval_ns = params->advert_interval_ns,
         .preempt_delay_ns = params->preempt_delay_ns,
-        .link_delay_ns = params->link_delay_ns,
-        .priority = router->shared->orphaned ? VRRP_PRIORITY_ORPHANED : router->goal.priority,
+        .link_up_delay_ns = params->link_up_delay_ns,
+        .priority =
+            router->shared->is_reghad_lost ? VRRP_PRIORITY_WITHOUT_REGHAD : router->goal.priority,
         .version = params->version,
-        .preempt = params->preempt,
-        .candidate = router->goal.candidate,
-        .yield = router->goal.yield,
-        .successor = router->goal.successor,
-        .kernel_ready = router->shared->kernel_ready,
-        .unsupervised = router->shared->unsupervised,
+        .preempt_mode = params->preempt,
+        .is_candidate = router->goal.may_be_active,
+        .is_graceful_handover = router->goal.is_handing_over,
+        .is_handover_target = router->goal.is_handover_target,
+        .is_regha_net_ready = router->shared->is_regha_net_ready,
+        .is_reghad_unavailable = router->shared->was_reghad_recently_absent,
     };
 }
 
@@ -60,7 +62,8 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
  */
 static bool is_self_fencing_active(const struct vrrp_router *router)
 {
-    const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
+    const struct kernel_status *status =
+        vrrp_net_cache_find_status(&router->shared->view, &router->params);
 
     return router->kernel_goal.guard_ns > 0 && (!status || status->guarded);
 }
@@ -73,8 +76,8 @@ static void handle_send_error(void *owner, int error)
 
     router->counters.send_errors++;
     router->shared->send_failed = true;
-    if (log_limit_allows(&router->log_limits.send, VRRP_ROUTER_LOG_INTERVAL_NS, monotime_now(),
-                         &suppressed_count))
+    if (log_limit_allows(&router->log_limits.send_error, VRRP_ROUTER_LOG_INTERVAL_NS,
+                         monotime_now(), &suppressed_count))
         log_warning("an advert could not be sent",
                     "vrouter=%s vrid=%u interface=%s error=\"%s\" suppressed=%llu", params->name,
                     params->vrid, params->interface, strerror(error),
@@ -86,15 +89,15 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
     const struct vrrp_params *params = &router->params;
     const struct vrrp_advert advert = {
         .priority = priority,
-        .checksum =
-            vrrp_packet_choose_checksum(&router->peer_quirks, (enum vrrp_checksum)params->checksum),
-        .lacks_link_local = router->peer_quirks.lacks_link_local,
+        .checksum = vrrp_packet_choose_checksum(&router->peer_quirks,
+                                                (enum vrrp_checksum_mode)params->checksum_mode),
+        .omits_link_local_address = router->peer_quirks.omits_link_local_address,
     };
     /* A Backup also sends adverts, right after it has lost an election. */
     const bool is_active = router->fsm->state == VRRP_ACTIVE;
     const struct vrrp_sender_options options = {
-        .send_guard_pulse = is_active && params->transport == VRRP_TRANSPORT_UNICAST &&
-                            is_self_fencing_active(router),
+        .send_fencing_keepalive = is_active && params->transport == VRRP_TRANSPORT_UNICAST &&
+                                  is_self_fencing_active(router),
         .on_error = handle_send_error,
         .owner = router,
     };
@@ -122,26 +125,27 @@ void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, s
         send_advert(router, 0, now);
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES))
         router->kernel_goal.should_own = (actions & VRRP_ADD_ADDRESSES) != 0;
-    if (actions & VRRP_ANNOUNCE)
+    if (actions & VRRP_ANNOUNCE_ADDRESSES)
         router->kernel_goal.announce_serial++;
-    if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE))
-        mark_kernel_dirty(router);
+    if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES))
+        mark_kernel_goal_dirty(router);
 }
 
 void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
-                                   enum vrrp_reason reason, struct monotime now)
+                                   enum vrrp_transition_reason reason, struct monotime now)
 {
     const enum vrrp_state to = vrrp_router_state(router);
     struct vrrp_transition *transition =
-        &router->transitions[router->transition_count++ % VRRP_ROUTER_TRANSITIONS];
+        &router->transitions[router->transition_count++ % VRRP_ROUTER_TRANSITION_HISTORY];
     const bool is_abnormal = reason == VRRP_REASON_INTERFACE_DOWN ||
-                             reason == VRRP_REASON_STALLED || reason == VRRP_REASON_NO_KERNEL;
+                             reason == VRRP_REASON_PROCESS_STALLED ||
+                             reason == VRRP_REASON_CANNOT_ADD_ADDRESSES;
 
     *transition = (struct vrrp_transition){
         .vrid = router->params.vrid,
         .family = router->params.family,
-        .from = (uint8_t)from,
-        .to = (uint8_t)to,
+        .from_state = (uint8_t)from,
+        .to_state = (uint8_t)to,
         .reason = (uint8_t)reason,
         .at_ns = now.ns,
         .last_advert_ns = router->fsm->last_received_at.ns,
@@ -149,8 +153,8 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
     memcpy(transition->name, router->params.name, sizeof(transition->name));
     if (from == VRRP_ACTIVE)
         vrrp_state_file_record_inactive(&router->state_file);
-    if (reason == VRRP_REASON_STALLED)
-        router->shared->last_stall = now;
+    if (reason == VRRP_REASON_PROCESS_STALLED)
+        router->shared->last_stall_at = now;
     router->has_resigned = from == VRRP_ACTIVE && to == VRRP_INITIALIZE;
     router->shared->has_pending_resignation |= router->has_resigned;
     vrrp_router_mark_status_dirty(router);
@@ -173,28 +177,28 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
     struct vrrp_counters *counters = &router->counters;
     struct vrrp_router_log_limits *log_limits = &router->log_limits;
     const struct {
-        bool seen;
+        bool is_different;
         uint64_t *counter;
         struct log_limit *limit;
         const char *message;
     } differences[] = {
-        {advert->interval_differs, &counters->interval_mismatches, &log_limits->interval,
+        {advert->interval_differs, &counters->interval_mismatches, &log_limits->interval_mismatch,
          "another router advertises at another interval"},
-        {advert->addresses_differ, &counters->address_mismatches, &log_limits->addresses,
+        {advert->addresses_differ, &counters->address_mismatches, &log_limits->address_mismatch,
          "another router advertises other addresses"},
-        {advert->lacks_link_local && !router->peer_quirks.lacks_link_local,
-         &counters->address_mismatches, &log_limits->link_local,
+        {advert->omits_link_local_address && !router->peer_quirks.omits_link_local_address,
+         &counters->address_mismatches, &log_limits->missing_link_local,
          "another router advertises no link-local address: this one leaves it out, too" LOG_ID(
              "another router advertises no link-local address: so do we, for it drops what has "
              "one")},
-        {advert->checksum == VRRP_CHECKSUM_RFC9568, &counters->checksums_rfc9568,
-         &log_limits->checksum, "another router uses the checksum without pseudo-header"},
+        {advert->checksum == VRRP_CHECKSUM_RFC9568, &counters->rfc9568_checksum_count,
+         &log_limits->checksum_variant, "another router uses the checksum without pseudo-header"},
     };
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed_count;
 
     for (size_t i = 0; i < ARRAY_SIZE(differences); i++) {
-        if (!differences[i].seen)
+        if (!differences[i].is_different)
             continue;
         ++*differences[i].counter;
         if (log_limit_allows(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now,
@@ -206,10 +210,11 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
     }
 }
 
-enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp_datagram *datagram,
-                                   struct vrrp_advert *ret_advert, struct monotime now)
+enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
+                                          const struct vrrp_datagram *datagram,
+                                          struct vrrp_advert *ret_advert, struct monotime now)
 {
-    const enum vrrp_drop drop = vrrp_packet_decode(datagram, &router->params, ret_advert);
+    const enum vrrp_drop_reason drop = vrrp_packet_decode(datagram, &router->params, ret_advert);
 
     if (drop != VRRP_ACCEPTED) {
         router->counters.discarded[drop]++;
@@ -232,7 +237,7 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
  */
 static void update_kernel_goal(struct vrrp_router *router)
 {
-    const bool can_mark = !router->sender.is_open || router->sender.can_mark;
+    const bool can_mark = !router->sender.is_open || router->sender.can_set_mark;
 
     /*
      * If the addresses changed, make the conflict detection (vrrp/conflict/conflicts) start over
@@ -240,8 +245,8 @@ static void update_kernel_goal(struct vrrp_router *router)
      */
     if (vrrp_kernel_goal_fill(&router->kernel_goal, &router->params,
                               can_mark ? router->params.guard_ns : 0))
-        router->conflicts.ownership.is_watched = false;
-    mark_kernel_dirty(router);
+        router->conflicts.location.is_detection_enabled = false;
+    mark_kernel_goal_dirty(router);
 }
 
 /*
@@ -262,7 +267,8 @@ static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
     vrrp_router_mark_status_dirty(router);
 }
 
-struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrrp_goal *goal)
+struct vrrp_router *vrrp_router_new(struct vrrp_process_context *shared,
+                                    const struct vrrp_goal *goal)
 {
     struct vrrp_router *router = calloc(1, sizeof(*router));
     struct err err;
@@ -270,7 +276,7 @@ struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrr
     if (!router)
         return NULL;
     router->shared = shared;
-    vrrp_sender_init(&router->sender, shared->tx);
+    vrrp_sender_init(&router->sender, shared->transmitter);
     apply_goal(router, goal);
     router->member = (struct vrrp_election_member){
         .vrid = goal->params.vrid,
@@ -282,8 +288,8 @@ struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrr
         log_warning("without a state file a restart of regha-vrrp will not resume this virtual "
                     "router" LOG_ID("a restart of regha-vrrp will not resume this virtual router"),
                     "vrouter=%s reason=\"%s\"", goal->params.name, err.text);
-    router->waiting_to_join = vrrp_state_file_is_waiting(&router->state_file);
-    router->peer_quirks = vrrp_state_file_quirks(&router->state_file);
+    router->is_waiting_to_join = vrrp_state_file_is_waiting_to_join(&router->state_file);
+    router->peer_quirks = vrrp_state_file_read_quirks(&router->state_file);
     return router;
 }
 
@@ -291,10 +297,10 @@ void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state)
 {
     if (!router)
         return;
-    while (router->conflicts.first) {
-        struct vrrp_conflict *conflict = router->conflicts.first;
+    while (router->conflicts.first_conflict) {
+        struct vrrp_conflict *conflict = router->conflicts.first_conflict;
 
-        router->conflicts.first = conflict->next;
+        router->conflicts.first_conflict = conflict->next;
         free(conflict);
     }
     vrrp_sender_close(&router->sender);
@@ -339,7 +345,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
                                                       struct vrrp_socket_iface *iface)
 {
     const struct vrrp_params *params = &router->params;
-    const struct kernel_status *status = vrrp_view_status(&router->shared->view, params);
+    const struct kernel_status *status = vrrp_net_cache_find_status(&router->shared->view, params);
 
     *iface = (struct vrrp_socket_iface){
         .interface = link->interface, .ifindex = link->ifindex, .family = params->family};
@@ -347,7 +353,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
         return VRRP_ROUTER_READY;
     /* If regha-net's status names no separate virtual MAC device, the status is out of date. */
     if (!status || strcmp(status->device, status->interface) == 0)
-        return VRRP_ROUTER_UNKNOWN;
+        return VRRP_ROUTER_LINK_UNKNOWN;
     iface->interface = status->device;
     iface->ifindex = status->device_index;
     iface->nonlocal_source = true;
@@ -397,7 +403,7 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
             ? vrrp_sender_configure(&router->sender, &router->params, iface, desired_source, &err)
             : fail_missing_source(router, desired_source, &err);
     if (r < 0) {
-        if (log_limit_allows(&router->log_limits.socket, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+        if (log_limit_allows(&router->log_limits.socket_error, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                              &suppressed_count))
             log_warning("virtual router cannot send", "vrouter=%s vrid=%u reason=\"%s\"",
                         router->params.name, router->params.vrid, err.text);
@@ -406,7 +412,7 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
     router->params.source = *desired_source;
     if (r == 0)
         return true;
-    if (!router->sender.can_mark && router->params.guard_ns > 0)
+    if (!router->sender.can_set_mark && router->params.guard_ns > 0)
         log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
                     router->params.name, router->params.vrid);
     update_kernel_goal(router);
@@ -425,23 +431,23 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
  */
 static bool is_unable_to_receive(const struct vrrp_router *router)
 {
-    const struct vrrp_shared *shared = router->shared;
+    const struct vrrp_process_context *shared = router->shared;
 
     return vrrp_router_state(router) != VRRP_ACTIVE && shared->can_receive &&
-           !shared->can_receive(shared->rx, &router->params);
+           !shared->can_receive(shared->receive_owner, &router->params);
 }
 
 enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *router,
                                                        struct monotime now)
 {
     const struct kernel_link *link =
-        vrrp_view_link(&router->shared->view, router->params.interface);
+        vrrp_net_cache_find_link(&router->shared->view, router->params.interface);
     struct vrrp_socket_iface iface;
 
     if (!link)
-        return VRRP_ROUTER_UNKNOWN;
+        return VRRP_ROUTER_LINK_UNKNOWN;
     if (link->ifindex == 0 || !link->up)
-        return VRRP_ROUTER_DOWN;
+        return VRRP_ROUTER_LINK_DOWN;
     const enum vrrp_router_readiness readiness = find_send_interface(router, link, &iface);
     if (readiness != VRRP_ROUTER_READY)
         return readiness;
@@ -456,7 +462,7 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addres
         return;
     router->kernel_goal_enabled = true;
     router->kernel_goal.should_own = keep_addresses;
-    mark_kernel_dirty(router);
+    mark_kernel_goal_dirty(router);
 }
 
 /*
@@ -470,31 +476,32 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addres
  */
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now)
 {
-    const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
-    int64_t max_advert_age_ns = vrrp_params_down_timeout_ns(router->params.advert_interval_ns);
+    const struct kernel_status *status =
+        vrrp_net_cache_find_status(&router->shared->view, &router->params);
+    int64_t max_advert_age_ns = vrrp_params_min_active_down_ns(router->params.advert_interval_ns);
 
     if ((!status || status->guarded) && router->params.guard_ns > 0 &&
         router->params.guard_ns < max_advert_age_ns)
         max_advert_age_ns = router->params.guard_ns;
-    return (!status || vrrp_view_has_all_addresses(&router->shared->view, &router->params)) &&
+    return (!status || vrrp_net_cache_has_all_addresses(&router->shared->view, &router->params)) &&
            vrrp_state_file_has_recent_advert(&router->state_file, max_advert_age_ns, now);
 }
 
 void vrrp_router_release_addresses(struct vrrp_router *router)
 {
     router->kernel_goal.should_own = false;
-    mark_kernel_dirty(router);
+    mark_kernel_goal_dirty(router);
 }
 
-bool vrrp_router_is_released(const struct vrrp_router *router)
+bool vrrp_router_are_addresses_released(const struct vrrp_router *router)
 {
-    const struct vrrp_view *view = &router->shared->view;
+    const struct vrrp_net_cache *view = &router->shared->view;
 
-    return !router->kernel_dirty && vrrp_view_status(view, &router->params) &&
-           vrrp_view_are_addresses_removed(view, &router->params);
+    return !router->is_kernel_goal_dirty && vrrp_net_cache_find_status(view, &router->params) &&
+           vrrp_net_cache_are_addresses_removed(view, &router->params);
 }
 
-void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *ret_status)
+void vrrp_router_get_status(const struct vrrp_router *router, struct vrrp_status *ret_status)
 {
     const struct vrrp_fsm *fsm = router->fsm;
     const enum vrrp_state state = vrrp_router_state(router);
@@ -505,19 +512,19 @@ void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *re
         .family = router->params.family,
         .state = (uint8_t)state,
         .priority = fsm->conditions.priority,
-        .candidate = fsm->conditions.candidate,
-        .orphaned = router->shared->orphaned,
-        .kernel_ready = router->shared->kernel_ready,
-        .since_ns = fsm->changed_at.ns,
-        .active = is_active ? router->params.source : router->member.active_address,
+        .may_be_active = fsm->conditions.is_candidate,
+        .is_reghad_lost = router->shared->is_reghad_lost,
+        .is_regha_net_connected = router->shared->is_regha_net_ready,
+        .state_changed_ns = fsm->changed_at.ns,
+        .active_address = is_active ? router->params.source : router->member.active_router_address,
         .active_priority = is_active ? fsm->conditions.priority : fsm->active_priority,
         .advert_interval_ns =
             is_active ? router->params.advert_interval_ns : fsm->active_advert_interval_ns,
-        .down_interval_ns = vrrp_fsm_active_down_ns(fsm),
-        .is_missing_adverts =
-            router->is_missing_adverts && state == VRRP_BACKUP && fsm->active_address.family != 0,
+        .active_down_interval_ns = vrrp_fsm_active_down_interval_ns(fsm),
+        .is_missing_adverts = router->is_missing_adverts && state == VRRP_BACKUP &&
+                              fsm->active_router_address.family != 0,
         .source = router->params.source,
-        .last_stall_ns = router->shared->last_stall.ns,
+        .last_stall_ns = router->shared->last_stall_at.ns,
     };
     memcpy(ret_status->name, router->params.name, sizeof(ret_status->name));
     memcpy(ret_status->interface, router->params.interface, sizeof(ret_status->interface));

@@ -23,40 +23,40 @@
 #include "base/loop.h"
 #include "vrrp/protocol/conflict.h"
 #include "vrrp/protocol/election.h"
-#include "vrrp/protocol/view.h"
+#include "vrrp/protocol/net_cache.h"
 #include "vrrp/sender.h"
 #include "vrrp/state_file.h"
 
-#define VRRP_ROUTER_TRANSITIONS 8
+#define VRRP_ROUTER_TRANSITION_HISTORY 8
 
 /* State shared by all virtual routers of the process. Higher modules provide the callbacks. */
-struct vrrp_shared {
+struct vrrp_process_context {
     struct loop *loop;
     const char *state_dir; /* Directory of the state files. */
-    struct vrrp_view view;
-    struct vrrp_tx *tx;
-    bool kernel_ready; /* regha-net is connected and has sent its initial state. */
-    bool orphaned;     /* reghad has been disconnected for at least orphan_grace. */
+    struct vrrp_net_cache view;
+    struct vrrp_transmitter *transmitter;
+    bool is_regha_net_ready; /* regha-net is connected and has sent its initial state. */
+    bool is_reghad_lost;     /* reghad has been disconnected for at least orphan_grace. */
     /* reghad is disconnected, or it reconnected less than orphan_grace ago after a long absence. */
-    bool unsupervised;
+    bool was_reghad_recently_absent;
     /* An Active router has lost its link, so a heartbeat must announce its resignation. */
     bool has_pending_resignation;
     bool send_failed; /* Sending an advert failed within the last second. */
-    bool stopping;    /* Shutting down; no router may start. */
+    bool is_stopping; /* Shutting down; no router may start. */
     /* Messages are waiting to be sent at the end of the event loop iteration. */
     bool flush_pending;
     /* Reads every advert that arrived before `deadline`. NULL if no adverts are received. */
     void (*drain_adverts)(void *rx, struct monotime deadline, struct monotime now);
     /* Whether the virtual router of `params` can receive adverts. NULL means that it always can. */
     bool (*can_receive)(void *rx, const struct vrrp_params *params);
-    void *rx;
+    void *receive_owner;
     /* Called for each accepted advert. NULL if peers are not tracked. */
     void (*on_advert)(void *peers, const struct vrrp_advert *advert, struct monotime now);
     /* Reads the queued heartbeats of other nodes. NULL if peers are not tracked. */
     void (*read_heartbeats)(void *peers, struct monotime now);
     void *peers;
     /* When this process last detected that it had stalled; 0 means never. */
-    struct monotime last_stall;
+    struct monotime last_stall_at;
 };
 
 /*
@@ -66,20 +66,20 @@ struct vrrp_shared {
 enum vrrp_router_readiness {
     /* The link is up, but a send or receive socket is missing; retry later. */
     VRRP_ROUTER_NO_SOCKET,
-    VRRP_ROUTER_DOWN,    /* The link is down or missing. */
-    VRRP_ROUTER_UNKNOWN, /* regha-net has not reported the link yet. */
+    VRRP_ROUTER_LINK_DOWN,    /* The link is down or missing. */
+    VRRP_ROUTER_LINK_UNKNOWN, /* regha-net has not reported the link yet. */
     VRRP_ROUTER_READY,
 };
 
 /* Minimum interval between log messages for each problem in struct vrrp_router_log_limits. */
 #define VRRP_ROUTER_LOG_INTERVAL_NS (60 * NS_PER_S)
 struct vrrp_router_log_limits {
-    struct log_limit interval, addresses, link_local, checksum, second_active, send, socket,
-        not_ready, missing_adverts;
+    struct log_limit interval_mismatch, address_mismatch, missing_link_local, checksum_variant,
+        other_active_router, send_error, socket_error, not_ready, missing_adverts;
 };
 
 struct vrrp_router {
-    struct vrrp_shared *shared;
+    struct vrrp_process_context *shared;
     struct vrrp_group *group;   /* Opaque here; NULL until the router is added to a group. */
     const struct vrrp_fsm *fsm; /* State machine of the group's election. */
     /* Compatibility quirks of other routers, learned from their adverts. */
@@ -93,9 +93,9 @@ struct vrrp_router {
     struct vrrp_goal goal; /* The desired state, exactly as reghad sent it. */
     struct kernel_goal kernel_goal;
     /* Other hosts that use this router's virtual addresses; see vrrp/conflict/conflicts. */
-    struct vrrp_conflict_watch conflicts;
+    struct vrrp_conflict_detector conflicts;
     /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITIONS. */
-    struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS];
+    struct vrrp_transition transitions[VRRP_ROUTER_TRANSITION_HISTORY];
     uint64_t transition_count;
     uint64_t reported_transition_count;
     bool kernel_goal_enabled; /* `kernel_goal` may be sent to regha-net. */
@@ -103,14 +103,14 @@ struct vrrp_router {
      * The router was added to a running group and has not joined its election yet. Until then it
      * cannot block the group.
      */
-    bool waiting_to_join;
+    bool is_waiting_to_join;
     /* This router receives no adverts, although another router of its group does. */
     bool is_missing_adverts;
     enum vrrp_router_readiness readiness;
     /* The router was Active until its link went down, and has not started again since. */
     bool has_resigned;
-    bool kernel_dirty;
-    bool status_dirty;
+    bool is_kernel_goal_dirty;
+    bool is_status_dirty;
     struct vrrp_router *next;
 };
 
@@ -118,7 +118,8 @@ struct vrrp_router {
 bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b);
 
 /* Returns NULL if out of memory. */
-struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrrp_goal *goal);
+struct vrrp_router *vrrp_router_new(struct vrrp_process_context *shared,
+                                    const struct vrrp_goal *goal);
 
 /*
  * Frees a router that has left its group. Set `erase_saved_state` if the router was removed from
@@ -136,11 +137,12 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
  * Validates and counts a received packet that has the router's VRID and has passed
  * vrrp_packet_peek(). Returns VRRP_ACCEPTED and fills in `ret_advert`, or returns the drop reason.
  */
-enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp_datagram *datagram,
-                                   struct vrrp_advert *ret_advert, struct monotime now);
+enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
+                                          const struct vrrp_datagram *datagram,
+                                          struct vrrp_advert *ret_advert, struct monotime now);
 
 /* Whether this router is Backup and has seen no Active router. */
-bool vrrp_router_has_no_active(const struct vrrp_router *router);
+bool vrrp_router_is_backup_without_active(const struct vrrp_router *router);
 
 /*
  * Returns the VRRP state of the router's group, or VRRP_INITIALIZE until the router has joined the
@@ -148,13 +150,13 @@ bool vrrp_router_has_no_active(const struct vrrp_router *router);
  */
 enum vrrp_state vrrp_router_state(const struct vrrp_router *router);
 
-void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *ret_status);
+void vrrp_router_get_status(const struct vrrp_router *router, struct vrrp_status *ret_status);
 
 /*
  * Returns the router's inputs to the election, derived from its desired state and the process
  * state.
  */
-struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router);
+struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrrp_router *router);
 
 /*
  * Executes a mask of enum vrrp_action. Has no effect until the router has joined its group's
@@ -164,7 +166,7 @@ void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, s
 
 /* Records, logs and reports a transition from state `from` to the current state. */
 void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
-                                   enum vrrp_reason reason, struct monotime now);
+                                   enum vrrp_transition_reason reason, struct monotime now);
 void vrrp_router_mark_status_dirty(struct vrrp_router *router);
 
 /* Opens the send sockets, or updates them to match the link. */
@@ -180,6 +182,6 @@ bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime no
 void vrrp_router_release_addresses(struct vrrp_router *router);
 
 /* Whether regha-net has removed the addresses since their removal was requested. */
-bool vrrp_router_is_released(const struct vrrp_router *router);
+bool vrrp_router_are_addresses_released(const struct vrrp_router *router);
 
 #endif

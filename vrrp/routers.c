@@ -7,19 +7,19 @@
 
 #define RETRY_INTERVAL_NS (1 * NS_PER_S)
 
-static void handle_retry(struct loop_timer *timer, struct monotime now)
+static void handle_socket_retry_timer(struct loop_timer *timer, struct monotime now)
 {
     vrrp_routers_reconcile(timer->owner, now);
 }
 
-static void handle_orphan_grace_expired(struct loop_timer *timer, struct monotime now)
+static void handle_reghad_lost_timer(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_routers *routers = timer->owner;
 
     log_warning("no connection to reghad: advertising degraded priority" LOG_ID(
                     "nobody tells us what to do: degraded until somebody does"),
                 "routers=%s", routers->first ? "kept" : "none");
-    routers->shared.orphaned = true;
+    routers->shared.is_reghad_lost = true;
     vrrp_routers_reconcile(routers, now);
 }
 
@@ -28,13 +28,13 @@ static bool is_timer_armed(const struct loop_timer *timer)
     return timer->deadline.ns != MONOTIME_NEVER.ns;
 }
 
-static void handle_recovery(struct loop_timer *timer, struct monotime now)
+static void handle_reghad_recovery_timer(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_routers *routers = timer->owner;
 
-    if (routers->shared.orphaned || is_timer_armed(&routers->orphan_timer))
+    if (routers->shared.is_reghad_lost || is_timer_armed(&routers->reghad_lost_timer))
         return;
-    routers->shared.unsupervised = false;
+    routers->shared.was_reghad_recently_absent = false;
     vrrp_routers_reconcile(routers, now);
 }
 
@@ -53,15 +53,15 @@ static int64_t min_orphan_grace_ns(const struct vrrp_routers *routers)
  * reghad, this node does not preempt a degraded Active router for another orphan_grace. That router
  * may have lost its reghad for the same reason and may be about to recover too.
  */
-static void clear_orphaned(struct vrrp_routers *routers, struct monotime now)
+static void handle_reghad_return(struct vrrp_routers *routers, struct monotime now)
 {
-    loop_timer_cancel(routers->shared.loop, &routers->orphan_timer);
-    if (routers->shared.orphaned && routers->first)
-        (void)loop_timer_set(routers->shared.loop, &routers->recovery_timer,
+    loop_timer_cancel(routers->shared.loop, &routers->reghad_lost_timer);
+    if (routers->shared.is_reghad_lost && routers->first)
+        (void)loop_timer_set(routers->shared.loop, &routers->reghad_recovery_timer,
                              monotime_add(now, min_orphan_grace_ns(routers)));
-    else if (!is_timer_armed(&routers->recovery_timer))
-        routers->shared.unsupervised = false;
-    routers->shared.orphaned = false;
+    else if (!is_timer_armed(&routers->reghad_recovery_timer))
+        routers->shared.was_reghad_recently_absent = false;
+    routers->shared.is_reghad_lost = false;
 }
 
 static void drain_sockets(void *owner, struct monotime deadline, struct monotime now)
@@ -72,8 +72,8 @@ static void drain_sockets(void *owner, struct monotime deadline, struct monotime
         vrrp_dispatch_drain(dispatch, deadline, now);
 }
 
-static struct vrrp_dispatch *find_dispatch(const struct vrrp_routers *routers,
-                                           const char *interface)
+static struct vrrp_dispatch *find_dispatcher(const struct vrrp_routers *routers,
+                                             const char *interface)
 {
     struct vrrp_dispatch *dispatch = routers->dispatchers;
 
@@ -84,7 +84,7 @@ static struct vrrp_dispatch *find_dispatch(const struct vrrp_routers *routers,
 
 static bool can_receive(void *owner, const struct vrrp_params *params)
 {
-    const struct vrrp_dispatch *dispatch = find_dispatch(owner, params->interface);
+    const struct vrrp_dispatch *dispatch = find_dispatcher(owner, params->interface);
 
     return dispatch && vrrp_dispatch_can_receive(dispatch, params);
 }
@@ -92,23 +92,25 @@ static bool can_receive(void *owner, const struct vrrp_params *params)
 void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir)
 {
     memset(routers, 0, sizeof(*routers));
-    routers->shared = (struct vrrp_shared){
+    routers->shared = (struct vrrp_process_context){
         .loop = loop,
         .state_dir = dir,
-        .tx = &routers->tx,
+        .transmitter = &routers->transmitter,
         .drain_adverts = drain_sockets,
         .can_receive = can_receive,
-        .rx = routers,
+        .receive_owner = routers,
     };
-    loop_timer_init(&routers->retry_timer, "open sockets", handle_retry, routers);
-    loop_timer_init(&routers->orphan_timer, "orphan grace", handle_orphan_grace_expired, routers);
-    loop_timer_init(&routers->recovery_timer, "attended again", handle_recovery, routers);
+    loop_timer_init(&routers->socket_retry_timer, "open sockets", handle_socket_retry_timer,
+                    routers);
+    loop_timer_init(&routers->reghad_lost_timer, "orphan grace", handle_reghad_lost_timer, routers);
+    loop_timer_init(&routers->reghad_recovery_timer, "attended again", handle_reghad_recovery_timer,
+                    routers);
 }
 
-static struct vrrp_dispatch *find_or_create_dispatch(struct vrrp_routers *routers,
-                                                     const char *interface)
+static struct vrrp_dispatch *find_or_create_dispatcher(struct vrrp_routers *routers,
+                                                       const char *interface)
 {
-    struct vrrp_dispatch *dispatch = find_dispatch(routers, interface);
+    struct vrrp_dispatch *dispatch = find_dispatcher(routers, interface);
 
     if (dispatch)
         return dispatch;
@@ -120,7 +122,7 @@ static struct vrrp_dispatch *find_or_create_dispatch(struct vrrp_routers *router
     return dispatch;
 }
 
-static void remove_dispatch(struct vrrp_routers *routers, struct vrrp_dispatch *dispatch)
+static void remove_dispatcher(struct vrrp_routers *routers, struct vrrp_dispatch *dispatch)
 {
     struct vrrp_dispatch **link = &routers->dispatchers;
 
@@ -135,7 +137,7 @@ static void remove_empty_groups(struct vrrp_routers *routers)
     for (struct vrrp_group **link = &routers->groups; *link;) {
         struct vrrp_group *group = *link;
 
-        if (group->election.first) {
+        if (group->election.first_member) {
             link = &group->next;
             continue;
         }
@@ -166,7 +168,7 @@ static struct vrrp_group *find_or_create_group(struct vrrp_routers *routers,
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_router *router =
-            group->election.first ? group->election.first->owner : NULL;
+            group->election.first_member ? group->election.first_member->owner : NULL;
         if (router && is_same_group(&router->goal, goal))
             return group;
     }
@@ -183,13 +185,13 @@ static void remove_router(struct vrrp_routers *routers, struct vrrp_router **lin
                           bool erase_saved_state)
 {
     struct vrrp_router *router = *link;
-    struct vrrp_dispatch *dispatch = find_dispatch(routers, router->params.interface);
+    struct vrrp_dispatch *dispatch = find_dispatcher(routers, router->params.interface);
 
     assert(dispatch); /* A dispatcher is created with its first router and freed with its last. */
     *link = router->next;
     vrrp_dispatch_set_router(dispatch, &router->params, NULL);
     if (vrrp_dispatch_is_empty(dispatch))
-        remove_dispatch(routers, dispatch);
+        remove_dispatcher(routers, dispatch);
     vrrp_election_remove(&router->group->election, &router->member);
     remove_empty_groups(routers);
     vrrp_router_free(router, erase_saved_state);
@@ -199,10 +201,10 @@ void vrrp_routers_fini(struct vrrp_routers *routers)
 {
     while (routers->first)
         remove_router(routers, &routers->first, false);
-    loop_timer_cancel(routers->shared.loop, &routers->retry_timer);
-    loop_timer_cancel(routers->shared.loop, &routers->orphan_timer);
-    loop_timer_cancel(routers->shared.loop, &routers->recovery_timer);
-    vrrp_view_fini(&routers->shared.view);
+    loop_timer_cancel(routers->shared.loop, &routers->socket_retry_timer);
+    loop_timer_cancel(routers->shared.loop, &routers->reghad_lost_timer);
+    loop_timer_cancel(routers->shared.loop, &routers->reghad_recovery_timer);
+    vrrp_net_cache_fini(&routers->shared.view);
 }
 
 static struct vrrp_router *find_router(const struct vrrp_routers *routers,
@@ -218,14 +220,14 @@ static struct vrrp_router *find_router(const struct vrrp_routers *routers,
 static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goal,
                        struct monotime now)
 {
-    struct vrrp_dispatch *dispatch = find_or_create_dispatch(routers, goal->params.interface);
+    struct vrrp_dispatch *dispatch = find_or_create_dispatcher(routers, goal->params.interface);
     struct vrrp_group *group = find_or_create_group(routers, goal, now);
     struct vrrp_router *router = dispatch && group ? vrrp_router_new(&routers->shared, goal) : NULL;
 
     if (!router) {
         log_err("no memory for another virtual router", "vrouter=%s", goal->params.name);
         if (dispatch && vrrp_dispatch_is_empty(dispatch))
-            remove_dispatch(routers, dispatch);
+            remove_dispatcher(routers, dispatch);
         remove_empty_groups(routers);
         return;
     }
@@ -261,8 +263,8 @@ static void change_router(struct vrrp_routers *routers, struct vrrp_router *rout
     remove_empty_groups(routers);
 }
 
-static bool is_in_goals(const struct vrrp_router *router, const struct vrrp_goal *const *goals,
-                        size_t count)
+static bool is_router_desired(const struct vrrp_router *router,
+                              const struct vrrp_goal *const *goals, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         if (vrrp_router_is_same(&router->goal, goals[i]))
@@ -278,26 +280,26 @@ static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_
                                 size_t count, struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
-        const struct vrrp_election_member *member = group->election.first;
+        const struct vrrp_election_member *member = group->election.first_member;
 
-        while (member && !(member->has_joined && is_in_goals(member->owner, goals, count)))
+        while (member && !(member->has_joined && is_router_desired(member->owner, goals, count)))
             member = member->next;
         if (!member)
-            vrrp_group_stop(group, VRRP_REASON_REMOVED, now);
+            vrrp_group_stop(group, VRRP_REASON_ROUTER_REMOVED, now);
     }
 }
 
-static void remove_unlisted_routers(struct vrrp_routers *routers,
-                                    const struct vrrp_goal *const *goals, size_t count,
-                                    struct monotime now)
+static void remove_undesired_routers(struct vrrp_routers *routers,
+                                     const struct vrrp_goal *const *goals, size_t count,
+                                     struct monotime now)
 {
     stop_removed_groups(routers, goals, count, now);
     for (struct vrrp_router **link = &routers->first; *link;) {
-        if (is_in_goals(*link, goals, count)) {
+        if (is_router_desired(*link, goals, count)) {
             link = &(*link)->next;
             continue;
         }
-        vrrp_group_stop_router(*link, VRRP_REASON_REMOVED, now);
+        vrrp_group_stop_router(*link, VRRP_REASON_ROUTER_REMOVED, now);
         remove_router(routers, link, true);
         routers->needs_full_kernel_update = routers->shared.flush_pending = true;
     }
@@ -306,12 +308,12 @@ static void remove_unlisted_routers(struct vrrp_routers *routers,
 void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
                             size_t count, bool is_partial_update, struct monotime now)
 {
-    clear_orphaned(routers, now);
+    handle_reghad_return(routers, now);
     if (!routers->has_received_goals)
         routers->has_received_goals = routers->needs_full_kernel_update =
             routers->shared.flush_pending = true;
     if (!is_partial_update)
-        remove_unlisted_routers(routers, goals, count, now);
+        remove_undesired_routers(routers, goals, count, now);
     for (size_t i = 0; i < count; i++) {
         const char *error = vrrp_goal_check_router(goals[i]);
         struct vrrp_router *router = find_router(routers, goals[i]);
@@ -327,12 +329,12 @@ void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal
     vrrp_routers_reconcile(routers, now);
 }
 
-void vrrp_routers_handle_disconnect(struct vrrp_routers *routers, struct monotime now)
+void vrrp_routers_handle_reghad_disconnect(struct vrrp_routers *routers, struct monotime now)
 {
     if (!routers->first)
         return;
-    routers->shared.unsupervised = true;
-    (void)loop_timer_set(routers->shared.loop, &routers->orphan_timer,
+    routers->shared.was_reghad_recently_absent = true;
+    (void)loop_timer_set(routers->shared.loop, &routers->reghad_lost_timer,
                          monotime_add(now, min_orphan_grace_ns(routers)));
     vrrp_routers_reconcile(routers, now);
 }
@@ -350,7 +352,7 @@ void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now)
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
         are_sockets_ready &= vrrp_group_reconcile(group, now);
     if (!are_sockets_ready)
-        (void)loop_timer_set(routers->shared.loop, &routers->retry_timer,
+        (void)loop_timer_set(routers->shared.loop, &routers->socket_retry_timer,
                              monotime_add(now, RETRY_INTERVAL_NS));
 }
 
@@ -377,22 +379,22 @@ void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
             (void)vrrp_group_reconcile(router->group, now);
 }
 
-void vrrp_routers_flush(struct vrrp_routers *routers)
+void vrrp_routers_flush_adverts(struct vrrp_routers *routers)
 {
-    vrrp_outbox_flush(&routers->tx.outbox);
+    vrrp_outbox_flush(&routers->transmitter.outbox);
 }
 
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now)
 {
-    routers->shared.stopping = true;
+    routers->shared.is_stopping = true;
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
         vrrp_group_stop(group, VRRP_REASON_SHUTDOWN, now);
 }
 
-bool vrrp_routers_are_released(const struct vrrp_routers *routers)
+bool vrrp_routers_are_addresses_released(const struct vrrp_routers *routers)
 {
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        if (!vrrp_view_are_addresses_removed(&routers->shared.view, &router->params))
+        if (!vrrp_net_cache_are_addresses_removed(&routers->shared.view, &router->params))
             return false;
     return true;
 }

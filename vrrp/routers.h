@@ -13,17 +13,17 @@
 #include "vrrp/protocol/timers.h"
 
 struct vrrp_routers {
-    struct vrrp_shared shared;
+    struct vrrp_process_context shared;
     struct vrrp_router *first;
     struct vrrp_group *groups; /* Each router belongs to exactly one group. */
     struct vrrp_dispatch *dispatchers;
     struct vrrp_socket_batch batch;
-    struct vrrp_tx tx;
-    struct loop_timer retry_timer; /* Retries sockets that could not be opened. */
+    struct vrrp_transmitter transmitter;
+    struct loop_timer socket_retry_timer; /* Retries sockets that could not be opened. */
     /* Lowers the advertised priority once reghad has been disconnected for orphan_grace. */
-    struct loop_timer orphan_timer;
+    struct loop_timer reghad_lost_timer;
     /* Clears `shared.unsupervised` some time after reghad has reconnected. */
-    struct loop_timer recovery_timer;
+    struct loop_timer reghad_recovery_timer;
     /* Reghad has sent the desired state at least once since this process started. */
     bool has_received_goals;
     /* The next update to regha-net must contain the complete desired state. */
@@ -44,7 +44,7 @@ void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal
  * Handles the loss of the connection to reghad: VRRP_PRIORITY_ORPHANED is advertised after
  * orphan_grace.
  */
-void vrrp_routers_handle_disconnect(struct vrrp_routers *routers, struct monotime now);
+void vrrp_routers_handle_reghad_disconnect(struct vrrp_routers *routers, struct monotime now);
 
 /* Updates sockets and elections after a link or the connection to regha-net changed. */
 void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now);
@@ -57,13 +57,13 @@ void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
                                        const struct kernel_status *status, struct monotime now);
 
 /* Sends the adverts queued during this event loop iteration. */
-void vrrp_routers_flush(struct vrrp_routers *routers);
+void vrrp_routers_flush_adverts(struct vrrp_routers *routers);
 
 /* Resigns on all routers for shutdown; no router starts afterwards. */
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now);
 
 /* Whether regha-net has removed the addresses of all routers. */
-bool vrrp_routers_are_released(const struct vrrp_routers *routers);
+bool vrrp_routers_are_addresses_released(const struct vrrp_routers *routers);
 
 /* The shortest advert interval; INT64_MAX without virtual routers. */
 int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers);

@@ -7,26 +7,26 @@
 
 #include "vrrp/kernel/message.h"
 
-#define GUARD_PULSE_BYTES 8
+#define FENCING_KEEPALIVE_BYTES 8
 /*
  * How long the result of a source address check is cached. One check then serves all routers in an
  * event loop iteration.
  */
 #define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
 
-void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
+void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_transmitter *tx)
 {
     *sender = (struct vrrp_sender){.tx = tx};
 }
 
 /* Drops one reference to a send socket, and closes the socket if it was the last. */
 
-static void release_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
+static void release_socket(struct vrrp_transmitter *tx, struct vrrp_send_socket *socket)
 {
-    struct vrrp_tx_socket **link = &tx->first;
+    struct vrrp_send_socket **link = &tx->first;
 
     if (--socket->refcount > 0) {
-        vrrp_socket_limit_queue(socket->fd, socket->refcount);
+        vrrp_socket_limit_send_queue(socket->fd, socket->refcount);
         return;
     }
     while (*link != socket)
@@ -36,7 +36,7 @@ static void release_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
     free(socket);
 }
 
-static bool is_same_socket(const struct vrrp_tx_socket *a, const struct vrrp_tx_socket *b)
+static bool is_same_socket(const struct vrrp_send_socket *a, const struct vrrp_send_socket *b)
 {
     return a->ifindex == b->ifindex && address_is_same(&a->source, &b->source) &&
            address_is_same(&a->destination, &b->destination);
@@ -46,12 +46,12 @@ static bool is_same_socket(const struct vrrp_tx_socket *a, const struct vrrp_tx_
  * Returns a reference to the send socket with the interface, source and destination of
  * `socket_key`, opening it if needed. On failure returns NULL with the reason in `err`.
  */
-static struct vrrp_tx_socket *acquire_socket(struct vrrp_tx *tx,
-                                             const struct vrrp_socket_iface *iface,
-                                             const struct vrrp_tx_socket *socket_key,
-                                             struct err *err)
+static struct vrrp_send_socket *acquire_socket(struct vrrp_transmitter *tx,
+                                               const struct vrrp_socket_iface *iface,
+                                               const struct vrrp_send_socket *socket_key,
+                                               struct err *err)
 {
-    struct vrrp_tx_socket *socket = tx->first;
+    struct vrrp_send_socket *socket = tx->first;
 
     while (socket && !is_same_socket(socket, socket_key))
         socket = socket->next;
@@ -67,11 +67,11 @@ static struct vrrp_tx_socket *acquire_socket(struct vrrp_tx *tx,
         }
         *socket = *socket_key;
         socket->fd = fd;
-        socket->can_mark = vrrp_socket_can_mark(fd);
+        socket->can_set_mark = vrrp_socket_can_set_mark(fd);
         socket->next = tx->first;
         tx->first = socket;
     }
-    vrrp_socket_limit_queue(socket->fd, ++socket->refcount);
+    vrrp_socket_limit_send_queue(socket->fd, ++socket->refcount);
     return socket;
 }
 
@@ -87,7 +87,7 @@ void vrrp_sender_close(struct vrrp_sender *sender)
 }
 
 static size_t list_destinations(const struct vrrp_params *params,
-                                struct address destinations[VRRP_SENDER_SOCKETS])
+                                struct address destinations[VRRP_SENDER_SOCKETS_MAX])
 {
     size_t count = 0;
 
@@ -96,8 +96,8 @@ static size_t list_destinations(const struct vrrp_params *params,
         return count;
     for (size_t i = 0; i < params->peer_count; i++)
         destinations[count++] = params->peers[i];
-    for (size_t i = 0; i < params->foreign_count; i++)
-        destinations[count++] = params->foreign[i];
+    for (size_t i = 0; i < params->foreign_router_count; i++)
+        destinations[count++] = params->foreign_routers[i];
     return count;
 }
 
@@ -114,17 +114,18 @@ static bool is_up_to_date(const struct vrrp_sender *sender, unsigned ifindex,
     return true;
 }
 
-bool vrrp_sender_is_source_usable(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
-                                  const struct address *source, struct monotime now)
+bool vrrp_sender_is_source_usable(struct vrrp_transmitter *tx, const char *interface,
+                                  unsigned ifindex, const struct address *source,
+                                  struct monotime now)
 {
     const struct vrrp_socket_iface iface = {
         .interface = interface, .ifindex = ifindex, .family = source->family};
-    struct vrrp_source_check *source_check = &tx->source_check;
+    struct vrrp_source_check_cache *source_check = &tx->source_check;
 
     if (source_check->ifindex != ifindex || !address_is_same(&source_check->source, source) ||
         monotime_since(source_check->checked_at, now) >= SOURCE_CHECK_TTL_NS)
-        *source_check = (struct vrrp_source_check){ifindex, *source, now,
-                                                   vrrp_socket_is_source_usable(&iface, source)};
+        *source_check = (struct vrrp_source_check_cache){
+            ifindex, *source, now, vrrp_socket_is_source_usable(&iface, source)};
     return source_check->is_usable;
 }
 
@@ -132,14 +133,14 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
                           const struct vrrp_socket_iface *iface, const struct address *source,
                           struct err *err)
 {
-    struct address destinations[VRRP_SENDER_SOCKETS];
+    struct address destinations[VRRP_SENDER_SOCKETS_MAX];
     const size_t count = list_destinations(params, destinations);
 
     if (is_up_to_date(sender, iface->ifindex, source, destinations, count))
         return 0;
     vrrp_sender_close(sender);
     for (size_t i = 0; i < count; i++) {
-        const struct vrrp_tx_socket socket_key = {
+        const struct vrrp_send_socket socket_key = {
             .ifindex = iface->ifindex, .source = *source, .destination = destinations[i]};
         sender->sockets[i] = acquire_socket(sender->tx, iface, &socket_key, err);
         if (!sender->sockets[i]) {
@@ -151,7 +152,7 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
     sender->is_open = true;
     sender->ifindex = iface->ifindex;
     sender->source = *source;
-    sender->can_mark = sender->sockets[0]->can_mark;
+    sender->can_set_mark = sender->sockets[0]->can_set_mark;
     return 1;
 }
 
@@ -163,7 +164,7 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
 static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
                                     const struct vrrp_params *params, uint8_t priority)
 {
-    if (!sender->can_mark || params->guard_ns == 0 || priority == 0)
+    if (!sender->can_set_mark || params->guard_ns == 0 || priority == 0)
         return 0;
     return KERNEL_GUARD_MARK | (params->family == AF_INET6 ? KERNEL_GUARD_MARK_IPV6 : 0U) |
            params->vrid;
@@ -171,7 +172,7 @@ static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
 
 static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, size_t socket_index)
 {
-    const struct vrrp_tx_socket *socket = sender->sockets[socket_index];
+    const struct vrrp_send_socket *socket = sender->sockets[socket_index];
     struct vrrp_outbox_packet *packet = vrrp_outbox_add_packet(&sender->tx->outbox);
 
     packet->fd = socket->fd;
@@ -187,10 +188,10 @@ static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, s
  * the resulting send error is ignored. It has VRRP version 0, so other routers discard it if it
  * escapes while the rules are being replaced.
  */
-static void queue_guard_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                              uint8_t priority)
+static void queue_fencing_keepalive(const struct vrrp_sender *sender,
+                                    const struct vrrp_params *params, uint8_t priority)
 {
-    const uint8_t bytes[GUARD_PULSE_BYTES] = {0, params->vrid, priority};
+    const uint8_t bytes[FENCING_KEEPALIVE_BYTES] = {0, params->vrid, priority};
     const uint32_t mark = compute_packet_mark(sender, params, priority);
 
     if (mark == 0)
@@ -220,6 +221,6 @@ void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrr
         packet->length_bytes =
             vrrp_packet_encode(params, advert, &sender->sockets[i]->destination, packet->bytes);
     }
-    if (!is_multicast && options->send_guard_pulse)
-        queue_guard_pulse(sender, params, advert->priority);
+    if (!is_multicast && options->send_fencing_keepalive)
+        queue_fencing_keepalive(sender, params, advert->priority);
 }

@@ -36,42 +36,42 @@
  * Maximum send sockets per router: one for each peer and non-regha router, and one for the
  * multicast group.
  */
-#define VRRP_SENDER_SOCKETS (VRRP_PARAMS_PEERS + VRRP_PARAMS_FOREIGN_ROUTERS_MAX + 1)
+#define VRRP_SENDER_SOCKETS_MAX (VRRP_PARAMS_PEERS_MAX + VRRP_PARAMS_FOREIGN_ROUTERS_MAX + 1)
 
 /* A reference-counted socket for one pair of source and destination. */
-struct vrrp_tx_socket {
+struct vrrp_send_socket {
     int fd;
     unsigned refcount;
     unsigned ifindex;
-    bool can_mark;
+    bool can_set_mark;
     struct address source;
     struct address destination;
-    struct vrrp_tx_socket *next;
+    struct vrrp_send_socket *next;
 };
 
 /* Cached result of vrrp_socket_is_source_usable(). */
-struct vrrp_source_check {
+struct vrrp_source_check_cache {
     unsigned ifindex;
     struct address source;
     struct monotime checked_at;
     bool is_usable;
 };
 
-struct vrrp_tx {
-    struct vrrp_source_check source_check;
+struct vrrp_transmitter {
+    struct vrrp_source_check_cache source_check;
     struct vrrp_outbox outbox;
-    struct vrrp_tx_socket *first;
+    struct vrrp_send_socket *first;
 };
 
 struct vrrp_sender {
-    struct vrrp_tx *tx;
+    struct vrrp_transmitter *tx;
     bool is_open;
-    bool can_mark;         /* The kernel permits SO_MARK. */
+    bool can_set_mark;     /* The kernel permits SO_MARK. */
     unsigned ifindex;      /* Interface that the sockets are bound to. */
     struct address source; /* Address that the sockets are bound to; family 0 if none. */
     uint8_t socket_count;
     /* The first socket is for the multicast group. */
-    struct vrrp_tx_socket *sockets[VRRP_SENDER_SOCKETS];
+    struct vrrp_send_socket *sockets[VRRP_SENDER_SOCKETS_MAX];
 };
 
 /*
@@ -79,10 +79,11 @@ struct vrrp_sender {
  * open but sends nothing. The result is cached, so one kernel query serves all routers of the
  * interface.
  */
-bool vrrp_sender_is_source_usable(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
-                                  const struct address *source, struct monotime now);
+bool vrrp_sender_is_source_usable(struct vrrp_transmitter *tx, const char *interface,
+                                  unsigned ifindex, const struct address *source,
+                                  struct monotime now);
 
-void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx);
+void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_transmitter *tx);
 void vrrp_sender_close(struct vrrp_sender *sender); /* Safe to call on a closed sender. */
 
 /*
@@ -99,7 +100,7 @@ struct vrrp_sender_options {
      * Also send a dummy multicast packet that renews the self-fencing timeout, because unicast
      * adverts to dead peers never leave the host.
      */
-    bool send_guard_pulse;
+    bool send_fencing_keepalive;
     /* Called for each packet that could not be sent, when the outbox is flushed. */
     void (*on_error)(void *owner, int error);
     void *owner;

@@ -29,10 +29,10 @@ struct option {
  */
 static int set_options(int fd, uint8_t family, const struct option *options, struct err *err)
 {
-    const int other_level = family == AF_INET6 ? IPPROTO_IP : IPPROTO_IPV6;
+    const int other_family_level = family == AF_INET6 ? IPPROTO_IP : IPPROTO_IPV6;
 
     for (const struct option *option = options; option->label; option++)
-        if (option->level != other_level &&
+        if (option->level != other_family_level &&
             setsockopt(fd, option->level, option->name, &option->value, sizeof(option->value)) < 0)
             return err_set_from_errno(err, "cannot set %s on a VRRP socket", option->label);
     return 0;
@@ -51,9 +51,9 @@ static int attach_filter(int fd, struct sock_filter *instructions, unsigned shor
 int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
                            struct err *err)
 {
-    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
+    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX];
 
-    return attach_filter(fd, program, vrrp_filter_build(vrids, family, program), err);
+    return attach_filter(fd, program, vrrp_filter_build_for_vrids(vrids, family, program), err);
 }
 
 /*
@@ -112,7 +112,7 @@ int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
 {
     static const struct option options[] = {
         {SOL_SOCKET, SO_TIMESTAMPNS, 1, "SO_TIMESTAMPNS"},
-        {SOL_SOCKET, SO_RCVBUF, VRRP_SOCKET_RECEIVE_BYTES, "SO_RCVBUF"},
+        {SOL_SOCKET, SO_RCVBUF, VRRP_SOCKET_RCVBUF_BYTES, "SO_RCVBUF"},
         {IPPROTO_IP, IP_MULTICAST_ALL, 0, "IP_MULTICAST_ALL"},
         {IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0, "IPV6_MULTICAST_ALL"},
         {IPPROTO_IPV6, IPV6_CHECKSUM, NO_KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
@@ -135,11 +135,12 @@ int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
 
 static int set_multicast_interface(int fd, const struct vrrp_socket_iface *iface, struct err *err)
 {
-    const struct ip_mreqn ipv4 = {.imr_ifindex = (int)iface->ifindex};
-    const int ipv6 = (int)iface->ifindex;
-    const int r = iface->family == AF_INET6
-                      ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &ipv6, sizeof(ipv6))
-                      : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &ipv4, sizeof(ipv4));
+    const struct ip_mreqn ipv4_request = {.imr_ifindex = (int)iface->ifindex};
+    const int ipv6_ifindex = (int)iface->ifindex;
+    const int r =
+        iface->family == AF_INET6
+            ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &ipv6_ifindex, sizeof(ipv6_ifindex))
+            : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &ipv4_request, sizeof(ipv4_request));
 
     return r < 0 ? err_set_from_errno(err, "cannot send multicast on %s", iface->interface) : 0;
 }
@@ -192,7 +193,7 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
     return cleanup_take_fd(&fd);
 }
 
-void vrrp_socket_limit_queue(int fd, unsigned router_count)
+void vrrp_socket_limit_send_queue(int fd, unsigned router_count)
 {
     const int buffer_bytes = SEND_BUFFER_BYTES * (int)router_count;
 
@@ -221,14 +222,14 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
            connect(fd, (const struct sockaddr *)&to, to_bytes) == 0;
 }
 
-bool vrrp_socket_can_mark(int fd)
+bool vrrp_socket_can_set_mark(int fd)
 {
     return setsockopt(fd, SOL_SOCKET, SO_MARK, &(int){0}, sizeof(int)) == 0;
 }
 
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
 {
-    for (int i = 0; i < VRRP_SOCKET_BATCH; i++) {
+    for (int i = 0; i < VRRP_SOCKET_BATCH_SIZE; i++) {
         batch->iovecs[i] = (struct iovec){batch->bytes[i], VRRP_SOCKET_PACKET_BYTES};
         batch->headers[i].msg_hdr = (struct msghdr){
             .msg_name = &batch->source_addresses[i],
@@ -236,10 +237,10 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
             .msg_iov = &batch->iovecs[i],
             .msg_iovlen = 1,
             .msg_control = batch->control_buffers[i],
-            .msg_controllen = VRRP_SOCKET_CONTROL_BYTES,
+            .msg_controllen = VRRP_SOCKET_CMSG_BYTES,
         };
     }
-    const int count = recvmmsg(fd, batch->headers, VRRP_SOCKET_BATCH, MSG_DONTWAIT, NULL);
+    const int count = recvmmsg(fd, batch->headers, VRRP_SOCKET_BATCH_SIZE, MSG_DONTWAIT, NULL);
     return count < 0 ? -errno : count;
 }
 
@@ -273,8 +274,9 @@ int64_t vrrp_socket_timestamp_ns(struct vrrp_socket_batch *batch, int slot)
     return timestamp.tv_sec * NS_PER_S + timestamp.tv_nsec;
 }
 
-enum vrrp_drop vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
-                                            uint8_t family, struct vrrp_datagram *ret_datagram)
+enum vrrp_drop_reason vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
+                                                   uint8_t family,
+                                                   struct vrrp_datagram *ret_datagram)
 {
     static const struct option hop_limit_option = {IPPROTO_IPV6, IPV6_HOPLIMIT, sizeof(int), ""};
     static const struct option pktinfo_option = {IPPROTO_IPV6, IPV6_PKTINFO,
@@ -287,7 +289,7 @@ enum vrrp_drop vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int
                                              ret_datagram);
     if (!read_control_message(batch, slot, &hop_limit_option, &hop_limit) ||
         !read_control_message(batch, slot, &pktinfo_option, &pktinfo))
-        return VRRP_DROP_IP_HEADER;
+        return VRRP_DROP_BAD_IP_HEADER;
     *ret_datagram = (struct vrrp_datagram){
         .source = address_from_bytes(AF_INET6, &batch->source_addresses[slot].sin6_addr),
         .destination = address_from_bytes(AF_INET6, &pktinfo.ipi6_addr),

@@ -28,25 +28,27 @@
 #include "vrrp/filter.h"
 #include "vrrp/protocol/packet.h"
 
-#define VRRP_SOCKET_BATCH         32
-#define VRRP_SOCKET_PACKET_BYTES  1536
-#define VRRP_SOCKET_CONTROL_BYTES 128
+#define VRRP_SOCKET_BATCH_SIZE   32
+#define VRRP_SOCKET_PACKET_BYTES 1536
+#define VRRP_SOCKET_CMSG_BYTES   128
 
 /*
  * Receive buffer size. The kernel doubles SO_RCVBUF and accounts at least VRRP_SOCKET_CHARGED_BYTES
  * per packet, which limits the number of queued packets.
  */
-#define VRRP_SOCKET_RECEIVE_BYTES (256 * 1024)
-#define VRRP_SOCKET_CHARGED_BYTES 512
-#define VRRP_SOCKET_QUEUED_MAX    (2 * VRRP_SOCKET_RECEIVE_BYTES / VRRP_SOCKET_CHARGED_BYTES)
+#define VRRP_SOCKET_RCVBUF_BYTES       (256 * 1024)
+#define VRRP_SOCKET_MIN_TRUESIZE_BYTES 512
+#define VRRP_SOCKET_QUEUED_PACKETS_MAX                                                             \
+    (2 * VRRP_SOCKET_RCVBUF_BYTES / VRRP_SOCKET_MIN_TRUESIZE_BYTES)
 
 /* Buffers for recvmmsg(2); about 56 KB, allocated once. */
 struct vrrp_socket_batch {
-    struct mmsghdr headers[VRRP_SOCKET_BATCH];
-    struct iovec iovecs[VRRP_SOCKET_BATCH];
-    struct sockaddr_in6 source_addresses[VRRP_SOCKET_BATCH];
-    _Alignas(struct cmsghdr) uint8_t control_buffers[VRRP_SOCKET_BATCH][VRRP_SOCKET_CONTROL_BYTES];
-    uint8_t bytes[VRRP_SOCKET_BATCH][VRRP_SOCKET_PACKET_BYTES];
+    struct mmsghdr headers[VRRP_SOCKET_BATCH_SIZE];
+    struct iovec iovecs[VRRP_SOCKET_BATCH_SIZE];
+    struct sockaddr_in6 source_addresses[VRRP_SOCKET_BATCH_SIZE];
+    _Alignas(struct cmsghdr) uint8_t
+        control_buffers[VRRP_SOCKET_BATCH_SIZE][VRRP_SOCKET_CMSG_BYTES];
+    uint8_t bytes[VRRP_SOCKET_BATCH_SIZE][VRRP_SOCKET_PACKET_BYTES];
 };
 
 struct vrrp_socket_iface {
@@ -78,7 +80,7 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
  * it. Queued adverts would be sent when a link or neighbour comes back, although the router may no
  * longer be Active.
  */
-void vrrp_socket_limit_queue(int fd, unsigned router_count);
+void vrrp_socket_limit_send_queue(int fd, unsigned router_count);
 
 /*
  * Whether an IPv4 address still belongs to this host. The check looks up a route from the address,
@@ -88,7 +90,7 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
                                   const struct address *source);
 
 /* Whether SO_MARK is permitted; CAP_NET_RAW suffices since Linux 5.17. */
-bool vrrp_socket_can_mark(int fd);
+bool vrrp_socket_can_set_mark(int fd);
 
 /* Reads up to VRRP_SOCKET_BATCH queued packets. Returns their count, or a negative errno. */
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch);
@@ -97,8 +99,9 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch);
  * Extracts packet `slot` of the batch without its IP header. Returns VRRP_ACCEPTED or
  * VRRP_DROP_IP_HEADER.
  */
-enum vrrp_drop vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
-                                            uint8_t family, struct vrrp_datagram *ret_datagram);
+enum vrrp_drop_reason vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
+                                                   uint8_t family,
+                                                   struct vrrp_datagram *ret_datagram);
 
 /*
  * Returns the CLOCK_REALTIME time at which the kernel received packet `slot`, or 0 if it has no

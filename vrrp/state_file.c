@@ -23,7 +23,7 @@
  * regha version may have written any value.
  */
 struct stored_quirks {
-    uint8_t rfc9568_streak;
+    uint8_t rfc9568_checksum_streak;
     uint8_t lacks_link_local;
 };
 
@@ -31,19 +31,19 @@ struct stored_quirks {
  * Layout of the state file. Later versions only append fields, in which zero means unknown. The
  * magic number therefore stays the same, and a router can resume across an upgrade.
  */
-struct vrrp_state_file_page {
+struct vrrp_state_file_content {
     uint64_t magic;
     char boot_id[BOOT_ID_BYTES];
     int64_t last_advert_ns[VRID_COUNT];
     struct stored_quirks quirks[VRID_COUNT];
 };
 
-static int64_t *advert_slot(const struct vrrp_state_file *file)
+static int64_t *get_advert_time_slot(const struct vrrp_state_file *file)
 {
-    return &file->page->last_advert_ns[file->vrid];
+    return &file->mapping->last_advert_ns[file->vrid];
 }
 
-static bool are_all_slots_unused(const struct vrrp_state_file_page *page)
+static bool are_all_slots_unused(const struct vrrp_state_file_content *page)
 {
     for (size_t vrid = 0; vrid < VRID_COUNT; vrid++)
         if (page->last_advert_ns[vrid] != SLOT_UNUSED)
@@ -66,7 +66,7 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
 {
     char boot_id[BOOT_ID_BYTES];
 
-    file->page = NULL;
+    file->mapping = NULL;
     file->vrid = params->vrid;
     snprintf(file->path, sizeof(file->path), "%s/%s-ipv%d", dir, params->interface,
              params->family == AF_INET6 ? 6 : 4);
@@ -81,85 +81,85 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
      * Allocate the whole file: writing to a mapped page that the file system has no space for
      * raises SIGBUS.
      */
-    const int error = posix_fallocate(fd, 0, sizeof(*file->page));
+    const int error = posix_fallocate(fd, 0, sizeof(*file->mapping));
     if (error != 0)
         return err_set(err, error, "cannot make room in %s: %s", file->path, strerror(error));
-    void *page = mmap(NULL, sizeof(*file->page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    void *page = mmap(NULL, sizeof(*file->mapping), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (page == MAP_FAILED)
         return err_set_from_errno(err, "cannot map %s", file->path);
 
-    file->page = page;
-    if (file->page->magic != STATE_FILE_MAGIC ||
-        memcmp(file->page->boot_id, boot_id, BOOT_ID_BYTES) != 0) {
-        memset(file->page, 0, sizeof(*file->page));
-        file->page->magic = STATE_FILE_MAGIC;
-        memcpy(file->page->boot_id, boot_id, BOOT_ID_BYTES);
+    file->mapping = page;
+    if (file->mapping->magic != STATE_FILE_MAGIC ||
+        memcmp(file->mapping->boot_id, boot_id, BOOT_ID_BYTES) != 0) {
+        memset(file->mapping, 0, sizeof(*file->mapping));
+        file->mapping->magic = STATE_FILE_MAGIC;
+        memcpy(file->mapping->boot_id, boot_id, BOOT_ID_BYTES);
     }
-    if (*advert_slot(file) == SLOT_UNUSED)
-        *advert_slot(file) = SLOT_NOT_ACTIVE;
+    if (*get_advert_time_slot(file) == SLOT_UNUSED)
+        *get_advert_time_slot(file) = SLOT_NOT_ACTIVE;
     return 0;
 }
 
 void vrrp_state_file_close(struct vrrp_state_file *file, bool erase_saved_state)
 {
-    if (!file->page)
+    if (!file->mapping)
         return;
     if (erase_saved_state) {
-        *advert_slot(file) = SLOT_UNUSED;
-        file->page->quirks[file->vrid] = (struct stored_quirks){0};
+        *get_advert_time_slot(file) = SLOT_UNUSED;
+        file->mapping->quirks[file->vrid] = (struct stored_quirks){0};
     }
     /* An error is ignored, because the entries of a leftover file expire. */
-    if (erase_saved_state && are_all_slots_unused(file->page))
+    if (erase_saved_state && are_all_slots_unused(file->mapping))
         (void)unlink(file->path);
-    munmap(file->page, sizeof(*file->page));
-    file->page = NULL;
+    munmap(file->mapping, sizeof(*file->mapping));
+    file->mapping = NULL;
 }
 
 void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime now)
 {
-    if (file->page)
-        *advert_slot(file) = now.ns;
+    if (file->mapping)
+        *get_advert_time_slot(file) = now.ns;
 }
 
 void vrrp_state_file_record_inactive(struct vrrp_state_file *file)
 {
-    if (file->page)
-        *advert_slot(file) = SLOT_NOT_ACTIVE;
+    if (file->mapping)
+        *get_advert_time_slot(file) = SLOT_NOT_ACTIVE;
 }
 
 void vrrp_state_file_record_waiting(struct vrrp_state_file *file)
 {
-    if (file->page)
-        *advert_slot(file) = SLOT_WAITING_TO_JOIN;
+    if (file->mapping)
+        *get_advert_time_slot(file) = SLOT_WAITING_TO_JOIN;
 }
 
-bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file)
+bool vrrp_state_file_is_waiting_to_join(const struct vrrp_state_file *file)
 {
-    return file->page && *advert_slot(file) == SLOT_WAITING_TO_JOIN;
+    return file->mapping && *get_advert_time_slot(file) == SLOT_WAITING_TO_JOIN;
 }
 
 void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
                                    const struct vrrp_peer_quirks *quirks)
 {
-    if (file->page)
-        file->page->quirks[file->vrid] =
-            (struct stored_quirks){quirks->rfc9568_streak, quirks->lacks_link_local};
+    if (file->mapping)
+        file->mapping->quirks[file->vrid] = (struct stored_quirks){
+            quirks->rfc9568_checksum_streak, quirks->omits_link_local_address};
 }
 
-struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file)
+struct vrrp_peer_quirks vrrp_state_file_read_quirks(const struct vrrp_state_file *file)
 {
-    if (!file->page)
+    if (!file->mapping)
         return (struct vrrp_peer_quirks){0};
-    const struct stored_quirks *saved_quirks = &file->page->quirks[file->vrid];
-    return (struct vrrp_peer_quirks){saved_quirks->rfc9568_streak,
+    const struct stored_quirks *saved_quirks = &file->mapping->quirks[file->vrid];
+    return (struct vrrp_peer_quirks){saved_quirks->rfc9568_checksum_streak,
                                      saved_quirks->lacks_link_local != 0};
 }
 
 bool vrrp_state_file_has_recent_advert(const struct vrrp_state_file *file, int64_t max_age_ns,
                                        struct monotime now)
 {
-    if (!file->page || *advert_slot(file) <= 0)
+    if (!file->mapping || *get_advert_time_slot(file) <= 0)
         return false;
-    const int64_t age_ns = now.ns - *advert_slot(file);
+    const int64_t age_ns = now.ns - *get_advert_time_slot(file);
     return age_ns >= 0 && age_ns < max_age_ns;
 }

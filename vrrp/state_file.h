@@ -17,14 +17,14 @@
 #include "base/monotime.h"
 #include "vrrp/protocol/packet.h"
 
-struct vrrp_state_file_page;
+struct vrrp_state_file_content;
 
 struct vrrp_state_file {
     /*
      * The memory-mapped file; NULL if it could not be opened, in which case the router cannot
      * resume after a restart.
      */
-    struct vrrp_state_file_page *page;
+    struct vrrp_state_file_content *mapping;
     uint8_t vrid;
     char path[128];
 };
@@ -48,7 +48,7 @@ void vrrp_state_file_record_inactive(struct vrrp_state_file *file);
 
 /* Records that the router is waiting to join its group, until another state is recorded. */
 void vrrp_state_file_record_waiting(struct vrrp_state_file *file);
-bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file);
+bool vrrp_state_file_is_waiting_to_join(const struct vrrp_state_file *file);
 
 /*
  * Store and load the compatibility quirks learned from the peers' adverts. The quirks are all zero
@@ -56,7 +56,7 @@ bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file);
  */
 void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
                                    const struct vrrp_peer_quirks *quirks);
-struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file);
+struct vrrp_peer_quirks vrrp_state_file_read_quirks(const struct vrrp_state_file *file);
 
 /* Whether the router was Active and sent an advert less than `max_age_ns` ago. */
 bool vrrp_state_file_has_recent_advert(const struct vrrp_state_file *file, int64_t max_age_ns,

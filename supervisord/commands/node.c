@@ -175,8 +175,9 @@ static int report_drain_complete(struct command_call *call)
         const struct vrrp_status *status = &world->routers[i]->status;
         if (world->routers[i]->has_vrrp_status)
             fprintf(call->out, "virtual router %s is held by %s\n", status->name,
-                    status->active.family != 0 ? address_format_host(&status->active, address)
-                                               : "nobody that is heard");
+                    status->active_address.family != 0
+                        ? address_format_host(&status->active_address, address)
+                        : "nobody that is heard");
     }
     return command_call_finish(call, WORLD_RESULT_DONE, "%s after %s; reghactl ready ends it",
                                operator_mode_name(world->overrides.mode),

@@ -110,7 +110,7 @@ static int find_active_node(const struct world *world, const struct world_router
 
         if (router->status.state == VRRP_ACTIVE
                 ? node->is_local
-                : world_node_has_source_address(node, &router->status.active))
+                : world_node_has_source_address(node, &router->status.active_address))
             return (int)i;
     }
     return -1;

@@ -48,7 +48,7 @@ static bool allow_node_source_addresses(struct vrrp_params *params,
     for (size_t i = 0; i < status->advert_source_count; i++) {
         if (status->advert_sources[i].family != params->family)
             continue;
-        if (params->peer_count < VRRP_PARAMS_PEERS &&
+        if (params->peer_count < VRRP_PARAMS_PEERS_MAX &&
             !is_allowed_peer(params, &status->advert_sources[i]))
             params->peers[params->peer_count++] = status->advert_sources[i];
         has_reported_source = true;

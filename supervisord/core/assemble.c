@@ -275,7 +275,7 @@ static void reset_router_states(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         world->routers[i]->status.state = VRRP_INITIALIZE;
-        world->routers[i]->status.active = (struct address){0};
+        world->routers[i]->status.active_address = (struct address){0};
     }
 }
 

@@ -176,8 +176,8 @@ int hooks_send_goals(struct core *core, bool send_all)
 
         if (is_second_of_dual_stack_pair(router, &core->world))
             continue; /* The hooks of a dual-stack router run only for its first address family. */
-        hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
-                                 router->is_initial_state_known);
+        hook_state_update_router(&hooks->state, router->status.state,
+                                 router->status.state_changed_ns, router->is_initial_state_known);
         const int added_count = build_router_hook_goal(core, router, &goal)
                                     ? send_hook_goal(core, &goal, hooks, send_all)
                                     : 0;

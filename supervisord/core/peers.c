@@ -144,7 +144,7 @@ static uint32_t hash_node_name(const struct world *world, int node)
  */
 static bool can_add_virtual_addresses(const struct world_router *router)
 {
-    return router->has_vrrp_status && router->status.kernel_ready &&
+    return router->has_vrrp_status && router->status.is_regha_net_connected &&
            router->status.state != VRRP_INITIALIZE;
 }
 
@@ -325,20 +325,20 @@ bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret
         return false;
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(ret_goal, 0, sizeof(*ret_goal));
-    ret_goal->self = (uint8_t)settings->self_index;
+    ret_goal->self_index = (uint8_t)settings->self_index;
     ret_goal->port = (uint16_t)settings->cluster.port;
-    ret_goal->heartbeat_ns = settings->cluster.heartbeat_interval_ns;
+    ret_goal->heartbeat_interval_ns = settings->cluster.heartbeat_interval_ns;
     ret_goal->key_count = (uint8_t)core->heartbeat_key_count;
     memcpy(ret_goal->keys, core->heartbeat_keys, sizeof(ret_goal->keys));
-    for (size_t i = 0; i < settings->node_count && i < VRRP_CLUSTER_NODES; i++) {
+    for (size_t i = 0; i < settings->node_count && i < VRRP_CLUSTER_NODES_MAX; i++) {
         struct vrrp_cluster_node *node = &ret_goal->nodes[ret_goal->node_count++];
         snprintf(node->name, sizeof(node->name), "%s", settings->nodes[i].name);
         node->address = settings->nodes[i].address;
         node->link_local = settings->nodes[i].link_local;
     }
     refresh_heartbeat_status(core, now);
-    ret_goal->blob_bytes =
-        (uint16_t)peer_status_encode(&core->sent_status, ret_goal->blob, sizeof(ret_goal->blob));
+    ret_goal->status_blob_bytes = (uint16_t)peer_status_encode(
+        &core->sent_status, ret_goal->status_blob, sizeof(ret_goal->status_blob));
     return true;
 }
 
@@ -391,21 +391,22 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
     if (node->is_local)
         return;
     breakers_handle_peer_state(core, state, now);
-    const bool reachability_changed = node->is_reachable != state->reachable;
+    const bool reachability_changed = node->is_reachable != state->is_reachable;
     const bool had_recent_status = world_node_has_recent_status(node, now);
-    node->is_reachable = state->reachable;
-    node->is_shutting_down = state->leaving;
-    node->last_seen_at = (struct monotime){state->seen_ns};
-    node->reachable_changed_at = (struct monotime){state->since_ns};
+    node->is_reachable = state->is_reachable;
+    node->is_shutting_down = state->is_shutting_down;
+    node->last_seen_at = (struct monotime){state->last_heartbeat_ns};
+    node->reachable_changed_at = (struct monotime){state->reachable_changed_ns};
     node->vrrp_state = get_peer_vrrp_state(core, state);
-    if (reachability_changed && (node->is_reachable || state->seen_ns != 0))
-        log_reachability(core, node, state->leaving, now);
-    core->is_dirty |= reachability_changed || node->is_heartbeat_overdue != (state->missed_ns != 0);
-    node->is_heartbeat_overdue = state->missed_ns != 0;
+    if (reachability_changed && (node->is_reachable || state->last_heartbeat_ns != 0))
+        log_reachability(core, node, state->is_shutting_down, now);
+    core->is_dirty |=
+        reachability_changed || node->is_heartbeat_overdue != (state->overdue_since_ns != 0);
+    node->is_heartbeat_overdue = state->overdue_since_ns != 0;
     /*
      * Decoding fails while the peer's reghad is down, because its heartbeats then carry no status.
      */
-    if (!peer_status_decode(state->blob, state->blob_bytes, &status))
+    if (!peer_status_decode(state->status_blob, state->status_blob_bytes, &status))
         return;
     if (node->status_received_at.ns == 0 ||
         status.sequence_number != node->status.sequence_number) {

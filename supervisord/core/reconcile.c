@@ -35,9 +35,9 @@ static struct vrrp_goal build_router_goal(const struct core *core,
     struct vrrp_goal goal = {
         .params = router->settings.params,
         .priority = verdict->priority,
-        .candidate = verdict->may_become_active,
-        .yield = verdict->should_hand_over,
-        .successor = verdict->is_successor,
+        .may_be_active = verdict->may_become_active,
+        .is_handing_over = verdict->should_hand_over,
+        .is_handover_target = verdict->is_successor,
         .orphan_grace_ns = core->world.settings->policy.supervisor_loss_grace_ns,
     };
 
@@ -358,7 +358,7 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
         .mode = registry->settings.mode,
         .is_router_state_known = router->is_initial_state_known,
         .is_election_pending =
-            router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
+            router->status.state != VRRP_ACTIVE && router->status.active_address.family == 0,
         .is_in_startup_wait = router->role_verdict.cause == ROLE_CAUSE_STARTING,
         .is_active_or_taking_over = router->role_verdict.should_run_registries,
         .may_become_active = router->role_verdict.may_become_active,
@@ -470,7 +470,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
     const struct monotime last_restart = registry->purging_restart_at;
-    const struct monotime router_state_since = {router->status.since_ns};
+    const struct monotime router_state_since = {router->status.state_changed_ns};
     const struct run_policy_upload_purge_inputs purging_inputs = {
         .mode = registry->settings.mode,
         .is_active = is_active,

@@ -26,9 +26,15 @@
 #define ROUTER_STATUS_EXPIRY_NS (15 * NS_PER_S)
 
 const struct wire_layout *const reports_vrrp_message_layouts[] = {
-    &process_stats_layout,          &vrrp_message_status,     &vrrp_message_transition,
-    &vrrp_message_counters,         &vrrp_message_strays,     &vrrp_message_peer,
-    &vrrp_message_address_conflict, &vrrp_message_ring_state, NULL,
+    &process_stats_layout,
+    &vrrp_message_status,
+    &vrrp_message_transition,
+    &vrrp_message_counters,
+    &vrrp_message_unmatched_counters,
+    &vrrp_message_peer,
+    &vrrp_message_address_conflict,
+    &vrrp_message_lb_state,
+    NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
     &process_stats_layout,        &kernel_message_status,
@@ -91,7 +97,7 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
      * resumes as Active.
      */
     router->is_initial_state_known |= status->state != VRRP_INITIALIZE;
-    if (!address_is_same(&router->status.active, &status->active))
+    if (!address_is_same(&router->status.active_address, &status->active_address))
         run_vip_probes_now(core, router, now);
     router->status = *status;
     router->has_vrrp_status = true;
@@ -103,24 +109,25 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
     struct world_router *router =
         world_find_router(&core->world, transition->name, transition->family);
 
-    if (!router || transition->from >= VRRP_STATES || transition->to >= VRRP_STATES ||
-        transition->reason >= VRRP_REASONS)
+    if (!router || transition->from_state >= VRRP_STATE_COUNT ||
+        transition->to_state >= VRRP_STATE_COUNT || transition->reason >= VRRP_REASON_COUNT)
         return;
     if (transition->at_ns <= router->last_transition_ns)
         return; /* regha-vrrp has sent this transition again after reconnecting. */
     router->last_transition_ns = transition->at_ns;
     router->last_transition_reason = transition->reason;
     router->previous_active_seen_ns =
-        transition->to == VRRP_ACTIVE ? transition->last_advert_ns : 0;
-    router->transition_counts[transition->from][transition->to][transition->reason]++;
+        transition->to_state == VRRP_ACTIVE ? transition->last_advert_ns : 0;
+    router->transition_counts[transition->from_state][transition->to_state][transition->reason]++;
     const struct journal_entry entry = {WORLD_EVENT_ROUTER, LOG_LEVEL_INFO, transition->name,
-                                        vrrp_message_state_name(transition->from),
-                                        vrrp_message_state_name(transition->to)};
+                                        vrrp_message_state_name(transition->from_state),
+                                        vrrp_message_state_name(transition->to_state)};
     journal_add(&core->world, (struct monotime){transition->at_ns}, &entry, "%s",
                 vrrp_message_reason_name(transition->reason));
 }
 
-static void record_unknown_vrid_adverts(struct world *world, const struct vrrp_strays *adverts)
+static void record_unknown_vrid_adverts(struct world *world,
+                                        const struct vrrp_unmatched_counters *adverts)
 {
     const size_t capacity = ARRAY_SIZE(world->unmatched_packets);
     size_t i = 0;
@@ -146,7 +153,7 @@ get_address_conflict_entry(struct world_router *router, const struct vrrp_addres
 
         if (address_is_same(&conflict->last_report.address, &report->address))
             return conflict;
-        if (conflict->last_report.at_ns < oldest->last_report.at_ns)
+        if (conflict->last_report.detected_ns < oldest->last_report.detected_ns)
             oldest = conflict;
     }
     *oldest = (struct world_address_conflict){0};
@@ -167,9 +174,9 @@ static void log_address_conflict(struct world *world, const struct vrrp_address_
     journal_add(world, now, &entry,
                 "another host has %s, which %s: %02x:%02x:%02x:%02x:%02x:%02x%s%s on %s, %s",
                 address_format_host(&report->address, address),
-                report->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
-                mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, report->interface,
-                display_format_occurrences(report->count, count_text));
+                report->was_local_address ? "is held here" : "no node of ours holds", mac[0],
+                mac[1], mac[2], mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source,
+                report->interface, display_format_occurrences(report->count, count_text));
 }
 
 /*
@@ -188,9 +195,9 @@ static void handle_address_conflict(struct world *world, const struct vrrp_addre
     const bool is_same_host =
         memcmp(conflict->last_report.mac, report->mac, sizeof(report->mac)) == 0;
     /* regha-vrrp sends its last conflict report again after reconnecting. */
-    const bool is_duplicate = conflict->last_report.at_ns == report->at_ns;
+    const bool is_duplicate = conflict->last_report.detected_ns == report->detected_ns;
     if (!is_duplicate)
-        conflict->previously_seen_ns = conflict->last_report.at_ns;
+        conflict->previously_seen_ns = conflict->last_report.detected_ns;
     conflict->last_report = *report;
     if (is_duplicate || (is_same_host && conflict->logged_at.ns != 0 &&
                          monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
@@ -213,9 +220,9 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
         peers_handle_peer_state(core, message->value, now);
     } else if (message->layout == &vrrp_message_address_conflict) {
         handle_address_conflict(&core->world, message->value, now);
-    } else if (message->layout == &vrrp_message_ring_state) {
+    } else if (message->layout == &vrrp_message_lb_state) {
         lb_ports_handle_path_test_results(core, message->value);
-    } else if (message->layout == &vrrp_message_strays) {
+    } else if (message->layout == &vrrp_message_unmatched_counters) {
         record_unknown_vrid_adverts(&core->world, message->value);
     } else if (message->layout == &vrrp_message_counters) {
         const struct vrrp_counters *counters = message->value;
@@ -555,8 +562,8 @@ void reports_expire_router_states(struct core *core, struct monotime now)
             core->world.routers[i]->is_initial_state_known)
             continue;
         status.state = VRRP_INITIALIZE;
-        status.active = (struct address){0};
-        status.since_ns = now.ns;
+        status.active_address = (struct address){0};
+        status.state_changed_ns = now.ns;
         handle_router_status(core, &status, now);
         core->world.routers[i]->is_initial_state_known = true;
     }

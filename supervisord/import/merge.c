@@ -507,7 +507,7 @@ static bool has_same_settings(const struct import_router *a, const struct import
 {
     bool is_same = has_same_items(&a->node_priorities, &b->node_priorities) &&
                    has_same_items(&a->required_probes, &b->required_probes) &&
-                   a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES;
+                   a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES_MAX;
 
     for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
         is_same &= import_diag_streq(a->values[key].text, b->values[key].text);

@@ -184,7 +184,7 @@ static void check_instance(struct import_source *source, struct import_router *r
                            "version 2 has no IPv6: say version 3");
     if (router->addresses.count == 0)
         import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no address");
-    if (router->addresses.count > VRRP_PARAMS_ADDRESSES)
+    if (router->addresses.count > VRRP_PARAMS_ADDRESSES_MAX)
         import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
                            "has more than 20 addresses: make two virtual routers of it, once no "
                            "keepalived is left");

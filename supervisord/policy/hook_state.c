@@ -10,7 +10,7 @@ static enum registry_hook_state hook_state_from_vrrp_state(enum vrrp_state state
         return REGISTRY_HOOK_STATE_BACKUP;
     /* The router fell back to Initialize because it has no link or no address. */
     case VRRP_INITIALIZE:
-    case VRRP_STATES:
+    case VRRP_STATE_COUNT:
         return REGISTRY_HOOK_STATE_FAULT;
     }
     return REGISTRY_HOOK_STATE_FAULT;

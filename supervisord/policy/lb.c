@@ -5,15 +5,15 @@ enum lb_node_state lb_evaluate_node(const struct lb_node_inputs *inputs)
 {
     if (!inputs->has_forwarding_address)
         return LB_NODE_NOT_PARTICIPATING;
-    if (inputs->forwarding_path_state == VRRP_RING_UNTESTED)
+    if (inputs->forwarding_path_state == VRRP_LB_PATH_UNTESTED)
         return inputs->is_local_daemon_starting ? LB_NODE_SUSPECT : LB_NODE_NOT_PARTICIPATING;
-    if (inputs->forwarding_path_state != VRRP_RING_REACHABLE && !inputs->is_reachable)
+    if (inputs->forwarding_path_state != VRRP_LB_PATH_WORKING && !inputs->is_reachable)
         return LB_NODE_UNREACHABLE;
-    if (inputs->forwarding_path_state == VRRP_RING_BROKEN)
+    if (inputs->forwarding_path_state == VRRP_LB_PATH_BROKEN)
         return LB_NODE_PATH_DOWN;
     if (inputs->is_supervisor_down)
         return LB_NODE_NOT_PARTICIPATING;
-    if (inputs->forwarding_path_state == VRRP_RING_LATE || !inputs->is_reachable ||
+    if (inputs->forwarding_path_state == VRRP_LB_PATH_REPLY_OVERDUE || !inputs->is_reachable ||
         inputs->is_heartbeat_late || inputs->has_just_reconnected)
         return LB_NODE_SUSPECT;
     return inputs->reports_ready && !inputs->is_excluded ? LB_NODE_TAKING_CONNECTIONS

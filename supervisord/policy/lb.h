@@ -57,7 +57,7 @@ struct lb_node_inputs {
      * The local reghad has just started, so a node that it has not tested yet may have connections.
      */
     bool is_local_daemon_starting;
-    enum vrrp_ring_path forwarding_path_state;
+    enum vrrp_lb_path_state forwarding_path_state;
 };
 
 enum lb_node_state lb_evaluate_node(const struct lb_node_inputs *inputs);

@@ -678,7 +678,7 @@ struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_
     struct role_verdict verdict;
 
     if (inputs->is_witness || inputs->vrid_in_use)
-        return (struct role_verdict){.priority = VRRP_PRIORITY_ORPHANED,
+        return (struct role_verdict){.priority = VRRP_PRIORITY_WITHOUT_REGHAD,
                                      .cause = inputs->is_witness ? ROLE_CAUSE_WITNESS
                                                                  : ROLE_CAUSE_VRID_IN_USE,
                                      .cause_index = -1,

@@ -18,7 +18,7 @@ struct world_lb_node {
     /* The node's last report; for the local node, the report that we send. */
     struct peer_status_lb_port report;
     struct monotime report_received_at; /* Time of the last reload; 0 means never. */
-    enum vrrp_ring_path path_state;
+    enum vrrp_lb_path_state path_state;
     enum lb_node_state state;
     struct monotime state_entered_at; /* When `state` was entered. */
     /* When the node last rejoined the forwarding ring; 0 means never. */

@@ -29,7 +29,7 @@ static bool has_unique_vrid(const struct vrrp_peer_state *state,
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS; i++)
+    for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS_MAX; i++)
         count +=
             state->routers[i].vrid == router->vrid && state->routers[i].family == router->family;
     return count == 1;
@@ -38,10 +38,10 @@ static bool has_unique_vrid(const struct vrrp_peer_state *state,
 static void update_active_routers(struct world_node *node, const struct vrrp_peer_state *state,
                                   struct monotime now)
 {
-    struct world_node_active_router active_routers[VRRP_PEER_ROUTERS] = {0};
+    struct world_node_active_router active_routers[VRRP_PEER_ROUTERS_MAX] = {0};
     size_t count = 0;
 
-    for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS; i++) {
+    for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS_MAX; i++) {
         const struct vrrp_peer_router *router = &state->routers[i];
         const struct monotime since = find_active_since(node, router->vrid, router->family);
 
@@ -56,13 +56,13 @@ static void update_active_routers(struct world_node *node, const struct vrrp_pee
 void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
                        struct monotime now)
 {
-    if (state->rejected[VRRP_FRAME_AUTHENTICATION] >
-        node->rejected_heartbeat_counts[VRRP_FRAME_AUTHENTICATION])
+    if (state->rejected_heartbeats[VRRP_HEARTBEAT_AUTH_FAILED] >
+        node->rejected_heartbeat_counts[VRRP_HEARTBEAT_AUTH_FAILED])
         node->wrong_cluster_key_at = now;
-    memcpy(node->rejected_heartbeat_counts, state->rejected,
+    memcpy(node->rejected_heartbeat_counts, state->rejected_heartbeats,
            sizeof(node->rejected_heartbeat_counts));
     node->unlisted_sender = state->unlisted_node;
-    node->unlisted_sender_at = (struct monotime){state->unlisted_node_ns};
+    node->unlisted_sender_at = (struct monotime){state->unlisted_node_seen_ns};
     update_active_routers(node, state, now);
 }
 

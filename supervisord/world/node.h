@@ -46,7 +46,7 @@ struct world_node {
      * Rejected heartbeats from this node, by reason. The local node's entry counts those from
      * unknown senders.
      */
-    uint64_t rejected_heartbeat_counts[VRRP_FRAME_DROPS];
+    uint64_t rejected_heartbeat_counts[VRRP_HEARTBEAT_DROP_COUNT];
     /*
      * When the last heartbeat with a different cluster key arrived from this node; 0 means never.
      */
@@ -56,7 +56,7 @@ struct world_node {
     struct monotime unlisted_sender_at; /* When that sender was last seen; 0 means never. */
     size_t active_router_count;
     /* The virtual routers for which the node is Active, according to its heartbeats. */
-    struct world_node_active_router active_routers[VRRP_PEER_ROUTERS];
+    struct world_node_active_router active_routers[VRRP_PEER_ROUTERS_MAX];
 };
 
 /*

@@ -58,7 +58,7 @@ struct world_router {
     struct vrrp_counters counters;
     /* When an advert with mismatching parameters was last dropped; 0 means never. */
     struct monotime advert_mismatch_at;
-    uint64_t transition_counts[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
+    uint64_t transition_counts[VRRP_STATE_COUNT][VRRP_STATE_COUNT][VRRP_REASON_COUNT];
     /* The interface as reported by regha-net; its name is empty until the first report. */
     struct kernel_link link;
     bool has_kernel_status;

@@ -63,8 +63,8 @@ bool world_conflict_persists(const struct world_router *router, const struct add
     const int64_t window_ns = CONFLICT_REPEAT_WINDOW_NS + router->settings.params.guard_ns;
 
     return conflict && conflict->previously_seen_ns != 0 &&
-           conflict->last_report.at_ns - conflict->previously_seen_ns < window_ns &&
-           now.ns - conflict->last_report.at_ns < window_ns;
+           conflict->last_report.detected_ns - conflict->previously_seen_ns < window_ns &&
+           now.ns - conflict->last_report.detected_ns < window_ns;
 }
 
 const char *world_process_name(enum world_process_kind kind)
@@ -123,7 +123,7 @@ static uint64_t count_advert_mismatches(const struct vrrp_counters *counters)
     const uint64_t *discarded = counters->discarded;
 
     return discarded[VRRP_DROP_AUTHENTICATION] + discarded[VRRP_DROP_VERSION_MISMATCH] +
-           discarded[VRRP_DROP_INTERVAL_MISMATCH] + discarded[VRRP_DROP_ADDRESSES];
+           discarded[VRRP_DROP_INTERVAL_MISMATCH] + discarded[VRRP_DROP_ADDRESS_MISMATCH];
 }
 
 void world_update_router_counters(struct world_router *router, const struct vrrp_counters *counters,

@@ -297,7 +297,7 @@ struct world {
     struct world_gc_pause gc_pause;
     uint64_t probe_health_change_count;
     size_t unmatched_packets_count;
-    struct vrrp_strays unmatched_packets[8];
+    struct vrrp_unmatched_counters unmatched_packets[8];
     uint64_t event_count;       /* Total number of events since startup. */
     struct world_event *events; /* The retained events; see world/event.h. */
     struct world_reload reload;

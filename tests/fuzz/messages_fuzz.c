@@ -29,7 +29,7 @@ static const struct wire_layout *const layouts[] = {
     &vrrp_message_status,
     &vrrp_message_transition,
     &vrrp_message_counters,
-    &vrrp_message_strays,
+    &vrrp_message_unmatched_counters,
     &kernel_message_goal,
     &kernel_message_status,
     &kernel_message_link,
@@ -52,7 +52,7 @@ static const struct wire_layout *const layouts[] = {
     &registry_message_bundle_layout,
     &kernel_message_share_goal,
     &kernel_message_share_status,
-    &vrrp_message_ring_state,
+    &vrrp_message_lb_state,
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

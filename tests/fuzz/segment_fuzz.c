@@ -6,18 +6,18 @@
  */
 #include <assert.h>
 
-#include "vrrp/share/orphan.h"
+#include "vrrp/lb/orphan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct vrrp_orphans orphans = {0};
+    struct vrrp_orphan_connection_table orphans = {0};
     struct segment segment, reply, parsed_reply;
     uint8_t written[TCP_SEGMENT_ENCODED_BYTES_MAX];
 
     if (!tcp_segment_parse(bytes, size, &segment) ||
-        vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE)
+        vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE_SEGMENT)
         return 0;
     const size_t length = tcp_segment_encode(&reply, written);
     const bool is_parsed = tcp_segment_parse(written, length, &parsed_reply);

@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (bytes[0] == 0 && vrrp_arp_packet_parse_arp(packet, length, &claim))
         assert(length >= 28 && claim.address.family == AF_INET &&
                memcmp(claim.address.bytes, packet + 14, ADDRESS_IPV4_BYTES) == 0);
-    if (vrrp_arp_packet_parse_na(packet, length, source, bytes[0], &claim))
+    if (vrrp_arp_packet_parse_neighbor_advert(packet, length, source, bytes[0], &claim))
         assert(length >= 24 && bytes[0] == 255 &&
                memcmp(claim.address.bytes, packet + 8, ADDRESS_IPV6_BYTES) == 0);
     free(packet);

@@ -85,12 +85,13 @@ static inline void vrrp_packet_input_fix_checksum(struct vrrp_datagram *datagram
     message[INPUT_CHECKSUM_OFFSET + 1] = (uint8_t)~sum;
 }
 
-static inline enum vrrp_drop vrrp_packet_input_unwrap(struct vrrp_packet_input *input, size_t size)
+static inline enum vrrp_drop_reason vrrp_packet_input_unwrap(struct vrrp_packet_input *input,
+                                                             size_t size)
 {
     if (input->params.family != AF_INET6)
         return vrrp_packet_strip_ipv4_header(input->bytes, size, &input->datagram);
     if (size < INPUT_IPV6_BYTES)
-        return VRRP_DROP_IP_HEADER;
+        return VRRP_DROP_BAD_IP_HEADER;
     input->datagram = (struct vrrp_datagram){
         .source = {.family = AF_INET6, .prefix_bits = 128},
         .destination = {.family = AF_INET6, .prefix_bits = 128},
@@ -108,27 +109,27 @@ static inline enum vrrp_drop vrrp_packet_input_unwrap(struct vrrp_packet_input *
  * Validates the input as the dispatcher would, with one virtual router. The caller must always free
  * `input->bytes`.
  */
-static inline enum vrrp_drop vrrp_packet_input_validate(const uint8_t *bytes, size_t size,
-                                                        struct vrrp_packet_input *input)
+static inline enum vrrp_drop_reason vrrp_packet_input_validate(const uint8_t *bytes, size_t size,
+                                                               struct vrrp_packet_input *input)
 {
     const uint8_t flags = size > 0 ? bytes[0] : 0;
     uint8_t vrid;
 
     *input = (struct vrrp_packet_input){.params = vrrp_packet_input_params(flags)};
     if (size == 0 || size > INPUT_BYTES_MAX)
-        return VRRP_DROP_IP_HEADER;
+        return VRRP_DROP_BAD_IP_HEADER;
     input->bytes = malloc(size > 1 ? size - 1 : 1);
     if (!input->bytes)
         abort();
     memcpy(input->bytes, bytes + 1, size - 1);
-    enum vrrp_drop drop = vrrp_packet_input_unwrap(input, size - 1);
+    enum vrrp_drop_reason drop = vrrp_packet_input_unwrap(input, size - 1);
     if (drop == VRRP_ACCEPTED && (flags & INPUT_FIX_CHECKSUM))
         vrrp_packet_input_fix_checksum(&input->datagram,
                                        input->bytes + (input->datagram.bytes - input->bytes));
     if (drop == VRRP_ACCEPTED)
-        drop = vrrp_packet_peek(&input->datagram, &vrid);
+        drop = vrrp_packet_check_header(&input->datagram, &vrid);
     if (drop == VRRP_ACCEPTED && vrid != input->params.vrid)
-        drop = VRRP_DROP_VRID;
+        drop = VRRP_DROP_UNKNOWN_VRID;
     if (drop == VRRP_ACCEPTED)
         drop = vrrp_packet_decode(&input->datagram, &input->params, &input->packet);
     return drop;

@@ -118,12 +118,12 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     status->family = AF_INET;
     status->state = (uint8_t)state;
     status->priority = 140;
-    status->candidate = status->kernel_ready = true;
-    status->since_ns = AGO(192).ns;
-    status->active = parse_address(state == VRRP_ACTIVE ? "10.0.0.12" : "10.0.0.11");
+    status->may_be_active = status->is_regha_net_connected = true;
+    status->state_changed_ns = AGO(192).ns;
+    status->active_address = parse_address(state == VRRP_ACTIVE ? "10.0.0.12" : "10.0.0.11");
     status->active_priority = state == VRRP_ACTIVE ? 140 : 150;
     status->advert_interval_ns = 100 * NS_PER_MS;
-    status->down_interval_ns = 345 * NS_PER_MS;
+    status->active_down_interval_ns = 345 * NS_PER_MS;
     router->counters.adverts_sent = state == VRRP_ACTIVE ? 1920 : 0;
     router->counters.adverts_received = 7011;
     router->transition_counts[VRRP_INITIALIZE][VRRP_BACKUP][VRRP_REASON_STARTUP] = 1;
@@ -147,9 +147,9 @@ static void init_routers(struct world_fixture *fixture)
     struct world_router *active = &fixture->routers[0];
 
     init_router(active, "registry", 51, "10.0.0.100", VRRP_ACTIVE);
-    active->transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT] = 1;
+    active->transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_ACTIVE_TIMED_OUT] = 1;
     active->counters.adverts_late = 2;
-    active->counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 3;
+    active->counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] = 3;
     SET_TEXT(active->settings.params.group, "edge");
     active->settings.required_probe_count = 1;
     SET_TEXT(active->settings.required_probes[0], "registry-read");
@@ -275,8 +275,8 @@ static void init_peers(struct world_fixture *fixture)
         node->vrrp_state = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
         node->registry_state = i == 1 ? REGISTRY_RUNNING : REGISTRY_STOPPED;
         SET_TEXT(node->config_digest, "3f2a9c0de1b2");
-        node->rejected_heartbeat_counts[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] =
-            i < 2;
+        node->rejected_heartbeat_counts[i == 1 ? VRRP_HEARTBEAT_UNKNOWN_SENDER
+                                               : VRRP_HEARTBEAT_REPLAYED] = i < 2;
     }
     fixture->world.node_count = 4;
     FILL_POINTERS(fixture->peer_pointers, fixture->peers);
@@ -414,7 +414,7 @@ void world_fixture_init(struct world_fixture *fixture)
     world->request_counters = &fixture->requests;
     world->unmatched_packets_count = 1;
     SET_TEXT(world->unmatched_packets[0].interface, "eth0");
-    world->unmatched_packets[0].discarded[VRRP_DROP_VRID] = 17;
+    world->unmatched_packets[0].discarded[VRRP_DROP_UNKNOWN_VRID] = 17;
     world->reload.attempt_count = 1;
     world->reload.last_succeeded = true;
     world->reload.last_wall_ns = WALL_NS + 60 * NS_PER_S;
@@ -433,7 +433,7 @@ void world_fixture_init_healthy(struct world_fixture *fixture)
     fixture->world.breakers.peers[1].unanswered_since.ns = 0;
     fixture->world.breakers.peers[2].has_seen_connection = true;
     fixture->probes.states[1].health = PROBE_UP;
-    fixture->routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 0;
+    fixture->routers[0].counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] = 0;
     fixture->world.processes[WORLD_PROCESS_LAUNCHER].restart_count = 0;
 }
 
@@ -457,11 +457,11 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].is_eligible = false;
     fixture->routers[0].eligibility_cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
-    fixture->routers[0].status.orphaned = true;
+    fixture->routers[0].status.is_reghad_lost = true;
     fixture->routers[0].status.priority = 1;
     fixture->routers[0].counters.discarded[VRRP_DROP_OWN_SOURCE] = 5;
-    fixture->routers[0].counters.discarded[VRRP_DROP_CHECKSUM] = 6;
-    fixture->routers[1].status.active.family = 0;
+    fixture->routers[0].counters.discarded[VRRP_DROP_BAD_CHECKSUM] = 6;
+    fixture->routers[1].status.active_address.family = 0;
     fixture->routers[1].kernel_status.settled = false;
     fixture->routers[1].kernel_status.present[0] = true;
     fixture->registries[0].status.state = REGISTRY_BACKOFF;

@@ -106,11 +106,12 @@ static void validates_neighbor_advertisements(void **state)
         memcpy(packet, na, sizeof(na));
         if (na_rows[i].offset != UNCHANGED)
             packet[na_rows[i].offset] = na_rows[i].value;
-        if (vrrp_arp_packet_parse_na(packet, na_rows[i].length, source, 255, &claim) !=
+        if (vrrp_arp_packet_parse_neighbor_advert(packet, na_rows[i].length, source, 255, &claim) !=
             na_rows[i].is_claim)
             fail_msg("%s", na_rows[i].description);
         /* RFC 4861 7.1.2: a hop limit below 255 means that the packet crossed a router. */
-        assert_false(vrrp_arp_packet_parse_na(packet, na_rows[i].length, source, 254, &claim));
+        assert_false(
+            vrrp_arp_packet_parse_neighbor_advert(packet, na_rows[i].length, source, 254, &claim));
         if (!na_rows[i].is_claim)
             continue;
         assert_string_equal(address_format(&claim.address, text), "fd00::100");

@@ -12,25 +12,26 @@
 
 static void test_merges_group_conditions(void **state)
 {
-    const struct vrrp_conditions healthy = {.advert_interval_ns = SECOND,
-                                            .priority = 100,
-                                            .preempt = true,
-                                            .candidate = true,
-                                            .kernel_ready = true};
-    struct vrrp_conditions other = healthy;
+    const struct vrrp_election_conditions healthy = {.advert_interval_ns = SECOND,
+                                                     .priority = 100,
+                                                     .preempt_mode = true,
+                                                     .is_candidate = true,
+                                                     .is_regha_net_ready = true};
+    struct vrrp_election_conditions other = healthy;
 
     (void)state;
-    other.candidate = false;
-    other.yield = true;
+    other.is_candidate = false;
+    other.is_graceful_handover = true;
     other.priority = 5;
-    struct vrrp_conditions merged = vrrp_conditions_merge(&healthy, &other);
-    assert_true(!merged.candidate && merged.yield && merged.priority == 5 && !merged.successor);
-    other.yield = false;
-    assert_false(vrrp_conditions_merge(&other, &healthy).yield);
+    struct vrrp_election_conditions merged = vrrp_conditions_merge(&healthy, &other);
+    assert_true(!merged.is_candidate && merged.is_graceful_handover && merged.priority == 5 &&
+                !merged.is_handover_target);
+    other.is_graceful_handover = false;
+    assert_false(vrrp_conditions_merge(&other, &healthy).is_graceful_handover);
     other = healthy;
-    other.successor = true;
+    other.is_handover_target = true;
     merged = vrrp_conditions_merge(&healthy, &other);
-    assert_true(merged.candidate && merged.successor && merged.preempt);
+    assert_true(merged.is_candidate && merged.is_handover_target && merged.preempt_mode);
 }
 
 /*
@@ -39,8 +40,8 @@ static void test_merges_group_conditions(void **state)
  */
 static void test_merge_picks_lowest_version(void **state)
 {
-    const struct vrrp_conditions version_2 = {.version = 2, .advert_interval_ns = SECOND};
-    const struct vrrp_conditions version_3 = {.version = 3, .advert_interval_ns = SECOND};
+    const struct vrrp_election_conditions version_2 = {.version = 2, .advert_interval_ns = SECOND};
+    const struct vrrp_election_conditions version_3 = {.version = 3, .advert_interval_ns = SECOND};
 
     (void)state;
     assert_int_equal(vrrp_conditions_merge(&version_2, &version_3).version, 2);

@@ -52,13 +52,13 @@ static const struct row rows[] = {
     {"but after them", 300 * MS, {5000, 16100, NEVER}, NO_CHANGE, true, 20000, 2},
 };
 
-static void apply_watch_change(struct vrrp_conflict_ownership *watch_state, const struct row *row,
-                               int64_t at_ms)
+static void apply_watch_change(struct vrrp_conflict_address_location *watch_state,
+                               const struct row *row, int64_t at_ms)
 {
     if (at_ms != row->changes_ms)
         return;
-    watch_state->is_watched = row->watched_after;
-    watch_state->since = (struct monotime){NS_PER_S + at_ms * MS};
+    watch_state->is_detection_enabled = row->watched_after;
+    watch_state->changed_at = (struct monotime){NS_PER_S + at_ms * MS};
 }
 
 static void counts_claims_only_in_steady_state(void **state)
@@ -67,7 +67,8 @@ static void counts_claims_only_in_steady_state(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct vrrp_conflict_ownership watch_state = {true, true, {NS_PER_S}, rows[i].guard_ns};
+        struct vrrp_conflict_address_location watch_state = {
+            true, true, {NS_PER_S}, rows[i].guard_ns};
         struct vrrp_conflict conflict = {0};
         size_t claimed = 0;
         uint64_t reported = 0;
@@ -91,7 +92,7 @@ static void counts_claims_only_in_steady_state(void **state)
 static void ignores_claims_for_unwatched_address(void **state)
 {
     static const struct vrrp_address_claim claim;
-    const struct vrrp_conflict_ownership watch_state = {.since = {NS_PER_S}};
+    const struct vrrp_conflict_address_location watch_state = {.changed_at = {NS_PER_S}};
     const struct monotime now = {5 * NS_PER_S};
     struct vrrp_conflict conflict = {0};
 
@@ -104,7 +105,7 @@ static void ignores_claims_for_unwatched_address(void **state)
 static void assumes_earliest_possible_claim_time(void **state)
 {
     static const struct vrrp_address_claim claim;
-    const struct vrrp_conflict_ownership watch_state = {true, true, {NS_PER_S}, 300 * MS};
+    const struct vrrp_conflict_address_location watch_state = {true, true, {NS_PER_S}, 300 * MS};
     struct vrrp_conflict conflict = {0};
 
     (void)state;
@@ -122,22 +123,22 @@ static void assumes_earliest_possible_claim_time(void **state)
  */
 static void probes_for_conflicts_periodically(void **state)
 {
-    struct vrrp_conflict_watch watch = {.ownership = {true, true, {NS_PER_S}, 300 * MS}};
+    struct vrrp_conflict_detector watch = {.location = {true, true, {NS_PER_S}, 300 * MS}};
     struct vrrp_conflict conflict = {.is_claim_pending = true, .claimed_at = {3 * NS_PER_S}};
 
     (void)state;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 3 * NS_PER_S);
-    watch.probed_at.ns = 3 * NS_PER_S;
+    watch.last_probed_at.ns = 3 * NS_PER_S;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 63 * NS_PER_S);
     /* The addresses have returned to this node in the meantime. */
-    watch.ownership.since.ns = 20 * NS_PER_S;
+    watch.location.changed_at.ns = 20 * NS_PER_S;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 22 * NS_PER_S);
-    watch.ownership.is_watched = false;
+    watch.location.is_detection_enabled = false;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, MONOTIME_NEVER.ns);
-    watch.ownership = (struct vrrp_conflict_ownership){true, true, {NS_PER_S}, 300 * MS};
+    watch.location = (struct vrrp_conflict_address_location){true, true, {NS_PER_S}, 300 * MS};
     assert_true(
-        vrrp_conflict_evaluate(&conflict, &watch.ownership, (struct monotime){4 * NS_PER_S}));
-    assert_int_equal(conflict.probe_at.ns, 14 * NS_PER_S);
+        vrrp_conflict_evaluate(&conflict, &watch.location, (struct monotime){4 * NS_PER_S}));
+    assert_int_equal(conflict.next_probe_at.ns, 14 * NS_PER_S);
 }
 
 int main(void)

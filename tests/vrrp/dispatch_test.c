@@ -17,7 +17,7 @@
 static const struct monotime start = {1000 * NS_PER_S};
 
 struct fixture {
-    struct vrrp_shared shared;
+    struct vrrp_process_context shared;
     struct vrrp_dispatch *dispatch;
     struct vrrp_router *router;
     struct vrrp_group *group;
@@ -71,8 +71,8 @@ static int teardown(void **state)
     return 0;
 }
 
-static enum vrrp_drop dispatch_bytes(struct fixture *fixture, const uint8_t *bytes, size_t length,
-                                     struct monotime now)
+static enum vrrp_drop_reason dispatch_bytes(struct fixture *fixture, const uint8_t *bytes,
+                                            size_t length, struct monotime now)
 {
     struct vrrp_datagram datagram = {.bytes = NULL};
 
@@ -82,8 +82,8 @@ static enum vrrp_drop dispatch_bytes(struct fixture *fixture, const uint8_t *byt
     return vrrp_dispatch_packet(fixture->dispatch, &datagram, now);
 }
 
-static enum vrrp_drop dispatch_row(struct fixture *fixture, const struct packets_row *row,
-                                   struct monotime now)
+static enum vrrp_drop_reason dispatch_row(struct fixture *fixture, const struct packets_row *row,
+                                          struct monotime now)
 {
     uint8_t bytes[PACKETS_BYTES];
     const size_t length = packets_build(row, bytes);
@@ -116,26 +116,26 @@ static uint64_t sum_drops(const uint64_t *discarded)
 {
     uint64_t total = 0;
 
-    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+    for (size_t i = 0; i < VRRP_DROP_REASON_COUNT; i++)
         total += discarded[i];
     return total;
 }
 
 /* True for drop reasons that cannot be attributed to a virtual router. */
-static bool is_stray(enum vrrp_drop drop)
+static bool is_stray(enum vrrp_drop_reason drop)
 {
-    return drop <= VRRP_DROP_VRID;
+    return drop <= VRRP_DROP_UNKNOWN_VRID;
 }
 
 static void test_every_reason_is_counted_and_logged(void **state)
 {
     struct fixture *fixture = *state;
-    bool seen[VRRP_DROP_REASONS] = {false};
+    bool seen[VRRP_DROP_REASON_COUNT] = {false};
     char label[64];
 
     for (size_t i = 0; i < PACKETS_ROWS; i++) {
         const struct packets_row *row = &packets_rows[i];
-        const uint64_t stray_drops = sum_drops(fixture->dispatch->stray_counters.discarded);
+        const uint64_t stray_drops = sum_drops(fixture->dispatch->unmatched_counters.discarded);
         const uint64_t router_drops = sum_drops(fixture->router->counters.discarded);
         const uint64_t received = fixture->router->counters.adverts_received;
 
@@ -152,38 +152,39 @@ static void test_every_reason_is_counted_and_logged(void **state)
         seen[row->expected] = true;
         if (count_occurrences(text, label) != 1)
             fail_msg("%s: no line with %s", row->description, label);
-        assert_int_equal(sum_drops(fixture->dispatch->stray_counters.discarded),
+        assert_int_equal(sum_drops(fixture->dispatch->unmatched_counters.discarded),
                          stray_drops + is_stray(row->expected));
         assert_int_equal(sum_drops(fixture->router->counters.discarded),
                          router_drops + !is_stray(row->expected));
     }
-    for (size_t i = VRRP_ACCEPTED + 1; i < VRRP_DROP_REASONS; i++) {
-        const uint64_t *counters = is_stray((enum vrrp_drop)i)
-                                       ? fixture->dispatch->stray_counters.discarded
+    for (size_t i = VRRP_ACCEPTED + 1; i < VRRP_DROP_REASON_COUNT; i++) {
+        const uint64_t *counters = is_stray((enum vrrp_drop_reason)i)
+                                       ? fixture->dispatch->unmatched_counters.discarded
                                        : fixture->router->counters.discarded;
-        if (!packets_has_no_row((enum vrrp_drop)i) && (!seen[i] || counters[i] == 0))
-            fail_msg("%s is not counted", vrrp_message_drop_name((enum vrrp_drop)i));
+        if (!packets_has_no_row((enum vrrp_drop_reason)i) && (!seen[i] || counters[i] == 0))
+            fail_msg("%s is not counted", vrrp_message_drop_name((enum vrrp_drop_reason)i));
     }
 }
 
 static void test_drop_logging_is_rate_limited(void **state)
 {
     struct fixture *fixture = *state;
-    static const struct packets_row ttl = {"", PACKETS_GOOD, "8:40", 0, false, VRRP_DROP_TTL};
+    static const struct packets_row ttl = {"", PACKETS_GOOD, "8:40", 0, false, VRRP_DROP_BAD_TTL};
 
     for (int i = 0; i < 1000; i++)
         dispatch_row(fixture, &ttl, monotime_add(start, i * NS_PER_MS));
     assert_int_equal(count_occurrences(read_new_log(fixture), "packet discarded"), 1);
     dispatch_row(fixture, &ttl, monotime_add(start, 40 * NS_PER_S));
     assert_int_equal(count_occurrences(read_new_log(fixture), "suppressed=999"), 1);
-    assert_int_equal(fixture->dispatch->stray_counters.discarded[VRRP_DROP_TTL], 1001);
+    assert_int_equal(fixture->dispatch->unmatched_counters.discarded[VRRP_DROP_BAD_TTL], 1001);
 }
 
 /* A foreign virtual router is logged once at info level, then only at debug level. */
 static void test_foreign_vrid_is_logged_once(void **state)
 {
     struct fixture *fixture = *state;
-    static const struct packets_row foreign = {"", PACKETS_GOOD, "21:02", 0, true, VRRP_DROP_VRID};
+    static const struct packets_row foreign = {"", PACKETS_GOOD, "21:02",
+                                               0,  true,         VRRP_DROP_UNKNOWN_VRID};
 
     dispatch_row(fixture, &foreign, start);
     assert_int_equal(count_occurrences(read_new_log(fixture), "info test: packet discarded"), 1);
@@ -196,7 +197,7 @@ static void test_spoofed_sources_cannot_flood_log(void **state)
 {
     struct fixture *fixture = *state;
     static const struct packets_row stray = {"", PACKETS_GOOD, "12:0a",
-                                             0,  true,         VRRP_DROP_FOREIGN_SOURCE};
+                                             0,  true,         VRRP_DROP_UNKNOWN_SOURCE};
     uint8_t bytes[PACKETS_BYTES];
     const size_t length = packets_build(&stray, bytes);
 
@@ -204,10 +205,10 @@ static void test_spoofed_sources_cannot_flood_log(void **state)
         bytes[14] = (uint8_t)(i >> 8);
         bytes[15] = (uint8_t)i;
         packets_put_checksum(bytes, length);
-        assert_int_equal(dispatch_bytes(fixture, bytes, length, start), VRRP_DROP_FOREIGN_SOURCE);
+        assert_int_equal(dispatch_bytes(fixture, bytes, length, start), VRRP_DROP_UNKNOWN_SOURCE);
     }
     assert_int_equal(count_occurrences(read_new_log(fixture), "packet discarded"),
-                     VRRP_DISCARDS_SOURCES);
+                     VRRP_DISCARD_LOG_SLOTS);
 }
 
 static void test_mismatches_are_counted_and_logged_once(void **state)
@@ -227,7 +228,7 @@ static void test_mismatches_are_counted_and_logged_once(void **state)
     }
     assert_int_equal(counters->interval_mismatches, 2);
     assert_int_equal(counters->address_mismatches, 2);
-    assert_int_equal(counters->checksums_rfc9568, 2);
+    assert_int_equal(counters->rfc9568_checksum_count, 2);
 }
 
 int main(void)

@@ -115,7 +115,7 @@ static void deliver_packet(struct simulation *simulation, size_t position)
         .sender = {AF_INET, 32, {10, 0, (uint8_t)packet.segment, hosts[packet.from]}},
         .priority = packet.priority,
         .advert_interval_ns = SECOND,
-        .sender_is_greater = hosts[packet.from] > hosts[packet.to],
+        .has_greater_sender_address = hosts[packet.from] > hosts[packet.to],
         .received_at = simulation->now,
     };
 
@@ -132,7 +132,7 @@ static void deliver_packet(struct simulation *simulation, size_t position)
 static bool run_next_event(struct simulation *simulation, struct monotime end)
 {
     static const struct vrrp_event timer = {.kind = VRRP_EVENT_TIMER};
-    static const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
+    static const struct vrrp_event released = {.kind = VRRP_EVENT_ADDRESSES_REMOVED};
     struct monotime first = end;
     int timer_node = -1, released_node = -1, due_packet = -1;
 
@@ -201,12 +201,12 @@ static void start_node(struct simulation *simulation, int node_index)
 {
     static const struct vrrp_event startup = {.kind = VRRP_EVENT_STARTUP};
     struct node *node = &simulation->nodes[node_index];
-    const struct vrrp_conditions conditions = {
+    const struct vrrp_election_conditions conditions = {
         .advert_interval_ns = SECOND,
         .priority = simulation->priorities[node_index],
-        .preempt = simulation->preempt,
-        .candidate = true,
-        .kernel_ready = true,
+        .preempt_mode = simulation->preempt,
+        .is_candidate = true,
+        .is_regha_net_ready = true,
     };
 
     *node = (struct node){.released = MONOTIME_NEVER};
@@ -262,13 +262,13 @@ static void randomize_conditions(struct simulation *simulation, int node_index)
 {
     static const uint8_t priorities[] = {1, 5, 100, 200};
     struct vrrp_event event = {
-        .kind = VRRP_EVENT_CONDITIONS,
+        .kind = VRRP_EVENT_CONDITIONS_CHANGED,
         .conditions = simulation->nodes[node_index].election.fsm.conditions,
     };
 
-    event.conditions.candidate = random_below(simulation, 2);
-    event.conditions.yield = random_below(simulation, 2);
-    event.conditions.successor = !random_below(simulation, 4);
+    event.conditions.is_candidate = random_below(simulation, 2);
+    event.conditions.is_graceful_handover = random_below(simulation, 2);
+    event.conditions.is_handover_target = !random_below(simulation, 4);
     event.conditions.priority = priorities[random_below(simulation, 4)];
     handle_event(simulation, node_index, &event);
 }
@@ -307,12 +307,12 @@ static void repair_all_faults(struct simulation *simulation)
     }
     for (int i = 0; i < simulation->node_count; i++) {
         struct vrrp_event event = {
-            .kind = VRRP_EVENT_CONDITIONS,
+            .kind = VRRP_EVENT_CONDITIONS_CHANGED,
             .conditions = simulation->nodes[i].election.fsm.conditions,
         };
         event.conditions.priority = simulation->priorities[i];
-        event.conditions.candidate = true;
-        event.conditions.yield = event.conditions.successor = false;
+        event.conditions.is_candidate = true;
+        event.conditions.is_graceful_handover = event.conditions.is_handover_target = false;
         if (simulation->nodes[i].dead)
             start_node(simulation, i);
         else
@@ -390,7 +390,7 @@ static struct vrrp_advert make_advert(uint8_t host, uint8_t priority, struct mon
         .priority = priority,
         .advert_interval_ns = SECOND,
         .received_at = received,
-        .sender_is_listed = true,
+        .is_sender_configured = true,
     };
 }
 
@@ -403,8 +403,8 @@ static void test_later_segment_decides_only_on_silence(void **state)
         .sender = {AF_INET, 32, {10, 0, 1, 2}},
         .priority = 100,
         .advert_interval_ns = SECOND,
-        .sender_is_greater = true,
-        .sender_is_listed = true,
+        .has_greater_sender_address = true,
+        .is_sender_configured = true,
     };
 
     (void)state;
@@ -470,10 +470,10 @@ static void test_accepts_resignation_on_any_segment(void **state)
 
     (void)state;
     (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
-    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_DOWN);
-    advert.sender = node->members[1].active_address;
+    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
+    advert.sender = node->members[1].active_router_address;
     (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
-    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_SKEW);
+    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_SKEW_TIME);
 }
 
 int main(void)

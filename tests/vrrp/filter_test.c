@@ -44,10 +44,11 @@ static int teardown(void **state)
 
 static void attach(struct fixture *fixture, uint8_t family, const struct vrrp_filter_vrids *vrids)
 {
-    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
-    const struct sock_fprog attached = {vrrp_filter_build(vrids, family, program), program};
+    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX];
+    const struct sock_fprog attached = {vrrp_filter_build_for_vrids(vrids, family, program),
+                                        program};
 
-    assert_in_range(attached.len, 1, VRRP_FILTER_INSTRUCTIONS);
+    assert_in_range(attached.len, 1, VRRP_FILTER_INSTRUCTIONS_MAX);
     assert_int_equal(
         setsockopt(fixture->receiver_fd, SOL_SOCKET, SO_ATTACH_FILTER, &attached, sizeof(attached)),
         0);
@@ -82,7 +83,7 @@ static const struct row {
 static void test_own_vrids_always_pass(void **state)
 {
     for (size_t i = 0; i < ROWS; i++)
-        for (unsigned vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid++) {
+        for (unsigned vrid = 0; vrid < VRRP_FILTER_VRID_COUNT; vrid++) {
             struct vrrp_filter_vrids vrids = {{0}};
 
             vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
@@ -100,15 +101,15 @@ static void test_foreign_vrids_are_sampled(void **state)
         struct vrrp_filter_vrids vrids = {{0}};
         unsigned passed = 0;
 
-        for (unsigned vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid += 2)
+        for (unsigned vrid = 0; vrid < VRRP_FILTER_VRID_COUNT; vrid += 2)
             vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
         attach(*state, rows[i].family, &vrids);
         for (unsigned attempt = 0; attempt < 16; attempt++)
-            for (unsigned vrid = 1; vrid < VRRP_FILTER_VRIDS; vrid += 2)
+            for (unsigned vrid = 1; vrid < VRRP_FILTER_VRID_COUNT; vrid += 2)
                 passed += passes(*state, rows[i].header, 12, (uint8_t)vrid);
         /* 128 of 2048 packets are expected; the range is too wide to fail by chance. */
-        assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE_RATE / 3,
-                        2048 / VRRP_FILTER_SAMPLE_RATE * 3);
+        assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE_ONE_IN / 3,
+                        2048 / VRRP_FILTER_SAMPLE_ONE_IN * 3);
     }
 }
 
@@ -170,7 +171,7 @@ static bool interpret_filter(const struct sock_filter *program, size_t length, u
 struct address_filter {
     uint32_t numbers[NUMBERS];
     struct vrrp_filter_range ranges[NUMBERS];
-    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
+    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX];
     size_t count, length;
 };
 
@@ -178,10 +179,10 @@ static void build_filter(struct address_filter *address_filter, size_t numbers)
 {
     address_filter->count =
         vrrp_filter_merge_ranges(address_filter->numbers, numbers, address_filter->ranges);
-    assert_in_range(address_filter->count, 0, VRRP_FILTER_RANGES);
-    address_filter->length = vrrp_filter_build_ranges(address_filter->ranges, address_filter->count,
-                                                      OFFSET, address_filter->program);
-    assert_in_range(address_filter->length, 1, VRRP_FILTER_INSTRUCTIONS);
+    assert_in_range(address_filter->count, 0, VRRP_FILTER_RANGES_MAX);
+    address_filter->length = vrrp_filter_build_for_ranges(
+        address_filter->ranges, address_filter->count, OFFSET, address_filter->program);
+    assert_in_range(address_filter->length, 1, VRRP_FILTER_INSTRUCTIONS_MAX);
 }
 
 static bool filter_accepts(const struct address_filter *address_filter, uint32_t word)
@@ -249,13 +250,13 @@ static void filter_is_exact_up_to_range_limit(void **state)
     static struct address_filter address_filter;
 
     (void)state;
-    for (uint32_t i = 0; i < VRRP_FILTER_RANGES; i++)
+    for (uint32_t i = 0; i < VRRP_FILTER_RANGES_MAX; i++)
         address_filter.numbers[i] = 1000 + 3 * i;
-    build_filter(&address_filter, VRRP_FILTER_RANGES);
-    assert_int_equal(address_filter.count, VRRP_FILTER_RANGES);
-    for (uint32_t word = 900; word < 1000 + 3 * VRRP_FILTER_RANGES + 100; word++)
+    build_filter(&address_filter, VRRP_FILTER_RANGES_MAX);
+    assert_int_equal(address_filter.count, VRRP_FILTER_RANGES_MAX);
+    for (uint32_t word = 900; word < 1000 + 3 * VRRP_FILTER_RANGES_MAX + 100; word++)
         assert_int_equal(filter_accepts(&address_filter, word),
-                         word >= 1000 && word % 3 == 1 && word < 1000 + 3 * VRRP_FILTER_RANGES);
+                         word >= 1000 && word % 3 == 1 && word < 1000 + 3 * VRRP_FILTER_RANGES_MAX);
 }
 
 static void scattered_addresses_all_pass(void **state)

@@ -22,7 +22,7 @@ static const struct {
     const char *name;
     uint8_t version, family, vrid, priority;
     int64_t interval_ns;
-    enum vrrp_checksum checksum;
+    enum vrrp_checksum_mode checksum;
     const char *password;
 } cases[] = {
     {"v2", 2, AF_INET, 1, 100, NS_PER_S, VRRP_CHECKSUM_AUTO, ""},

@@ -40,12 +40,12 @@ static const struct monotime now = {1000 * SECOND};
  * By default, a Backup follows PEER (priority 200), and an Active router sent its last advert one
  * interval ago.
  */
-static const struct vrrp_conditions default_conditions = {
+static const struct vrrp_election_conditions default_conditions = {
     .advert_interval_ns = SECOND,
     .priority = 100,
-    .preempt = true,
-    .candidate = true,
-    .kernel_ready = true,
+    .preempt_mode = true,
+    .is_candidate = true,
+    .is_regha_net_ready = true,
 };
 
 enum variant {
@@ -75,7 +75,7 @@ struct row {
     enum vrrp_state to;
     unsigned actions;
     int64_t wake_after_ns;
-    enum vrrp_reason reason; /* Checked only if the state changes. */
+    enum vrrp_transition_reason reason; /* Checked only if the state changes. */
 };
 
 /* Every advert here is received at `now` and has an interval of 2 s. */
@@ -85,9 +85,9 @@ struct row {
         .advert = {.sender = sender_,                                                              \
                    .priority = priority_,                                                          \
                    .advert_interval_ns = 2 * SECOND,                                               \
-                   .sender_is_greater = greater,                                                   \
+                   .has_greater_sender_address = greater,                                          \
                    .received_at = {1000 * SECOND},                                                 \
-                   .sender_is_listed = true},                                                      \
+                   .is_sender_configured = true},                                                  \
     }
 #define ADVERT(priority_, greater) ADVERT_OF(PEER, priority_, greater)
 #define TIMER                                                                                      \
@@ -96,7 +96,7 @@ struct row {
     }
 #define STARTUP(resume_)                                                                           \
     {                                                                                              \
-        .kind = VRRP_EVENT_STARTUP, .should_resume = (resume_)                                     \
+        .kind = VRRP_EVENT_STARTUP, .should_resume_active = (resume_)                              \
     }
 #define SHUTDOWN(why)                                                                              \
     {                                                                                              \
@@ -105,37 +105,37 @@ struct row {
 /* A change of priority, candidacy, regha-net's readiness and advert interval. */
 #define CHANGE(priority_, candidate_, kernel, interval_ns)                                         \
     {                                                                                              \
-        .kind = VRRP_EVENT_CONDITIONS,                                                             \
+        .kind = VRRP_EVENT_CONDITIONS_CHANGED,                                                     \
         .conditions = {.advert_interval_ns = interval_ns,                                          \
                        .priority = priority_,                                                      \
-                       .preempt = true,                                                            \
-                       .candidate = candidate_,                                                    \
-                       .kernel_ready = kernel},                                                    \
+                       .preempt_mode = true,                                                       \
+                       .is_candidate = candidate_,                                                 \
+                       .is_regha_net_ready = kernel},                                              \
     }
 
 #define YIELD                                                                                      \
     {                                                                                              \
-        .kind = VRRP_EVENT_CONDITIONS, .conditions = {                                             \
+        .kind = VRRP_EVENT_CONDITIONS_CHANGED, .conditions = {                                     \
             .advert_interval_ns = SECOND,                                                          \
             .priority = 100,                                                                       \
-            .preempt = true,                                                                       \
-            .kernel_ready = true,                                                                  \
-            .yield = true                                                                          \
+            .preempt_mode = true,                                                                  \
+            .is_regha_net_ready = true,                                                            \
+            .is_graceful_handover = true                                                           \
         }                                                                                          \
     }
 #define KERNEL_FAILS                                                                               \
     {                                                                                              \
-        .kind = VRRP_EVENT_CONDITIONS, .conditions = {                                             \
+        .kind = VRRP_EVENT_CONDITIONS_CHANGED, .conditions = {                                     \
             .advert_interval_ns = SECOND,                                                          \
             .priority = 100,                                                                       \
-            .preempt = true,                                                                       \
-            .candidate = true,                                                                     \
-            .addresses_failed = true                                                               \
+            .preempt_mode = true,                                                                  \
+            .is_candidate = true,                                                                  \
+            .has_address_failure = true                                                            \
         }                                                                                          \
     }
 #define RELEASED                                                                                   \
     {                                                                                              \
-        .kind = VRRP_EVENT_RELEASED                                                                \
+        .kind = VRRP_EVENT_ADDRESSES_REMOVED                                                       \
     }
 
 static const struct row rows[] = {
@@ -160,7 +160,7 @@ static const struct row rows[] = {
     {"6.4.1 timer: nothing", VRRP_INITIALIZE, DEFAULT, TIMER, VRRP_INITIALIZE, 0, NO_CHANGE, 0},
 
     {"6.4.1 the owner: Active at once", VRRP_INITIALIZE, OWNER, STARTUP(false), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE, SECOND, VRRP_REASON_STARTUP},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND, VRRP_REASON_STARTUP},
     {"an owner that must not: listen", VRRP_INITIALIZE, OWNER_DRAINED, STARTUP(false), VRRP_BACKUP,
      VRRP_REMOVE_ADDRESSES, 3 * SECOND + SECOND / 256, VRRP_REASON_STARTUP},
     {"6.1 the owner preempts whatever Preempt_Mode says", VRRP_BACKUP, OWNER, ADVERT(254, false),
@@ -170,18 +170,19 @@ static const struct row rows[] = {
     {"an owner that may again: at once", VRRP_BACKUP, OWNER_DRAINED,
      CHANGE(255, true, true, SECOND), VRRP_BACKUP, 0, 0, 0},
     {"6.4.3 the owner yields to nobody", VRRP_ACTIVE, OWNER, ADVERT(254, true), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ANNOUNCE, NO_CHANGE, 0},
+     VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES, NO_CHANGE, 0},
     {"erratum 8298: but to another one with a greater address", VRRP_ACTIVE, OWNER,
      ADVERT(255, true), VRRP_BACKUP, VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES,
      6 * SECOND + 2 * SECOND / 256, VRRP_REASON_PREEMPTED},
     {"an owner with a fault: resign, listen", VRRP_ACTIVE, OWNER, CHANGE(255, false, true, SECOND),
      VRRP_BACKUP, VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, 3 * SECOND + SECOND / 256,
-     VRRP_REASON_NOT_CANDIDATE},
+     VRRP_REASON_NOT_ELIGIBLE},
 
     {"RFC 3768 6.4.1: listen", VRRP_INITIALIZE, VERSION_2, STARTUP(false), VRRP_BACKUP,
      VRRP_REMOVE_ADDRESSES, 3 * SECOND + SKEW_NS, VRRP_REASON_STARTUP},
     {"RFC 3768 6.4.2 timer: take over", VRRP_BACKUP, VERSION_2, TIMER, VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE, SECOND, VRRP_REASON_TIMEOUT},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND,
+     VRRP_REASON_ACTIVE_TIMED_OUT},
     {"RFC 3768 6.4.2 priority 0: wait Skew_Time", VRRP_BACKUP, VERSION_2, ADVERT(0, false),
      VRRP_BACKUP, 0, SKEW_NS, 0},
     {"RFC 3768 6.4.2 higher: follow, learn nothing", VRRP_BACKUP, VERSION_2, ADVERT(200, false),
@@ -193,17 +194,19 @@ static const struct row rows[] = {
     {"RFC 3768 6.4.3 higher: yield", VRRP_ACTIVE, VERSION_2, ADVERT(101, false), VRRP_BACKUP,
      VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES, 3 * SECOND + SKEW_NS, VRRP_REASON_PREEMPTED},
     {"two of version 2 are Active: who stays says so", VRRP_ACTIVE, VERSION_2, ADVERT(99, true),
-     VRRP_ACTIVE, VRRP_SEND_ADVERT | VRRP_ANNOUNCE, NO_CHANGE, 0},
+     VRRP_ACTIVE, VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES, NO_CHANGE, 0},
 
     {"6.4.2 timer: take over", VRRP_BACKUP, DEFAULT, TIMER, VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE, SECOND, VRRP_REASON_TIMEOUT},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND,
+     VRRP_REASON_ACTIVE_TIMED_OUT},
     {"no candidate: never", VRRP_BACKUP, NOT_CANDIDATE, TIMER, VRRP_BACKUP, 0, NEVER, 0},
     {"nobody to move the addresses: never", VRRP_BACKUP, KERNEL_NOT_READY, TIMER, VRRP_BACKUP, 0,
      NEVER, 0},
     {"degraded, but nobody else is there: take over", VRRP_BACKUP, DEGRADED, TIMER, VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE, SECOND, VRRP_REASON_TIMEOUT},
-    {"6.4.2 shutdown: no advert", VRRP_BACKUP, DEFAULT, SHUTDOWN(VRRP_REASON_REMOVED),
-     VRRP_INITIALIZE, VRRP_REMOVE_ADDRESSES, NEVER, VRRP_REASON_REMOVED},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND,
+     VRRP_REASON_ACTIVE_TIMED_OUT},
+    {"6.4.2 shutdown: no advert", VRRP_BACKUP, DEFAULT, SHUTDOWN(VRRP_REASON_ROUTER_REMOVED),
+     VRRP_INITIALIZE, VRRP_REMOVE_ADDRESSES, NEVER, VRRP_REASON_ROUTER_REMOVED},
     {"6.4.2 priority 0: wait Skew_Time", VRRP_BACKUP, DEFAULT, ADVERT(0, false), VRRP_BACKUP, 0,
      SKEW_NS, 0},
     {"priority 0 of a stranger: ignored", VRRP_BACKUP, DEFAULT, ADVERT_OF(OTHER_ROUTER, 0, false),
@@ -226,7 +229,7 @@ static const struct row rows[] = {
     {"6.4.3 timer, regha-net away: go on", VRRP_ACTIVE, KERNEL_NOT_READY, TIMER, VRRP_ACTIVE,
      VRRP_SEND_ADVERT, SECOND, 0},
     {"6.4.3 priority 0: advertise, restart timer", VRRP_ACTIVE, DEFAULT, ADVERT(0, false),
-     VRRP_ACTIVE, VRRP_SEND_ADVERT | VRRP_ANNOUNCE, SECOND, 0},
+     VRRP_ACTIVE, VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES, SECOND, 0},
     {"6.4.3 higher: yield, and say so", VRRP_ACTIVE, DEFAULT, ADVERT(101, false), VRRP_BACKUP,
      VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES, 2 * DOWN_NS, VRRP_REASON_PREEMPTED},
     {"6.4.3 Preempt_Mode is not considered", VRRP_ACTIVE, NO_PREEMPT, ADVERT(101, false),
@@ -234,9 +237,9 @@ static const struct row rows[] = {
     {"6.4.3 equal, greater address: yield, and say so", VRRP_ACTIVE, DEFAULT, ADVERT(100, true),
      VRRP_BACKUP, VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES, 2 * DOWN_NS, VRRP_REASON_PREEMPTED},
     {"6.4.3 equal, lesser address: assert", VRRP_ACTIVE, DEFAULT, ADVERT(100, false), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ANNOUNCE, NO_CHANGE, 0},
+     VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES, NO_CHANGE, 0},
     {"6.4.3 lower, greater address: assert", VRRP_ACTIVE, DEFAULT, ADVERT(99, true), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ANNOUNCE, NO_CHANGE, 0},
+     VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES, NO_CHANGE, 0},
     {"erratum 8298: an owner is heard: yield", VRRP_ACTIVE, DEFAULT, ADVERT(255, false),
      VRRP_BACKUP, VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES, 2 * DOWN_NS, VRRP_REASON_PREEMPTED},
     {"6.4.3 shutdown: resign", VRRP_ACTIVE, DEFAULT, SHUTDOWN(VRRP_REASON_SHUTDOWN),
@@ -244,14 +247,13 @@ static const struct row rows[] = {
     {"6.4.3 startup: nothing", VRRP_ACTIVE, DEFAULT, STARTUP(false), VRRP_ACTIVE, 0, NO_CHANGE, 0},
 
     {"candidacy taken back: resign, listen", VRRP_ACTIVE, DEFAULT, CHANGE(100, false, true, SECOND),
-     VRRP_BACKUP, VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS,
-     VRRP_REASON_NOT_CANDIDATE},
+     VRRP_BACKUP, VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_NOT_ELIGIBLE},
     {"degraded: say so at once, on the same grid", VRRP_ACTIVE, DEFAULT,
      CHANGE(1, true, true, SECOND), VRRP_ACTIVE, VRRP_SEND_ADVERT, NO_CHANGE, 0},
     {"regha-net lost: go on", VRRP_ACTIVE, DEFAULT, CHANGE(100, true, false, SECOND), VRRP_ACTIVE,
      0, NO_CHANGE, 0},
     {"no addresses for too long: resign, listen", VRRP_ACTIVE, DEFAULT, KERNEL_FAILS, VRRP_BACKUP,
-     VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_NO_KERNEL},
+     VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_CANNOT_ADD_ADDRESSES},
     {"it cannot have the addresses: never", VRRP_BACKUP, KERNEL_FAILED, TIMER, VRRP_BACKUP, 0,
      NEVER, 0},
     {"another interval: say so at once, on a new grid", VRRP_ACTIVE, DEFAULT,
@@ -263,12 +265,12 @@ static const struct row rows[] = {
     {"hand-over: told again, no more time", VRRP_ACTIVE, YIELDING, YIELD, VRRP_ACTIVE,
      VRRP_REMOVE_ADDRESSES, NO_CHANGE, 0},
     {"hand-over: they are gone: resign", VRRP_ACTIVE, YIELDING, RELEASED, VRRP_BACKUP,
-     VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_NOT_CANDIDATE},
+     VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_NOT_ELIGIBLE},
     {"hand-over: the kernel does not answer: resign", VRRP_ACTIVE, YIELDING, TIMER, VRRP_BACKUP,
-     VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_NOT_CANDIDATE},
+     VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_NOT_ELIGIBLE},
     {"hand-over: called off: take them back", VRRP_ACTIVE, YIELDING,
      CHANGE(100, true, true, SECOND), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE, SECOND, 0},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND, 0},
     {"hand-over: a better router meanwhile: leave it to him", VRRP_ACTIVE, YIELDING,
      ADVERT(200, false), VRRP_BACKUP, VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES, 2 * DOWN_NS,
      VRRP_REASON_PREEMPTED},
@@ -282,7 +284,8 @@ static const struct row rows[] = {
     {"nobody yields: what is gone is not asked for", VRRP_ACTIVE, DEFAULT, RELEASED, VRRP_ACTIVE, 0,
      NO_CHANGE, 0},
     {"named: the Active resigned: at once", VRRP_BACKUP, SUCCESSOR, ADVERT(0, false), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE, SECOND, VRRP_REASON_HANDED_OVER},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND,
+     VRRP_REASON_HANDED_OVER},
     {"named: somebody else resigned: nothing", VRRP_BACKUP, SUCCESSOR,
      ADVERT_OF(OTHER_ROUTER, 0, false), VRRP_BACKUP, 0, NO_CHANGE, 0},
     {"named: the Active advertises: follow", VRRP_BACKUP, SUCCESSOR, ADVERT(50, false), VRRP_BACKUP,
@@ -293,22 +296,22 @@ static const struct row rows[] = {
 
 static struct vrrp_fsm make_fsm(enum vrrp_state state, enum variant variant)
 {
-    struct vrrp_conditions conditions = default_conditions;
+    struct vrrp_election_conditions conditions = default_conditions;
     struct vrrp_fsm fsm;
 
     const bool is_owner =
         variant == OWNER || variant == OWNER_DRAINED || variant == OWNER_ON_NEW_LINK;
 
-    conditions.preempt = variant != NO_PREEMPT && variant != DEGRADED && variant != SUCCESSOR &&
-                         !is_owner && variant != VERSION_2_NO_PREEMPT;
-    conditions.candidate = variant != NOT_CANDIDATE && variant != SUCCESSOR_DRAINED &&
-                           variant != YIELDING && variant != OWNER_DRAINED;
-    conditions.kernel_ready = variant != KERNEL_NOT_READY;
-    conditions.addresses_failed = variant == KERNEL_FAILED;
+    conditions.preempt_mode = variant != NO_PREEMPT && variant != DEGRADED &&
+                              variant != SUCCESSOR && !is_owner && variant != VERSION_2_NO_PREEMPT;
+    conditions.is_candidate = variant != NOT_CANDIDATE && variant != SUCCESSOR_DRAINED &&
+                              variant != YIELDING && variant != OWNER_DRAINED;
+    conditions.is_regha_net_ready = variant != KERNEL_NOT_READY;
+    conditions.has_address_failure = variant == KERNEL_FAILED;
     if (variant == NEW_LINK || variant == OWNER_ON_NEW_LINK)
-        conditions.link_delay_ns = 5 * SECOND;
-    conditions.successor = variant == SUCCESSOR || variant == SUCCESSOR_DRAINED;
-    conditions.yield = variant == YIELDING;
+        conditions.link_up_delay_ns = 5 * SECOND;
+    conditions.is_handover_target = variant == SUCCESSOR || variant == SUCCESSOR_DRAINED;
+    conditions.is_graceful_handover = variant == YIELDING;
     if (variant == DEGRADED)
         conditions.priority = 5;
     if (is_owner)
@@ -320,13 +323,13 @@ static struct vrrp_fsm make_fsm(enum vrrp_state state, enum variant variant)
     if (state != VRRP_INITIALIZE)
         fsm.deadline = now;
     if (state == VRRP_BACKUP) {
-        fsm.active_address = (struct address)PEER;
+        fsm.active_router_address = (struct address)PEER;
         fsm.active_priority = 200;
-        fsm.wait_reason = VRRP_REASON_TIMEOUT;
-        fsm.wait_since = monotime_add(now, -vrrp_fsm_active_down_ns(&fsm));
+        fsm.takeover_reason = VRRP_REASON_ACTIVE_TIMED_OUT;
+        fsm.wait_started_at = monotime_add(now, -vrrp_fsm_active_down_interval_ns(&fsm));
     }
-    fsm.is_yielding = variant == YIELDING;
-    fsm.is_conceding = variant == CONCEDING;
+    fsm.is_handing_over = variant == YIELDING;
+    fsm.is_stepping_down = variant == CONCEDING;
     fsm.last_sent_at = monotime_add(now, -SECOND);
     return fsm;
 }
@@ -368,7 +371,7 @@ static void test_adverts_precede_address_changes(void **state)
     (void)state;
     assert_true(VRRP_SEND_ADVERT < VRRP_ADD_ADDRESSES);
     assert_true(VRRP_SEND_RESIGNATION < VRRP_REMOVE_ADDRESSES);
-    assert_true(VRRP_ADD_ADDRESSES < VRRP_ANNOUNCE);
+    assert_true(VRRP_ADD_ADDRESSES < VRRP_ANNOUNCE_ADDRESSES);
 }
 
 static unsigned fire_timer(struct vrrp_fsm *fsm, struct monotime when)
@@ -387,7 +390,7 @@ static unsigned receive_advert(struct vrrp_fsm *fsm, struct address sender, uint
                    .priority = priority,
                    .advert_interval_ns = SECOND,
                    .received_at = when,
-                   .sender_is_listed = true},
+                   .is_sender_configured = true},
     };
 
     return vrrp_fsm_handle_event(fsm, &event, when);
@@ -429,21 +432,21 @@ static void test_skew_and_down_intervals(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(timers); i++) {
-        struct vrrp_conditions conditions = default_conditions;
+        struct vrrp_election_conditions conditions = default_conditions;
         struct vrrp_fsm fsm;
 
         conditions.priority = timers[i].priority;
         conditions.advert_interval_ns = timers[i].interval_ns;
         vrrp_fsm_init(&fsm, &conditions);
         assert_int_equal(vrrp_fsm_skew_ns(&fsm), timers[i].skew_ns);
-        assert_int_equal(vrrp_fsm_active_down_ns(&fsm), timers[i].down_ns);
+        assert_int_equal(vrrp_fsm_active_down_interval_ns(&fsm), timers[i].down_ns);
     }
 }
 
 /* RFC 3768 section 6.1: Skew_Time is a fraction of one second, regardless of the interval. */
 static void test_v2_skew_ignores_interval(void **state)
 {
-    struct vrrp_conditions conditions = default_conditions;
+    struct vrrp_election_conditions conditions = default_conditions;
     struct vrrp_fsm fsm;
 
     (void)state;
@@ -451,7 +454,7 @@ static void test_v2_skew_ignores_interval(void **state)
     conditions.advert_interval_ns = 4 * SECOND;
     vrrp_fsm_init(&fsm, &conditions);
     assert_int_equal(vrrp_fsm_skew_ns(&fsm), 609375000);
-    assert_int_equal(vrrp_fsm_active_down_ns(&fsm), 12609375000);
+    assert_int_equal(vrrp_fsm_active_down_interval_ns(&fsm), 12609375000);
     conditions.priority = 255;
     vrrp_fsm_init(&fsm, &conditions);
     assert_int_equal(vrrp_fsm_skew_ns(&fsm), 3906250);
@@ -496,10 +499,10 @@ static void test_learnt_interval_is_capped(void **state)
 
     (void)state;
     event.advert.advert_interval_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
-    event.advert.sender_is_listed = false;
+    event.advert.is_sender_configured = false;
     vrrp_fsm_handle_event(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, 10 * SECOND);
-    event.advert.sender_is_listed = true; /* A listed node that was reloaded before this one. */
+    event.advert.is_sender_configured = true; /* A listed node that was reloaded before this one. */
     vrrp_fsm_handle_event(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS);
     event.advert.advert_interval_ns = 2 * VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
@@ -518,10 +521,10 @@ static void check_takeover_from_degraded(enum variant variant)
     receive_advert(&fsm, peer, 200, now);
     receive_advert(&fsm, peer, VRRP_PRIORITY_DEGRADED_MAX, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW_NS);
-    receive_advert(&fsm, peer, VRRP_PRIORITY_ORPHANED, time_after(SECOND + SKEW_NS / 2));
+    receive_advert(&fsm, peer, VRRP_PRIORITY_WITHOUT_REGHAD, time_after(SECOND + SKEW_NS / 2));
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW_NS);
     assert_int_equal(fire_timer(&fsm, time_after(SECOND + SKEW_NS)),
-                     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE);
+                     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES);
     assert_int_equal(fsm.reason, VRRP_REASON_PEER_DEGRADED);
 }
 
@@ -554,7 +557,7 @@ static void test_ignores_final_advert_of_old_active(void **state)
     receive_advert(&fsm, other_router, 150, now);
     receive_advert(&fsm, peer, 1, time_after(SECOND / 10));
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
-    assert_true(address_is_same(&fsm.active_address, &other_router));
+    assert_true(address_is_same(&fsm.active_router_address, &other_router));
 }
 
 /* A node that is not a candidate follows a degraded Active router like any other. */
@@ -573,11 +576,11 @@ static void test_no_preemption_without_reghad(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT); /* Even with preemption enabled. */
 
     (void)state;
-    fsm.conditions.unsupervised = true;
-    receive_advert(&fsm, peer, VRRP_PRIORITY_ORPHANED, now);
+    fsm.conditions.is_reghad_unavailable = true;
+    receive_advert(&fsm, peer, VRRP_PRIORITY_WITHOUT_REGHAD, now);
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
-    fsm.conditions.unsupervised = false;
-    receive_advert(&fsm, peer, VRRP_PRIORITY_ORPHANED, time_after(SECOND));
+    fsm.conditions.is_reghad_unavailable = false;
+    receive_advert(&fsm, peer, VRRP_PRIORITY_WITHOUT_REGHAD, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW_NS);
 }
 
@@ -587,10 +590,10 @@ static void test_failover_works_without_reghad(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
 
     (void)state;
-    fsm.conditions.unsupervised = true;
+    fsm.conditions.is_reghad_unavailable = true;
     receive_advert(&fsm, peer, 200, now);
     assert_int_equal(fire_timer(&fsm, time_after(DOWN_NS)),
-                     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE);
+                     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES);
 }
 
 /*
@@ -610,7 +613,7 @@ static void test_preempts_only_after_delay(void **state)
     receive_advert(&fsm, peer, 50, time_after(5 * SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + 4 * SECOND + DOWN_NS);
     assert_true(fire_timer(&fsm, fsm.deadline) & VRRP_ADD_ADDRESSES);
-    assert_int_equal(fsm.reason, VRRP_REASON_PREEMPT);
+    assert_int_equal(fsm.reason, VRRP_REASON_PREEMPTING);
 }
 
 /* An advert with a higher priority restarts the delay. */
@@ -690,10 +693,10 @@ static void test_announcements_back_off_on_one_way_link(void **state)
         unsigned actions = fire_timer(&fsm, time_after(i * SECOND));
         answered += (receive_advert(&fsm, peer, 50, time_after(i * SECOND + SECOND / 2)) &
                      VRRP_SEND_ADVERT) != 0;
-        actions |= fsm.reply_limits.last_announcement.ns == now.ns + i * SECOND + SECOND / 2
-                       ? VRRP_ANNOUNCE
+        actions |= fsm.reply_limits.last_announcement_at.ns == now.ns + i * SECOND + SECOND / 2
+                       ? VRRP_ANNOUNCE_ADDRESSES
                        : 0;
-        announcements[i >= 10] += (actions & VRRP_ANNOUNCE) != 0;
+        announcements[i >= 10] += (actions & VRRP_ANNOUNCE_ADDRESSES) != 0;
     }
     /* Every advert is answered, because one reply might get through. */
     assert_int_equal(answered, 600);
@@ -704,10 +707,11 @@ static void test_announcements_back_off_on_one_way_link(void **state)
      * then, and another once it is silent.
      */
     assert_true(receive_advert(&fsm, peer, 50, time_after(599 * SECOND + SECOND / 2 + NS_PER_MS)) &
-                (VRRP_ANNOUNCE | VRRP_SEND_ADVERT));
+                (VRRP_ANNOUNCE_ADDRESSES | VRRP_SEND_ADVERT));
     bool has_final_announcement = false;
     for (int i = 600; i < 604; i++)
-        has_final_announcement |= (fire_timer(&fsm, time_after(i * SECOND)) & VRRP_ANNOUNCE) != 0;
+        has_final_announcement |=
+            (fire_timer(&fsm, time_after(i * SECOND)) & VRRP_ANNOUNCE_ADDRESSES) != 0;
     assert_true(has_final_announcement);
 }
 
@@ -742,7 +746,7 @@ static void test_active_steps_down_after_stall(void **state)
     fsm.last_sent_at = time_after(-3 * SECOND);
     assert_int_equal(fire_timer(&fsm, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
-    assert_int_equal(fsm.reason, VRRP_REASON_STALLED);
+    assert_int_equal(fsm.reason, VRRP_REASON_PROCESS_STALLED);
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW_NS);
     assert_true(fire_timer(&fsm, time_after(SECOND + SKEW_NS)) & VRRP_SEND_ADVERT);
     assert_int_equal(fsm.state, VRRP_ACTIVE);
@@ -765,8 +769,9 @@ static void test_steps_down_if_peer_reports_takeover(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, cases[i].preempts ? DEFAULT : NO_PREEMPT);
-        const struct vrrp_event event = {.kind = VRRP_EVENT_REPLACED,
-                                         .last_advert_seen = time_after(cases[i].followed_ns)};
+        const struct vrrp_event event = {.kind = VRRP_EVENT_PEER_TOOK_OVER,
+                                         .last_advert_delivered_at =
+                                             time_after(cases[i].followed_ns)};
 
         print_message("%s\n", cases[i].description);
         assert_int_equal(fire_timer(&fsm, now), VRRP_SEND_ADVERT);
@@ -793,7 +798,7 @@ static void test_follows_new_active_after_stall(void **state)
     assert_int_equal(receive_advert(&fsm, peer, 50, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
-    assert_true(address_is_same(&fsm.active_address, &peer));
+    assert_true(address_is_same(&fsm.active_router_address, &peer));
 }
 
 static void test_condition_change_detects_stall(void **state)
@@ -822,7 +827,7 @@ static void test_stalled_backup_waits_one_more_interval(void **state)
     fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
     assert_int_equal(fire_timer(&fsm, time_after(2 * SECOND)), 0);
     assert_true(fire_timer(&fsm, time_after(3 * SECOND + SKEW_NS)) & VRRP_ADD_ADDRESSES);
-    assert_int_equal(fsm.reason, VRRP_REASON_TIMEOUT);
+    assert_int_equal(fsm.reason, VRRP_REASON_ACTIVE_TIMED_OUT);
 
     fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
     fsm.conditions.advert_interval_ns = SECOND / 10;
@@ -839,10 +844,11 @@ static void test_queued_adverts_are_one_conflict(void **state)
     (void)state;
     fsm.deadline = time_after(SECOND / 20);
     for (int i = 0; i < 500; i++)
-        announced += (receive_advert(&fsm, peer, i % 2 ? 0 : 50, now) & VRRP_ANNOUNCE) != 0;
+        announced +=
+            (receive_advert(&fsm, peer, i % 2 ? 0 : 50, now) & VRRP_ANNOUNCE_ADDRESSES) != 0;
     assert_int_equal(announced, 1);
     for (int i = 0; i < 100; i++)
-        announced += (fire_timer(&fsm, time_after(i * SECOND / 20)) & VRRP_ANNOUNCE) != 0;
+        announced += (fire_timer(&fsm, time_after(i * SECOND / 20)) & VRRP_ANNOUNCE_ADDRESSES) != 0;
     assert_int_equal(announced, 2);
 }
 
@@ -859,7 +865,7 @@ static void test_final_announcement_is_delayed(void **state)
     receive_advert(&fsm, peer, 50, now);
     assert_int_equal(fire_timer(&fsm, time_after(NS_PER_MS)), VRRP_SEND_ADVERT);
     assert_int_equal(fire_timer(&fsm, time_after(NS_PER_MS + SECOND)),
-                     VRRP_SEND_ADVERT | VRRP_ANNOUNCE);
+                     VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES);
     assert_int_equal(fire_timer(&fsm, time_after(NS_PER_MS + 2 * SECOND)), VRRP_SEND_ADVERT);
 }
 
@@ -906,10 +912,11 @@ static void test_recovered_owner_waits_for_link_delay(void **state)
 {
     static const struct vrrp_event startup = STARTUP(false);
     struct vrrp_fsm fsm = make_fsm(VRRP_INITIALIZE, OWNER_ON_NEW_LINK);
-    struct vrrp_event change = {.kind = VRRP_EVENT_CONDITIONS, .conditions = fsm.conditions};
+    struct vrrp_event change = {.kind = VRRP_EVENT_CONDITIONS_CHANGED,
+                                .conditions = fsm.conditions};
 
     (void)state;
-    fsm.conditions.candidate = false;
+    fsm.conditions.is_candidate = false;
     vrrp_fsm_handle_event(&fsm, &startup, now);
     vrrp_fsm_handle_event(&fsm, &change, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + 8 * SECOND + SECOND / 256);
@@ -923,7 +930,7 @@ static void test_final_advert_is_not_a_conflict(void **state)
     (void)state;
     fire_timer(&fsm, now);
     assert_int_equal(receive_advert(&fsm, peer, 50, time_after(NS_PER_MS)),
-                     VRRP_SEND_ADVERT | VRRP_ANNOUNCE);
+                     VRRP_SEND_ADVERT | VRRP_ANNOUNCE_ADDRESSES);
     assert_int_equal(fsm.reply_advert_count, 0);
     fire_timer(&fsm, time_after(SECOND));
     receive_advert(&fsm, peer, 50, time_after(SECOND + NS_PER_MS));
@@ -945,7 +952,7 @@ static void test_take_over_when_it_becomes_possible(void **state)
 
     (void)state;
     assert_int_equal(fire_timer(&fsm, now), 0);
-    assert_int_equal(fsm.active_address.family, 0);
+    assert_int_equal(fsm.active_router_address.family, 0);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(fsm.deadline.ns, MONOTIME_NEVER.ns);
         vrrp_fsm_handle_event(&fsm, &changes[i], time_after(i * SECOND));

@@ -35,7 +35,7 @@ struct fixture {
     char path[2][64];
     struct vrrp_routers routers;
     struct vrrp_peers peers;
-    struct vrrp_goals goals;
+    struct vrrp_goal_server goals;
     struct vrrp_net_client net;
     struct channel_server *net_server; /* Mock of regha-net. */
     struct channel_client *reghad;     /* Mock of reghad. */
@@ -110,7 +110,7 @@ static void handle_pass_end(void *owner, struct monotime now)
 
     (void)now;
     vrrp_net_client_flush(&fixture->net);
-    vrrp_goals_report(&fixture->goals);
+    vrrp_goals_report_changes(&fixture->goals);
     if (fixture->done && fixture->done(fixture))
         loop_stop(fixture->loop, 0);
 }
@@ -154,7 +154,7 @@ static void open_reghad(struct fixture *fixture)
         &vrrp_message_status,
         &vrrp_message_transition,
         &vrrp_message_counters,
-        &vrrp_message_strays,
+        &vrrp_message_unmatched_counters,
         &vrrp_message_peer,
         NULL,
     };
@@ -176,7 +176,7 @@ static void open_reghad(struct fixture *fixture)
 static int setup(void **state)
 {
     struct fixture *fixture = calloc(1, sizeof(*fixture));
-    const struct vrrp_goals_access access = {fixture->path[0], geteuid(), (gid_t)-1};
+    const struct vrrp_goal_socket_params access = {fixture->path[0], geteuid(), (gid_t)-1};
     struct err err;
 
     memcpy(fixture->dir, "/tmp/vrrp-goals-XXXXXX", 23);
@@ -238,7 +238,7 @@ static struct vrrp_goal goal_for(uint8_t vrid)
         .advert_interval_ns = NS_PER_S,
     };
     goal.priority = 150;
-    goal.candidate = true;
+    goal.may_be_active = true;
     goal.orphan_grace_ns = 50 * NS_PER_MS;
     return goal;
 }
@@ -254,7 +254,7 @@ static void send_goals(struct fixture *fixture, uint8_t first, uint8_t last, boo
 
 static bool both_ready(const struct fixture *fixture)
 {
-    return fixture->snapshot_size > 0 && fixture->routers.shared.kernel_ready;
+    return fixture->snapshot_size > 0 && fixture->routers.shared.is_regha_net_ready;
 }
 
 static bool has_goal_set(const struct fixture *fixture)
@@ -264,17 +264,17 @@ static bool has_goal_set(const struct fixture *fixture)
 
 static bool is_orphaned(const struct fixture *fixture)
 {
-    return fixture->routers.shared.orphaned;
+    return fixture->routers.shared.is_reghad_lost;
 }
 
 static bool is_reghad_connected(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.orphaned && fixture->snapshot_size > 0;
+    return !fixture->routers.shared.is_reghad_lost && fixture->snapshot_size > 0;
 }
 
 static bool is_net_lost(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.kernel_ready;
+    return !fixture->routers.shared.is_regha_net_ready;
 }
 
 /*
@@ -366,12 +366,12 @@ static void test_rename_sends_full_goal_set(void **state)
 
 static bool is_attended(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.unsupervised;
+    return !fixture->routers.shared.was_reghad_recently_absent;
 }
 
 static bool is_unattended(const struct fixture *fixture)
 {
-    return fixture->routers.shared.unsupervised;
+    return fixture->routers.shared.was_reghad_recently_absent;
 }
 
 static void test_lowers_priority_without_reghad(void **state)
@@ -382,19 +382,19 @@ static void test_lowers_priority_without_reghad(void **state)
     channel_client_close(fixture->reghad);
     run_until(fixture, is_orphaned);
     assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority,
-                     VRRP_PRIORITY_ORPHANED);
+                     VRRP_PRIORITY_WITHOUT_REGHAD);
     open_reghad(fixture);
     fixture->done = NULL;
     while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
-    assert_true(fixture->status.orphaned); /* The snapshot reports the orphaned state. */
+    assert_true(fixture->status.is_reghad_lost); /* The snapshot reports the orphaned state. */
     send_goals(fixture, 1, 2, false);
     run_until(fixture, is_reghad_connected);
     assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority, 150);
     assert_true(fixture->routers.first->group->election.fsm.conditions
-                    .unsupervised); /* Stays set for another grace period. */
+                    .is_reghad_unavailable); /* Stays set for another grace period. */
     run_until(fixture, is_attended);
-    assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
+    assert_false(fixture->routers.first->group->election.fsm.conditions.is_reghad_unavailable);
 }
 
 static void test_short_reghad_outage_does_not_orphan(void **state)
@@ -404,14 +404,14 @@ static void test_short_reghad_outage_does_not_orphan(void **state)
     test_sends_nothing_before_first_goals(state);
     channel_client_close(fixture->reghad);
     run_until(fixture, is_unattended);
-    assert_false(fixture->routers.shared.orphaned);
+    assert_false(fixture->routers.shared.is_reghad_lost);
     open_reghad(fixture);
     fixture->done = NULL;
     while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
     send_goals(fixture, 1, 2, false);
     run_until(fixture, is_attended);
-    assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
+    assert_false(fixture->routers.first->group->election.fsm.conditions.is_reghad_unavailable);
 }
 
 static bool has_transition(const struct fixture *fixture)
@@ -424,9 +424,9 @@ static void test_resigns_after_addresses_are_released(void **state)
 {
     static const struct {
         bool hold, settled;
-        enum vrrp_reason reason;
+        enum vrrp_transition_reason reason;
     } rows[] = {
-        {.settled = true, .reason = VRRP_REASON_NOT_CANDIDATE},
+        {.settled = true, .reason = VRRP_REASON_NOT_ELIGIBLE},
         /* An address remains, so the missing link decides. */
         {.reason = VRRP_REASON_INTERFACE_DOWN},
         {.hold = true, .settled = true, .reason = VRRP_REASON_INTERFACE_DOWN},
@@ -444,10 +444,11 @@ static void test_resigns_after_addresses_are_released(void **state)
             .settled = rows[i].settled,
         };
 
-        router->goal.candidate = router->group->election.fsm.conditions.candidate = false;
-        router->goal.yield = router->group->election.fsm.conditions.yield = true;
+        router->goal.may_be_active = router->group->election.fsm.conditions.is_candidate = false;
+        router->goal.is_handing_over = router->group->election.fsm.conditions.is_graceful_handover =
+            true;
         router->group->election.fsm.state = VRRP_ACTIVE;
-        router->group->election.fsm.is_yielding = true;
+        router->group->election.fsm.is_handing_over = true;
         router->group->election.fsm.last_sent_at = monotime_now();
         router->member.has_joined = true;
         router->transition_count = router->reported_transition_count = 0;

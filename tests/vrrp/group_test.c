@@ -34,12 +34,12 @@ struct fixture {
 };
 
 /* Adds a dummy transmit socket, so that the routers never open or close a real one. */
-static void make_tx_socket(struct vrrp_tx *tx, const struct address *source)
+static void make_tx_socket(struct vrrp_transmitter *tx, const struct address *source)
 {
-    struct vrrp_tx_socket *socket = calloc(1, sizeof(*socket));
+    struct vrrp_send_socket *socket = calloc(1, sizeof(*socket));
 
     assert_non_null(socket);
-    *socket = (struct vrrp_tx_socket){
+    *socket = (struct vrrp_send_socket){
         .fd = dup(STDERR_FILENO),
         .refcount = 1,
         .ifindex = IFINDEX,
@@ -55,7 +55,7 @@ static void put_link(struct fixture *fixture, const char *interface, bool up)
     struct kernel_link link = {.ifindex = IFINDEX, .up = up, .ipv4 = own_address};
 
     snprintf(link.interface, sizeof(link.interface), "%s", interface);
-    assert_int_equal(vrrp_view_store_link(&fixture->routers.shared.view, &link), 0);
+    assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.shared.view, &link), 0);
 }
 
 static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interface,
@@ -78,7 +78,7 @@ static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interfac
     snprintf(goal->params.interface, sizeof(goal->params.interface), "%s", interface);
     snprintf(goal->params.group, sizeof(goal->params.group), "%s", group);
     goal->priority = 150;
-    goal->candidate = true;
+    goal->may_be_active = true;
     goal->orphan_grace_ns = 10 * NS_PER_S;
 }
 
@@ -99,12 +99,12 @@ static bool can_receive(void *owner, const struct vrrp_params *params)
 static void start_routers(struct fixture *fixture, struct loop *loop)
 {
     vrrp_routers_init(&fixture->routers, loop, fixture->dir);
-    fixture->routers.shared.kernel_ready = true;
+    fixture->routers.shared.is_regha_net_ready = true;
     fixture->routers.shared.drain_adverts =
         NULL; /* Only the adverts that the test injects arrive. */
     fixture->routers.shared.can_receive = can_receive;
-    fixture->routers.shared.rx = fixture;
-    make_tx_socket(&fixture->routers.tx, &own_address);
+    fixture->routers.shared.receive_owner = fixture;
+    make_tx_socket(&fixture->routers.transmitter, &own_address);
     put_link(fixture, "lan", true);
     put_link(fixture, "wan", true);
 }
@@ -112,10 +112,10 @@ static void start_routers(struct fixture *fixture, struct loop *loop)
 static void stop_routers(struct fixture *fixture)
 {
     vrrp_routers_fini(&fixture->routers);
-    while (fixture->routers.tx.first) {
-        struct vrrp_tx_socket *socket = fixture->routers.tx.first;
+    while (fixture->routers.transmitter.first) {
+        struct vrrp_send_socket *socket = fixture->routers.transmitter.first;
 
-        fixture->routers.tx.first = socket->next;
+        fixture->routers.transmitter.first = socket->next;
         close(socket->fd);
         free(socket);
     }
@@ -176,7 +176,7 @@ static void receive_advert(struct fixture *fixture, uint8_t vrid, uint8_t priori
         .priority = priority,
         .advert_interval_ns = NS_PER_S,
         .received_at = fixture->now,
-        .sender_is_listed = true,
+        .is_sender_configured = true,
     };
 
     vrrp_group_handle_advert(router_of(fixture, vrid), &advert, fixture->now);
@@ -202,9 +202,10 @@ static void become_active(struct fixture *fixture)
 
 static bool has_resigned(const struct fixture *fixture, uint8_t vrid)
 {
-    const struct vrrp_outbox *outbox = &fixture->routers.tx.outbox;
+    const struct vrrp_outbox *outbox = &fixture->routers.transmitter.outbox;
 
-    for (size_t i = 0; i < VRRP_OUTBOX_PACKETS; i++) /* Includes packets that were already sent. */
+    for (size_t i = 0; i < VRRP_OUTBOX_PACKETS_MAX;
+         i++) /* Includes packets that were already sent. */
         if (outbox->packets[i].bytes[1] == vrid && outbox->packets[i].bytes[2] == 0)
             return true;
     return false;
@@ -356,7 +357,7 @@ static void test_member_leaves_without_resigning(void **state)
     become_active(fixture);
     const uint64_t transitions = router_of(fixture, 1)->transition_count;
     /* No resignation, because peers that are not reloaded yet would apply it to the whole group. */
-    vrrp_group_stop_router(router_of(fixture, 2), VRRP_REASON_REMOVED, fixture->now);
+    vrrp_group_stop_router(router_of(fixture, 2), VRRP_REASON_ROUTER_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
     assert_false(router_of(fixture, 2)->kernel_goal.should_own);
     fixture->count = 1;
@@ -365,7 +366,7 @@ static void test_member_leaves_without_resigning(void **state)
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 0);
-    assert_null(router_of(fixture, 1)->group->election.first->next);
+    assert_null(router_of(fixture, 1)->group->election.first_member->next);
 }
 
 /* Each member resigns, because not every receiver treats them as a group. */
@@ -431,14 +432,14 @@ static void test_joining_active_group_cancels_handover(void **state)
 
     fixture->goals[1].params.group[0] = '\0';
     become_active(fixture);
-    fixture->goals[1].candidate = false;
-    fixture->goals[1].yield = true;
+    fixture->goals[1].may_be_active = false;
+    fixture->goals[1].is_handing_over = true;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
     assert_false(router_of(fixture, 2)->kernel_goal.should_own);
     memcpy(fixture->goals[1].params.group, "edge", sizeof("edge"));
-    fixture->goals[1].candidate = true;
-    fixture->goals[1].yield = false;
+    fixture->goals[1].may_be_active = true;
+    fixture->goals[1].is_handing_over = false;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
     assert_true(router_of(fixture, 2)->kernel_goal.should_own);
@@ -475,7 +476,7 @@ static void test_does_not_start_if_unable_to_receive(void **state)
     fixture->no_rx_vrid = 2;
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
-    assert_true(fixture->routers.retry_timer.deadline.ns != MONOTIME_NEVER.ns);
+    assert_true(fixture->routers.socket_retry_timer.deadline.ns != MONOTIME_NEVER.ns);
     fixture->no_rx_vrid = 0;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
@@ -498,7 +499,7 @@ static void put_status(struct fixture *fixture, bool present)
     memcpy(status.interface, "lan", sizeof("lan"));
     status.addresses[0] = fixture->goals[0].params.addresses[0];
     status.present[0] = present;
-    assert_int_equal(vrrp_view_store_status(&fixture->routers.shared.view, &status), 0);
+    assert_int_equal(vrrp_net_cache_store_status(&fixture->routers.shared.view, &status), 0);
 }
 
 static void run_seconds(struct fixture *fixture, int seconds)
@@ -518,25 +519,27 @@ static void test_resigns_only_on_long_net_outage(void **state)
     put_status(fixture, true); /* One member's addresses are enough to keep the group Active. */
     run_seconds(fixture, 10);
     for (int restart = 0; restart < 3; restart++) {
-        vrrp_view_clear_statuses(&fixture->routers.shared.view);
-        fixture->routers.shared.kernel_ready = false;
+        vrrp_net_cache_clear_statuses(&fixture->routers.shared.view);
+        fixture->routers.shared.is_regha_net_ready = false;
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
         run_seconds(fixture, 3);
-        fixture->routers.shared.kernel_ready = true;
+        fixture->routers.shared.is_regha_net_ready = true;
         put_status(fixture, true);
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
         run_seconds(fixture, 1);
         assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     }
-    vrrp_view_clear_statuses(&fixture->routers.shared.view);
-    fixture->routers.shared.kernel_ready = false;
+    vrrp_net_cache_clear_statuses(&fixture->routers.shared.view);
+    fixture->routers.shared.is_regha_net_ready = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 5);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
-    assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_NO_KERNEL);
+    assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason,
+                     VRRP_REASON_CANNOT_ADD_ADDRESSES);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
     run_seconds(fixture, 10);
-    fixture->routers.shared.kernel_ready = true; /* The node may take over again immediately. */
+    fixture->routers.shared.is_regha_net_ready =
+        true; /* The node may take over again immediately. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 1);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
@@ -570,12 +573,12 @@ static void test_follows_source_address_change(void **state)
     reload(fixture);
     struct vrrp_router *router = router_of(fixture, 1);
     assert_true(address_is_same(&router->params.source, &own_address));
-    make_tx_socket(&fixture->routers.tx, &other_address);
-    assert_int_equal(vrrp_view_store_link(&fixture->routers.shared.view, &link), 0);
-    router->status_dirty = false;
+    make_tx_socket(&fixture->routers.transmitter, &other_address);
+    assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.shared.view, &link), 0);
+    router->is_status_dirty = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_true(address_is_same(&router->params.source, &other_address));
-    assert_true(router->status_dirty);
+    assert_true(router->is_status_dirty);
 }
 
 /* During a stall the addresses expire, and the periodic check may be the first to notice. */
@@ -636,9 +639,9 @@ static void test_backs_off_on_repeated_address_failure(void **state)
     put_status(fixture, false);
     check_pause(fixture, 100, 60);
     run_seconds(fixture, 5);
-    fixture->routers.shared.kernel_ready = false; /* A restarted regha-net may succeed. */
+    fixture->routers.shared.is_regha_net_ready = false; /* A restarted regha-net may succeed. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    fixture->routers.shared.kernel_ready = true;
+    fixture->routers.shared.is_regha_net_ready = true;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     check_pause(fixture, 100, 0);
 }
@@ -647,7 +650,7 @@ static void test_backs_off_on_repeated_address_failure(void **state)
 static void test_frame_lists_resigned_routers_first(void **state)
 {
     struct fixture *fixture = *state;
-    struct vrrp_peer_frame frame = {0};
+    struct vrrp_heartbeat frame = {0};
 
     fixture->goals[1].params.group[0] = '\0';
     become_active(fixture);
@@ -673,10 +676,10 @@ static void test_peer_resignation_shortens_timer(void **state)
     struct vrrp_group *group = router_of(fixture, 1)->group;
     /* Ignored, because no Active router was followed. */
     vrrp_group_handle_peer_resignation(group, fixture->now);
-    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_DOWN);
+    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     receive_advert(fixture, 1, 200);
     vrrp_group_handle_peer_resignation(group, fixture->now);
-    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_SKEW);
+    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_SKEW_TIME);
     const int64_t deadline_ns = group->timer.deadline.ns;
     assert_int_equal(deadline_ns, fixture->now.ns + vrrp_fsm_skew_ns(&group->election.fsm));
     /* The same resignation, for another member. */
@@ -699,9 +702,9 @@ static void test_reports_member_without_adverts(void **state)
         receive_advert(fixture, 1, 200);
         if (second >= 15)
             receive_advert(fixture, 2, 200);
-        vrrp_router_status(router_of(fixture, 1), &status);
+        vrrp_router_get_status(router_of(fixture, 1), &status);
         assert_false(status.is_missing_adverts);
-        vrrp_router_status(router_of(fixture, 2), &status);
+        vrrp_router_get_status(router_of(fixture, 2), &status);
         if (second == 2 || second == 29)
             assert_false(status.is_missing_adverts);
         if (second == 14)
@@ -757,11 +760,12 @@ static void test_detects_resignation_between_frames(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(resignations); i++) {
-        struct vrrp_peer_frame before = {.router_count = 2};
-        struct vrrp_peer_frame frame = {.router_count = 2};
+        struct vrrp_heartbeat before = {.router_count = 2};
+        struct vrrp_heartbeat frame = {.router_count = 2};
         memcpy(before.routers, resignations[i].before, sizeof(resignations[i].before));
         memcpy(frame.routers, resignations[i].now, sizeof(resignations[i].now));
-        const struct vrrp_peer_router *resigned = vrrp_peers_find_resigned(&before, &frame, 0);
+        const struct vrrp_peer_router *resigned =
+            vrrp_peers_find_resigned_router(&before, &frame, 0);
         if ((resigned != NULL) != resignations[i].is_resigned)
             fail_msg("%s", resignations[i].description);
     }
@@ -778,19 +782,19 @@ static void receive_link_loss_frame(struct fixture *fixture, uint8_t priority,
     assert_int_equal(vrrp_peers_init(peers, &fixture->routers, &err), 0);
     peers->goal.node_count = 3;
     for (int i = 1; i <= 2; i++) {
-        peers->nodes[i].last_frame.router_count = 1;
-        peers->nodes[i].last_frame.from = peers->nodes[i].peer.incarnation = 7;
+        peers->nodes[i].last_heartbeat.router_count = 1;
+        peers->nodes[i].last_heartbeat.sender_incarnation = peers->nodes[i].peer.incarnation = 7;
     }
-    peers->nodes[1].last_frame.routers[0] =
+    peers->nodes[1].last_heartbeat.routers[0] =
         (struct vrrp_peer_router){1, AF_INET, VRRP_ACTIVE, priority};
-    peers->nodes[2].last_frame.routers[0] =
+    peers->nodes[2].last_heartbeat.routers[0] =
         (struct vrrp_peer_router){1, AF_INET, (uint8_t)third_node_state, 100};
-    const struct vrrp_peer_frame frame = {.from = 7,
-                                          .to = peers->incarnation,
-                                          .counter = 1,
-                                          .router_count = 1,
-                                          .routers = {{1, AF_INET, 0, 0}}};
-    vrrp_peers_handle_frame(peers, 1, &frame, fixture->now);
+    const struct vrrp_heartbeat frame = {.sender_incarnation = 7,
+                                         .receiver_incarnation = peers->incarnation,
+                                         .sequence = 1,
+                                         .router_count = 1,
+                                         .routers = {{1, AF_INET, 0, 0}}};
+    vrrp_peers_handle_heartbeat(peers, 1, &frame, fixture->now);
     assert_int_equal(peers->nodes[1].peer.accepted_count, 1);
     vrrp_peers_fini(peers);
     free(peers);
@@ -805,12 +809,12 @@ static void test_only_active_peer_can_resign_by_frame(void **state)
     receive_advert(fixture, 1, 200);
     /* The priority differs from the followed router's. */
     receive_link_loss_frame(fixture, 150, VRRP_BACKUP);
-    assert_int_equal(fsm->wait_kind, VRRP_WAIT_DOWN);
+    assert_int_equal(fsm->wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     /* The followed router could be the third node. */
     receive_link_loss_frame(fixture, 200, VRRP_ACTIVE);
-    assert_int_equal(fsm->wait_kind, VRRP_WAIT_DOWN);
+    assert_int_equal(fsm->wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     receive_link_loss_frame(fixture, 200, VRRP_BACKUP);
-    assert_int_equal(fsm->wait_kind, VRRP_WAIT_SKEW);
+    assert_int_equal(fsm->wait_kind, VRRP_WAIT_SKEW_TIME);
 }
 
 int main(void)

@@ -65,28 +65,30 @@ static void test_detects_overdue_and_silent_nodes(void **unused)
         struct vrrp_liveness liveness = {0};
 
         if (row->frame >= 0)
-            vrrp_liveness_record_frame(&liveness, FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
-                                       time_at(row->frame));
+            vrrp_liveness_record_heartbeat(&liveness, FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
+                                           time_at(row->frame));
         if (row->advert >= 0)
             vrrp_liveness_record_advert(&liveness, ADVERT_INTERVAL_NS, time_at(row->advert));
         if (row->resigned >= 0)
             vrrp_liveness_record_advert(&liveness, 0, time_at(row->resigned));
         if (row->second_frame >= 0)
-            vrrp_liveness_record_frame(&liveness, FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
-                                       time_at(row->second_frame));
+            vrrp_liveness_record_heartbeat(&liveness, FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
+                                           time_at(row->second_frame));
         if (row->fast_frame >= 0)
-            vrrp_liveness_record_frame(&liveness, FAST_FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
-                                       time_at(row->fast_frame));
+            vrrp_liveness_record_heartbeat(&liveness, FAST_FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
+                                           time_at(row->fast_frame));
         if (row->departed >= 0)
             liveness = (struct vrrp_liveness){0};
         const struct vrrp_liveness_result view =
             vrrp_liveness_evaluate(&liveness, time_at(row->now));
         const struct monotime next = vrrp_liveness_deadline(&liveness, time_at(row->now));
-        if (view.missed_at.ns != (row->missed ? time_at(row->missed).ns : 0) ||
-            view.silent != row->silent || next.ns != time_at(row->next).ns)
+        if (view.missed_packet_due_at.ns != (row->missed ? time_at(row->missed).ns : 0) ||
+            view.is_silent != row->silent || next.ns != time_at(row->next).ns)
             fail_msg("%s: missed %lld, %s, next %lld", row->description,
-                     (long long)(view.missed_at.ns ? (view.missed_at.ns - START_NS) / MS : 0),
-                     view.silent ? "silent" : "heard", (long long)((next.ns - START_NS) / MS));
+                     (long long)(view.missed_packet_due_at.ns
+                                     ? (view.missed_packet_due_at.ns - START_NS) / MS
+                                     : 0),
+                     view.is_silent ? "silent" : "heard", (long long)((next.ns - START_NS) / MS));
     }
 }
 
@@ -99,10 +101,11 @@ static void test_extra_frame_keeps_heartbeat_tolerance(void **unused)
     struct vrrp_liveness liveness = {0};
 
     (void)unused;
-    vrrp_liveness_record_frame(&liveness, 1 * MS, SILENCE_TIMEOUT_NS, time_at(0));
-    assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(13)).missed_at.ns, 0);
-    assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(14)).missed_at.ns, time_at(1).ns);
-    assert_false(vrrp_liveness_evaluate(&liveness, time_at(699)).silent);
+    vrrp_liveness_record_heartbeat(&liveness, 1 * MS, SILENCE_TIMEOUT_NS, time_at(0));
+    assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(13)).missed_packet_due_at.ns, 0);
+    assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(14)).missed_packet_due_at.ns,
+                     time_at(1).ns);
+    assert_false(vrrp_liveness_evaluate(&liveness, time_at(699)).is_silent);
 }
 
 int main(void)

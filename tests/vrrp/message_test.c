@@ -15,8 +15,13 @@
 #include "vrrp/message.h"
 
 static const struct wire_layout *const layouts[] = {
-    &vrrp_message_goal,   &vrrp_message_status,  &vrrp_message_transition, &vrrp_message_counters,
-    &vrrp_message_strays, &vrrp_message_cluster, &vrrp_message_peer,
+    &vrrp_message_goal,
+    &vrrp_message_status,
+    &vrrp_message_transition,
+    &vrrp_message_counters,
+    &vrrp_message_unmatched_counters,
+    &vrrp_message_cluster,
+    &vrrp_message_peer,
 };
 
 static void check_round_trip(const struct wire_layout *layout, const void *value)
@@ -53,24 +58,24 @@ static void test_largest_goal_round_trip(void **state)
     params->version = 3;
     params->priority = VRRP_PRIORITY_MAX;
     params->transport = VRRP_TRANSPORT_UNICAST;
-    params->checksum = VRRP_CHECKSUM_RFC9568;
+    params->checksum_mode = VRRP_CHECKSUM_RFC9568;
     params->preempt = true;
     params->virtual_mac = true;
-    params->address_count = VRRP_PARAMS_ADDRESSES;
-    fill_addresses(params->addresses, VRRP_PARAMS_ADDRESSES);
+    params->address_count = VRRP_PARAMS_ADDRESSES_MAX;
+    fill_addresses(params->addresses, VRRP_PARAMS_ADDRESSES_MAX);
     params->source = (struct address){AF_INET, 32, {10, 0, 0, 1}};
-    params->peer_count = VRRP_PARAMS_PEERS;
-    fill_addresses(params->peers, VRRP_PARAMS_PEERS);
-    params->foreign_count = VRRP_PARAMS_FOREIGN_ROUTERS_MAX;
-    fill_addresses(params->foreign, VRRP_PARAMS_FOREIGN_ROUTERS_MAX);
+    params->peer_count = VRRP_PARAMS_PEERS_MAX;
+    fill_addresses(params->peers, VRRP_PARAMS_PEERS_MAX);
+    params->foreign_router_count = VRRP_PARAMS_FOREIGN_ROUTERS_MAX;
+    fill_addresses(params->foreign_routers, VRRP_PARAMS_FOREIGN_ROUTERS_MAX);
     params->advert_interval_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
     params->preempt_delay_ns = 3 * NS_PER_S;
-    params->link_delay_ns = 30 * NS_PER_S;
+    params->link_up_delay_ns = 30 * NS_PER_S;
     params->guard_ns = 300 * NS_PER_MS;
-    params->announce_repeat = 5;
+    params->announce_repeat_count = 5;
     params->announce_refresh_ns = 60 * NS_PER_S;
-    goal.priority = VRRP_PRIORITY_ORPHANED;
-    goal.candidate = true;
+    goal.priority = VRRP_PRIORITY_WITHOUT_REGHAD;
+    goal.may_be_active = true;
     goal.orphan_grace_ns = 10 * NS_PER_S;
     check_round_trip(&vrrp_message_goal, &goal);
 }
@@ -78,7 +83,7 @@ static void test_largest_goal_round_trip(void **state)
 static void test_counters_round_trip(void **state)
 {
     struct vrrp_counters counters;
-    struct vrrp_strays strays;
+    struct vrrp_unmatched_counters strays;
 
     (void)state;
     memset(&counters, 0, sizeof(counters));
@@ -87,12 +92,12 @@ static void test_counters_round_trip(void **state)
     counters.family = AF_INET;
     counters.adverts_sent = UINT64_MAX;
     counters.send_errors = 3;
-    for (size_t i = 0; i < VRRP_DROP_REASONS; i++) {
+    for (size_t i = 0; i < VRRP_DROP_REASON_COUNT; i++) {
         counters.discarded[i] = i + 1;
         strays.discarded[i] = i + 100;
     }
     check_round_trip(&vrrp_message_counters, &counters);
-    check_round_trip(&vrrp_message_strays, &strays);
+    check_round_trip(&vrrp_message_unmatched_counters, &strays);
 }
 
 static void test_status_and_transition_round_trip(void **state)
@@ -105,11 +110,11 @@ static void test_status_and_transition_round_trip(void **state)
     memset(&transition, 0, sizeof(transition));
     status.state = VRRP_ACTIVE;
     status.priority = 255;
-    status.orphaned = true;
-    status.active = (struct address){AF_INET, 32, {10, 0, 0, 2}};
-    status.down_interval_ns = 361 * NS_PER_MS;
-    transition.from = VRRP_BACKUP;
-    transition.to = VRRP_ACTIVE;
+    status.is_reghad_lost = true;
+    status.active_address = (struct address){AF_INET, 32, {10, 0, 0, 2}};
+    status.active_down_interval_ns = 361 * NS_PER_MS;
+    transition.from_state = VRRP_BACKUP;
+    transition.to_state = VRRP_ACTIVE;
     transition.reason = VRRP_REASON_SHUTDOWN;
     transition.last_advert_ns = 17;
     check_round_trip(&vrrp_message_status, &status);
@@ -125,30 +130,30 @@ static void test_cluster_and_peer_round_trip(void **state)
     (void)state;
     memset(&cluster, 0, sizeof(cluster));
     memset(&peer, 0, sizeof(peer));
-    cluster.self = 31;
+    cluster.self_index = 31;
     cluster.port = 9652;
-    cluster.heartbeat_ns = 200 * NS_PER_MS;
+    cluster.heartbeat_interval_ns = 200 * NS_PER_MS;
     cluster.key_count = 2;
     memset(cluster.keys, 0xa5, sizeof(cluster.keys));
-    cluster.node_count = VRRP_CLUSTER_NODES;
-    for (size_t i = 0; i < VRRP_CLUSTER_NODES; i++) {
+    cluster.node_count = VRRP_CLUSTER_NODES_MAX;
+    for (size_t i = 0; i < VRRP_CLUSTER_NODES_MAX; i++) {
         memset(cluster.nodes[i].name, 'n', sizeof(cluster.nodes[i].name) - 1);
         cluster.nodes[i].address = (struct address){AF_INET, 32, {10, 0, 0, (uint8_t)i}};
         cluster.nodes[i].link_local = (struct address){AF_INET6, 128, {0xfe, 0x80, (uint8_t)i}};
     }
-    cluster.blob_bytes = VRRP_PEER_BLOB_BYTES;
-    memset(cluster.blob, 0x5a, sizeof(cluster.blob));
+    cluster.status_blob_bytes = VRRP_PEER_STATUS_BLOB_BYTES;
+    memset(cluster.status_blob, 0x5a, sizeof(cluster.status_blob));
     check_round_trip(&vrrp_message_cluster, &cluster);
 
     memset(peer.name, 'p', sizeof(peer.name) - 1);
-    peer.reachable = true;
-    peer.incarnation = UINT64_MAX;
-    for (size_t i = 0; i < VRRP_FRAME_DROPS; i++)
-        peer.rejected[i] = i + 1;
-    peer.router_count = VRRP_PEER_ROUTERS;
-    for (size_t i = 0; i < VRRP_PEER_ROUTERS; i++)
+    peer.is_reachable = true;
+    peer.process_instance_id = UINT64_MAX;
+    for (size_t i = 0; i < VRRP_HEARTBEAT_DROP_COUNT; i++)
+        peer.rejected_heartbeats[i] = i + 1;
+    peer.router_count = VRRP_PEER_ROUTERS_MAX;
+    for (size_t i = 0; i < VRRP_PEER_ROUTERS_MAX; i++)
         peer.routers[i] = (struct vrrp_peer_router){(uint8_t)i, AF_INET, VRRP_ACTIVE, 150};
-    peer.blob_bytes = VRRP_PEER_BLOB_BYTES;
+    peer.status_blob_bytes = VRRP_PEER_STATUS_BLOB_BYTES;
     check_round_trip(&vrrp_message_peer, &peer);
 }
 
@@ -179,9 +184,12 @@ static void test_layout_change_requires_new_version(void **state)
         /* Size, including the header, of a zeroed message with one entry in each array. */
         int bytes;
     } rows[] = {
-        {&vrrp_message_goal, 5, 156},      {&vrrp_message_status, 4, 85},
-        {&vrrp_message_transition, 1, 27}, {&vrrp_message_counters, 2, 264},
-        {&vrrp_message_strays, 2, 174},    {&vrrp_message_cluster, 2, 89},
+        {&vrrp_message_goal, 5, 156},
+        {&vrrp_message_status, 4, 85},
+        {&vrrp_message_transition, 1, 27},
+        {&vrrp_message_counters, 2, 264},
+        {&vrrp_message_unmatched_counters, 2, 174},
+        {&vrrp_message_cluster, 2, 89},
         {&vrrp_message_peer, 3, 155},
     };
 
@@ -223,26 +231,26 @@ static const char *state_name(int value)
 
 static const char *reason_name(int value)
 {
-    return vrrp_message_reason_name((enum vrrp_reason)value);
+    return vrrp_message_reason_name((enum vrrp_transition_reason)value);
 }
 
 static const char *drop_name(int value)
 {
-    return vrrp_message_drop_name((enum vrrp_drop)value);
+    return vrrp_message_drop_name((enum vrrp_drop_reason)value);
 }
 
 static const char *frame_drop_name(int value)
 {
-    return vrrp_message_frame_drop_name((enum vrrp_frame_drop)value);
+    return vrrp_message_heartbeat_drop_name((enum vrrp_heartbeat_drop)value);
 }
 
 static void test_enum_names_are_unique(void **state)
 {
     (void)state;
-    check_names(state_name, VRRP_STATES);
-    check_names(reason_name, VRRP_REASONS);
-    check_names(drop_name, VRRP_DROP_REASONS);
-    check_names(frame_drop_name, VRRP_FRAME_DROPS);
+    check_names(state_name, VRRP_STATE_COUNT);
+    check_names(reason_name, VRRP_REASON_COUNT);
+    check_names(drop_name, VRRP_DROP_REASON_COUNT);
+    check_names(frame_drop_name, VRRP_HEARTBEAT_DROP_COUNT);
 }
 
 int main(void)

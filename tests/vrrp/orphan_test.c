@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/share/orphan.h"
+#include "vrrp/lb/orphan.h"
 
 #define FIN (TCP_SEGMENT_FIN | TCP_SEGMENT_ACK)
 
@@ -22,23 +22,26 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
         uint8_t flags;
         uint32_t ack_number;
         uint16_t data_bytes;
-        enum vrrp_orphan_verdict verdict;
+        enum vrrp_orphan_reply_action verdict;
         uint8_t reply;
     } steps[] = {
-        {"a client waits for data", 1, TCP_SEGMENT_ACK, 700, 0, VRRP_ORPHAN_REPLY_NEW, FIN},
-        {"it had got further", 1, TCP_SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
-        {"the FIN was lost", 1, TCP_SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
-        {"it acknowledges the FIN", 1, TCP_SEGMENT_ACK, 0, 0, VRRP_ORPHAN_IGNORE, 0},
-        {"it says more", 1, TCP_SEGMENT_ACK, 0, 24, VRRP_ORPHAN_REPLY_REPEATED, TCP_SEGMENT_RST},
-        {"it closes", 1, FIN, 0, 0, VRRP_ORPHAN_REPLY_REPEATED, TCP_SEGMENT_RST},
-        {"a window update of HTTP/2", 2, TCP_SEGMENT_ACK, 5, 48, VRRP_ORPHAN_REPLY_NEW, FIN},
-        {"an upload", 3, TCP_SEGMENT_ACK, 5, 1448, VRRP_ORPHAN_REPLY_NEW, TCP_SEGMENT_RST},
-        {"a client that was done costs nothing", 4, FIN, 5, 0, VRRP_ORPHAN_REPLY_REPEATED,
+        {"a client waits for data", 1, TCP_SEGMENT_ACK, 700, 0, VRRP_ORPHAN_SEND_FIRST_REPLY, FIN},
+        {"it had got further", 1, TCP_SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_SEND_REPEATED_REPLY,
+         FIN},
+        {"the FIN was lost", 1, TCP_SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_SEND_REPEATED_REPLY,
+         FIN},
+        {"it acknowledges the FIN", 1, TCP_SEGMENT_ACK, 0, 0, VRRP_ORPHAN_IGNORE_SEGMENT, 0},
+        {"it says more", 1, TCP_SEGMENT_ACK, 0, 24, VRRP_ORPHAN_SEND_REPEATED_REPLY,
          TCP_SEGMENT_RST},
-        {"a reset", 5, TCP_SEGMENT_RST | TCP_SEGMENT_ACK, 5, 0, VRRP_ORPHAN_IGNORE, 0},
-        {"a SYN", 6, TCP_SEGMENT_SYN, 0, 0, VRRP_ORPHAN_IGNORE, 0},
+        {"it closes", 1, FIN, 0, 0, VRRP_ORPHAN_SEND_REPEATED_REPLY, TCP_SEGMENT_RST},
+        {"a window update of HTTP/2", 2, TCP_SEGMENT_ACK, 5, 48, VRRP_ORPHAN_SEND_FIRST_REPLY, FIN},
+        {"an upload", 3, TCP_SEGMENT_ACK, 5, 1448, VRRP_ORPHAN_SEND_FIRST_REPLY, TCP_SEGMENT_RST},
+        {"a client that was done costs nothing", 4, FIN, 5, 0, VRRP_ORPHAN_SEND_REPEATED_REPLY,
+         TCP_SEGMENT_RST},
+        {"a reset", 5, TCP_SEGMENT_RST | TCP_SEGMENT_ACK, 5, 0, VRRP_ORPHAN_IGNORE_SEGMENT, 0},
+        {"a SYN", 6, TCP_SEGMENT_SYN, 0, 0, VRRP_ORPHAN_IGNORE_SEGMENT, 0},
     };
-    static struct vrrp_orphans orphans;
+    static struct vrrp_orphan_connection_table orphans;
     struct segment segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
                               .to = {AF_INET, 32, {192, 0, 2, 100}},
                               .to_port = 5000,
@@ -55,7 +58,7 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
         if (vrrp_orphan_build_reply(&orphans, &segment, &reply) != steps[i].verdict ||
             reply.flags != steps[i].reply)
             fail_msg("%s: flags 0x%x", steps[i].description, reply.flags);
-        if (steps[i].verdict == VRRP_ORPHAN_IGNORE)
+        if (steps[i].verdict == VRRP_ORPHAN_IGNORE_SEGMENT)
             continue;
         assert_true(address_is_same(&reply.to, &segment.from) && reply.to_port == steps[i].port);
         assert_int_equal(reply.sequence, steps[i].ack_number);
@@ -68,7 +71,7 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
  */
 static void test_stops_replying_to_repeated_acks(void **state)
 {
-    static struct vrrp_orphans orphans;
+    static struct vrrp_orphan_connection_table orphans;
     static bool is_ignored[2 * VRRP_ORPHAN_TABLE_SIZE];
     struct segment reply, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
                                      .flags = TCP_SEGMENT_ACK,
@@ -80,10 +83,12 @@ static void test_stops_replying_to_repeated_acks(void **state)
              segment.from_port++)
             if (!is_ignored[segment.from_port])
                 is_ignored[segment.from_port] =
-                    vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE;
+                    vrrp_orphan_build_reply(&orphans, &segment, &reply) ==
+                    VRRP_ORPHAN_IGNORE_SEGMENT;
     for (size_t i = 0; i < 2 * VRRP_ORPHAN_TABLE_SIZE; i++)
         assert_true(is_ignored[i]);
-    assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &reply), VRRP_ORPHAN_IGNORE);
+    assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &reply),
+                         VRRP_ORPHAN_IGNORE_SEGMENT);
 }
 
 int main(void)

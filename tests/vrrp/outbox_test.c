@@ -117,7 +117,7 @@ static void test_flushes_when_full(void **state)
 {
     struct fixture *fixture = *state;
 
-    for (int i = 0; i <= VRRP_OUTBOX_PACKETS; i++) {
+    for (int i = 0; i <= VRRP_OUTBOX_PACKETS_MAX; i++) {
         enqueue(fixture, fixture->sender_fds[0], (uint8_t)i);
         if (i % 4 == 0) /* The kernel's queue of a Unix socket is short. */
             vrrp_outbox_flush(&fixture->outbox);
@@ -125,9 +125,9 @@ static void test_flushes_when_full(void **state)
             continue;
     }
     assert_int_equal(fixture->failures, 0);
-    for (int i = 0; i <= VRRP_OUTBOX_PACKETS; i++)
+    for (int i = 0; i <= VRRP_OUTBOX_PACKETS_MAX; i++)
         enqueue(fixture, -1, 0);
-    assert_int_equal(fixture->failures, VRRP_OUTBOX_PACKETS);
+    assert_int_equal(fixture->failures, VRRP_OUTBOX_PACKETS_MAX);
     assert_int_equal(fixture->outbox.count, 1);
 }
 
@@ -152,14 +152,14 @@ static void test_drops_packets_if_socket_is_full(void **state)
     struct fixture *fixture = *state;
     int received = 0;
 
-    vrrp_socket_limit_queue(fixture->sender_fds[0], 1);
-    for (int i = 0; i < VRRP_OUTBOX_PACKETS; i++)
+    vrrp_socket_limit_send_queue(fixture->sender_fds[0], 1);
+    for (int i = 0; i < VRRP_OUTBOX_PACKETS_MAX; i++)
         enqueue(fixture, fixture->sender_fds[0], (uint8_t)i);
     vrrp_outbox_flush(&fixture->outbox);
     assert_int_equal(fixture->error, EAGAIN);
     while (receive_value(fixture, 0) == received)
         received++;
-    assert_int_equal(received + (int)fixture->failures, VRRP_OUTBOX_PACKETS);
+    assert_int_equal(received + (int)fixture->failures, VRRP_OUTBOX_PACKETS_MAX);
     vrrp_outbox_flush(&fixture->outbox);
     assert_int_equal(receive_value(fixture, 0), -1);
 }

@@ -14,7 +14,7 @@
 
 struct coverage {
     size_t seeds;
-    bool reasons[VRRP_DROP_REASONS];
+    bool reasons[VRRP_DROP_REASON_COUNT];
     bool accepted[4]; /* Indexed by the kind of router. */
 };
 
@@ -27,7 +27,7 @@ static void validate_seed(const char *path, struct coverage *coverage)
     assert_non_null(file);
     const size_t size = fread(bytes, 1, sizeof(bytes), file);
     assert_int_equal(fclose(file), 0);
-    const enum vrrp_drop drop = vrrp_packet_input_validate(bytes, size, &input);
+    const enum vrrp_drop_reason drop = vrrp_packet_input_validate(bytes, size, &input);
     free(input.bytes);
     coverage->seeds++;
     coverage->reasons[drop] = true;
@@ -45,10 +45,10 @@ static void test_seeds_reach_every_reason(void **state)
     for (size_t i = 0; i < matches.gl_pathc; i++)
         validate_seed(matches.gl_pathv[i], &coverage);
     globfree(&matches);
-    assert_true(coverage.seeds >= VRRP_DROP_REASONS);
-    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+    assert_true(coverage.seeds >= VRRP_DROP_REASON_COUNT);
+    for (size_t i = 0; i < VRRP_DROP_REASON_COUNT; i++)
         if (!coverage.reasons[i])
-            fail_msg("no seed is judged %s", vrrp_message_drop_name((enum vrrp_drop)i));
+            fail_msg("no seed is judged %s", vrrp_message_drop_name((enum vrrp_drop_reason)i));
     for (size_t kind = 0; kind < 4; kind++)
         if (!coverage.accepted[kind])
             fail_msg("no seed of kind %zu is accepted", kind);

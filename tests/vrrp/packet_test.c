@@ -13,25 +13,26 @@
 #include "tests/vrrp/packets.h"
 
 /* Validates a packet as the dispatcher would, with one virtual router. */
-static enum vrrp_drop validate_packet(const uint8_t *bytes, size_t length,
-                                      const struct vrrp_params *params,
-                                      struct vrrp_advert *ret_packet)
+static enum vrrp_drop_reason validate_packet(const uint8_t *bytes, size_t length,
+                                             const struct vrrp_params *params,
+                                             struct vrrp_advert *ret_packet)
 {
     struct vrrp_datagram datagram;
     uint8_t vrid;
-    enum vrrp_drop drop = vrrp_packet_strip_ipv4_header(bytes, length, &datagram);
+    enum vrrp_drop_reason drop = vrrp_packet_strip_ipv4_header(bytes, length, &datagram);
 
     if (drop == VRRP_ACCEPTED)
-        drop = vrrp_packet_peek(&datagram, &vrid);
+        drop = vrrp_packet_check_header(&datagram, &vrid);
     if (drop == VRRP_ACCEPTED && vrid != params->vrid)
-        drop = VRRP_DROP_VRID;
+        drop = VRRP_DROP_UNKNOWN_VRID;
     if (drop == VRRP_ACCEPTED)
         drop = vrrp_packet_decode(&datagram, params, ret_packet);
     return drop;
 }
 
 /* Copies the packet to the end of its buffer, so that ASan detects over-reads. */
-static enum vrrp_drop validate_row(const struct packets_row *row, struct vrrp_advert *ret_packet)
+static enum vrrp_drop_reason validate_row(const struct packets_row *row,
+                                          struct vrrp_advert *ret_packet)
 {
     const struct vrrp_params params = packets_params();
     uint8_t bytes[PACKETS_BYTES];
@@ -39,7 +40,7 @@ static enum vrrp_drop validate_row(const struct packets_row *row, struct vrrp_ad
     uint8_t *exact = test_malloc(length + 1);
 
     memcpy(exact + 1, bytes, length);
-    const enum vrrp_drop drop = validate_packet(exact + 1, length, &params, ret_packet);
+    const enum vrrp_drop_reason drop = validate_packet(exact + 1, length, &params, ret_packet);
     test_free(exact);
     return drop;
 }
@@ -49,7 +50,7 @@ static void test_accepts_or_drops_each_packet(void **state)
     (void)state;
     for (size_t i = 0; i < PACKETS_ROWS; i++) {
         struct vrrp_advert packet = {.priority = 77};
-        const enum vrrp_drop got = validate_row(&packets_rows[i], &packet);
+        const enum vrrp_drop_reason got = validate_row(&packets_rows[i], &packet);
 
         if (got != packets_rows[i].expected)
             fail_msg("%s: %s, want %s", packets_rows[i].description, vrrp_message_drop_name(got),
@@ -61,14 +62,15 @@ static void test_accepts_or_drops_each_packet(void **state)
 
 static void test_every_reason_has_a_packet(void **state)
 {
-    bool seen[VRRP_DROP_REASONS] = {false};
+    bool seen[VRRP_DROP_REASON_COUNT] = {false};
 
     (void)state;
     for (size_t i = 0; i < PACKETS_ROWS; i++)
         seen[packets_rows[i].expected] = true;
-    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
-        if (!seen[i] && !packets_has_no_row((enum vrrp_drop)i))
-            fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)i));
+    for (size_t i = 0; i < VRRP_DROP_REASON_COUNT; i++)
+        if (!seen[i] && !packets_has_no_row((enum vrrp_drop_reason)i))
+            fail_msg("no packet is dropped for %s",
+                     vrrp_message_drop_name((enum vrrp_drop_reason)i));
 }
 
 /* Captured from routers or computed with independent tools. */
@@ -77,7 +79,7 @@ static const struct {
     const char *hex;
     uint8_t vrid, priority;
     int64_t interval_cs;
-    enum vrrp_checksum checksum_form;
+    enum vrrp_checksum_mode checksum_form;
 } vectors[] = {
     {"V4 message only", "45c0002000000000ff701899c0000202e0000012310164010064a897c0000201", 1, 100,
      100, VRRP_CHECKSUM_RFC9568},
@@ -106,7 +108,7 @@ static void test_decodes_reference_packets(void **state)
         const size_t length = packets_from_hex(vectors[i].hex, bytes);
 
         params.vrid = vectors[i].vrid;
-        params.peer_count = params.foreign_count = 0;
+        params.peer_count = params.foreign_router_count = 0;
         if (validate_packet(bytes, length, &params, &packet) != VRRP_ACCEPTED)
             fail_msg("%s is not accepted", vectors[i].description);
         assert_int_equal(packet.priority, vectors[i].priority);
@@ -167,8 +169,8 @@ static void test_flags_interval_and_address_mismatch(void **state)
         assert_int_equal(validate_row(&rows[i].row, &packet), VRRP_ACCEPTED);
         assert_int_equal(packet.interval_differs, rows[i].interval);
         assert_int_equal(packet.addresses_differ, rows[i].addresses);
-        assert_int_equal(packet.sender_is_greater, rows[i].greater);
-        assert_true(packet.sender_is_listed);
+        assert_int_equal(packet.has_greater_sender_address, rows[i].greater);
+        assert_true(packet.is_sender_configured);
     }
 }
 
@@ -185,9 +187,9 @@ static void test_compares_sender_address_unsigned(void **state)
     const size_t length = packets_build(&row, bytes);
 
     (void)state;
-    params.peer_count = params.foreign_count = 0;
+    params.peer_count = params.foreign_router_count = 0;
     assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_ACCEPTED);
-    assert_true(packet.sender_is_greater && !packet.sender_is_listed);
+    assert_true(packet.has_greater_sender_address && !packet.is_sender_configured);
 }
 
 static void test_unicast_checks_source_and_destination(void **state)
@@ -195,7 +197,7 @@ static void test_unicast_checks_source_and_destination(void **state)
     static const struct {
         const char *description;
         struct packets_row row;
-        enum vrrp_drop expected;
+        enum vrrp_drop_reason expected;
     } rows[] = {
         {"to another address of ours",
          {"", PACKETS_GOOD, "16:c6 17:33 18:64 19:09", 0, true, VRRP_ACCEPTED},
@@ -205,22 +207,22 @@ static void test_unicast_checks_source_and_destination(void **state)
          VRRP_ACCEPTED},
         {"to us, from a stranger",
          {"", PACKETS_GOOD, "15:06 16:c0 17:00 18:02 19:09", 0, true, VRRP_ACCEPTED},
-         VRRP_DROP_FOREIGN_SOURCE},
+         VRRP_DROP_UNKNOWN_SOURCE},
         {"to the group, from a peer that is not reloaded yet",
          {"", PACKETS_GOOD, "", 0, false, VRRP_ACCEPTED},
          VRRP_ACCEPTED},
         {"to the group, from a stranger",
          {"", PACKETS_GOOD, "15:06", 0, true, VRRP_ACCEPTED},
-         VRRP_DROP_FOREIGN_SOURCE},
+         VRRP_DROP_UNKNOWN_SOURCE},
         {"version 2, from a stranger",
          {"", PACKETS_GOOD, "15:06 20:21", 0, true, VRRP_ACCEPTED},
-         VRRP_DROP_FOREIGN_SOURCE},
+         VRRP_DROP_UNKNOWN_SOURCE},
         {"to another group",
          {"", PACKETS_GOOD, "19:13", 0, true, VRRP_ACCEPTED},
-         VRRP_DROP_DESTINATION},
+         VRRP_DROP_BAD_DESTINATION},
         {"across a router",
          {"", PACKETS_GOOD, "8:fe 16:c0 17:00 18:02 19:09", 0, true, VRRP_ACCEPTED},
-         VRRP_DROP_TTL},
+         VRRP_DROP_BAD_TTL},
     };
 
     (void)state;
@@ -247,8 +249,8 @@ static void test_open_multicast_rejects_unicast(void **state)
     const size_t length = packets_build(&row, bytes);
 
     (void)state;
-    params.peer_count = params.foreign_count = 0;
-    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_DESTINATION);
+    params.peer_count = params.foreign_router_count = 0;
+    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_BAD_DESTINATION);
 }
 
 /* A unicast router without peers must not accept every sender. */
@@ -263,13 +265,14 @@ static void test_unicast_without_peers_rejects_senders(void **state)
 
     (void)state;
     params.transport = VRRP_TRANSPORT_UNICAST;
-    params.peer_count = params.foreign_count = 0;
-    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_FOREIGN_SOURCE);
+    params.peer_count = params.foreign_router_count = 0;
+    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_UNKNOWN_SOURCE);
     params.accept_any_source = true; /* Unless the peers' source addresses are unknown. */
     assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_ACCEPTED);
 }
 
-static void receive_checksum_form(struct vrrp_peer_quirks *quirks, enum vrrp_checksum checksum_form)
+static void receive_checksum_form(struct vrrp_peer_quirks *quirks,
+                                  enum vrrp_checksum_mode checksum_form)
 {
     const struct vrrp_advert packet = {.checksum = checksum_form};
 

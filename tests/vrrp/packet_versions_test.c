@@ -47,7 +47,7 @@ struct row {
     bool fix_checksum; /* Recompute the checksum after editing. */
     const char *source, *destination;
     int ttl;
-    enum vrrp_drop expected;
+    enum vrrp_drop_reason expected;
 };
 
 #define IPV4(description, kind, hex, edits, grow, sum, expected)                                   \
@@ -66,25 +66,27 @@ static const struct row rows[] = {
     IPV4("data of type 0 is ignored", V2, V2_GOOD, "12:61 19:62", 0, true, VRRP_ACCEPTED),
     IPV4("the owner may list what he has", V2, V2_OWNER, "11:07", 0, true, VRRP_ACCEPTED),
     IPV4("the right password", V2_WITH_PASSWORD, V2_PASSWORD, "", 0, true, VRRP_ACCEPTED),
-    {"TTL 254", V2, V2_GOOD, "", 0, false, "192.0.2.2", "224.0.0.18", 254, VRRP_DROP_TTL},
+    {"TTL 254", V2, V2_GOOD, "", 0, false, "192.0.2.2", "224.0.0.18", 254, VRRP_DROP_BAD_TTL},
     IPV4("version 3 to version 2", V2, "3101640100640606c0000201", "", 0, false,
          VRRP_DROP_VERSION_MISMATCH),
     IPV4("version 2 to version 3", V3, V2_GOOD, "", 0, false, VRRP_DROP_VERSION_MISMATCH),
-    IPV4("no address", V2, V2_GOOD, "3:00", -4, true, VRRP_DROP_ADDRESS_COUNT),
-    IPV4("authentication data missing", V2, V2_GOOD, "", -8, true, VRRP_DROP_LENGTH),
-    IPV4("one byte less", V2, V2_GOOD, "", -1, true, VRRP_DROP_LENGTH),
-    IPV4("one byte more", V2, V2_GOOD, "", 1, false, VRRP_DROP_LENGTH),
-    IPV4("count + 1", V2, V2_GOOD, "3:02", 0, true, VRRP_DROP_LENGTH),
-    IPV4("count 255", V2, V2_GOOD, "3:ff", 0, true, VRRP_DROP_LENGTH),
-    IPV4("checksum 0", V2, V2_GOOD, "6:00 7:00", 0, false, VRRP_DROP_CHECKSUM),
-    IPV4("checksum with a pseudo-header", V2, V2_GOOD, "6:16 7:51", 0, false, VRRP_DROP_CHECKSUM),
+    IPV4("no address", V2, V2_GOOD, "3:00", -4, true, VRRP_DROP_NO_ADDRESSES),
+    IPV4("authentication data missing", V2, V2_GOOD, "", -8, true, VRRP_DROP_BAD_LENGTH),
+    IPV4("one byte less", V2, V2_GOOD, "", -1, true, VRRP_DROP_BAD_LENGTH),
+    IPV4("one byte more", V2, V2_GOOD, "", 1, false, VRRP_DROP_BAD_LENGTH),
+    IPV4("count + 1", V2, V2_GOOD, "3:02", 0, true, VRRP_DROP_BAD_LENGTH),
+    IPV4("count 255", V2, V2_GOOD, "3:ff", 0, true, VRRP_DROP_BAD_LENGTH),
+    IPV4("checksum 0", V2, V2_GOOD, "6:00 7:00", 0, false, VRRP_DROP_BAD_CHECKSUM),
+    IPV4("checksum with a pseudo-header", V2, V2_GOOD, "6:16 7:51", 0, false,
+         VRRP_DROP_BAD_CHECKSUM),
     IPV4("authentication data is in the checksum", V2, V2_GOOD, "19:01", 0, false,
-         VRRP_DROP_CHECKSUM),
-    IPV4("interval 0", V2, V2_GOOD, "5:00", 0, true, VRRP_DROP_INTERVAL),
+         VRRP_DROP_BAD_CHECKSUM),
+    IPV4("interval 0", V2, V2_GOOD, "5:00", 0, true, VRRP_DROP_ZERO_INTERVAL),
     IPV4("RFC 3768 7.1: another interval", V2, V2_GOOD, "5:02", 0, true,
          VRRP_DROP_INTERVAL_MISMATCH),
-    IPV4("RFC 3768 7.1: other addresses", V2, V2_GOOD, "11:07", 0, true, VRRP_DROP_ADDRESSES),
-    IPV4("one address more", V2, V2_GOOD, "3:02", 4, true, VRRP_DROP_ADDRESSES),
+    IPV4("RFC 3768 7.1: other addresses", V2, V2_GOOD, "11:07", 0, true,
+         VRRP_DROP_ADDRESS_MISMATCH),
+    IPV4("one address more", V2, V2_GOOD, "3:02", 4, true, VRRP_DROP_ADDRESS_MISMATCH),
     IPV4("a password, and we have none", V2, V2_PASSWORD, "", 0, true, VRRP_DROP_AUTHENTICATION),
     IPV4("authentication type 2", V2, V2_GOOD, "4:02", 0, true, VRRP_DROP_AUTHENTICATION),
     IPV4("no password, and we have one", V2_WITH_PASSWORD, V2_GOOD, "", 0, true,
@@ -94,7 +96,7 @@ static const struct row rows[] = {
     IPV4("the beginning of the password", V2_WITH_PASSWORD, V2_PASSWORD, "19:00", 0, true,
          VRRP_DROP_AUTHENTICATION),
     {"a stray router", V2, V2_GOOD, "", 0, false, "192.0.2.77", "224.0.0.18", 255,
-     VRRP_DROP_FOREIGN_SOURCE},
+     VRRP_DROP_UNKNOWN_SOURCE},
 
     IPV6("IPv6", V6, V6_GOOD, "", 0, false, VRRP_ACCEPTED),
     IPV6("IPv6, priority 0", V6, V6_GOOD, "2:00 6:a4", 0, false, VRRP_ACCEPTED),
@@ -103,48 +105,52 @@ static const struct row rows[] = {
     {"unicast", V6_UNICAST, V6_GOOD, "", 0, true, "fe80::2", "fe80::9", 255, VRRP_ACCEPTED},
     {"unicast of a global address", V6_UNICAST, V6_GOOD, "", 0, true, "2001:db8::2", "fe80::9", 255,
      VRRP_ACCEPTED},
-    {"hop limit 254", V6, V6_GOOD, "", 0, false, "fe80::2", "ff02::12", 254, VRRP_DROP_TTL},
+    {"hop limit 254", V6, V6_GOOD, "", 0, false, "fe80::2", "ff02::12", 254, VRRP_DROP_BAD_TTL},
     {"unicast, hop limit 254", V6_UNICAST, V6_GOOD, "", 0, true, "fe80::2", "fe80::9", 254,
-     VRRP_DROP_TTL},
+     VRRP_DROP_BAD_TTL},
     IPV6("7 bytes", V6, V6_GOOD, "", -33, false, VRRP_DROP_TRUNCATED),
-    IPV6("version 2 over IPv6", V6, V2_GOOD, "", 0, false, VRRP_DROP_VERSION),
-    IPV6("version 4", V6, V6_GOOD, "0:41", 0, true, VRRP_DROP_VERSION),
-    IPV6("type 2", V6, V6_GOOD, "0:32", 0, true, VRRP_DROP_TYPE),
+    IPV6("version 2 over IPv6", V6, V2_GOOD, "", 0, false, VRRP_DROP_BAD_VERSION),
+    IPV6("version 4", V6, V6_GOOD, "0:41", 0, true, VRRP_DROP_BAD_VERSION),
+    IPV6("type 2", V6, V6_GOOD, "0:32", 0, true, VRRP_DROP_BAD_TYPE),
     IPV6("CARP", V6, CARP_IPV6, "", 0, false, VRRP_DROP_CARP),
-    IPV6("VRID of nobody here", V6, V6_GOOD, "1:02", 0, true, VRRP_DROP_VRID),
-    IPV6("erratum 8299: no address", V6, V6_GOOD, "3:00", -32, true, VRRP_DROP_ADDRESS_COUNT),
-    IPV6("count + 1", V6, V6_GOOD, "3:03", 0, true, VRRP_DROP_LENGTH),
-    IPV6("as long as IPv4 addresses", V6, V6_GOOD, "", -24, true, VRRP_DROP_LENGTH),
-    IPV6("8 zeros more", V6, V6_GOOD, "", 8, true, VRRP_DROP_LENGTH),
-    IPV6("28 bytes more, an authentication trailer", V6, V6_GOOD, "", 28, true, VRRP_DROP_LENGTH),
-    IPV6("checksum one off", V6, V6_GOOD, "7:2d", 0, false, VRRP_DROP_CHECKSUM),
-    IPV6("checksum of the message alone", V6, V6_GOOD, "6:3f 7:f6", 0, false, VRRP_DROP_CHECKSUM),
+    IPV6("VRID of nobody here", V6, V6_GOOD, "1:02", 0, true, VRRP_DROP_UNKNOWN_VRID),
+    IPV6("erratum 8299: no address", V6, V6_GOOD, "3:00", -32, true, VRRP_DROP_NO_ADDRESSES),
+    IPV6("count + 1", V6, V6_GOOD, "3:03", 0, true, VRRP_DROP_BAD_LENGTH),
+    IPV6("as long as IPv4 addresses", V6, V6_GOOD, "", -24, true, VRRP_DROP_BAD_LENGTH),
+    IPV6("8 zeros more", V6, V6_GOOD, "", 8, true, VRRP_DROP_BAD_LENGTH),
+    IPV6("28 bytes more, an authentication trailer", V6, V6_GOOD, "", 28, true,
+         VRRP_DROP_BAD_LENGTH),
+    IPV6("checksum one off", V6, V6_GOOD, "7:2d", 0, false, VRRP_DROP_BAD_CHECKSUM),
+    IPV6("checksum of the message alone", V6, V6_GOOD, "6:3f 7:f6", 0, false,
+         VRRP_DROP_BAD_CHECKSUM),
     {"checksum of another destination", V6_UNICAST, V6_GOOD, "", 0, false, "fe80::2", "fe80::9",
-     255, VRRP_DROP_CHECKSUM},
-    IPV6("erratum 8301: interval 0", V6, V6_GOOD, "4:00 5:00", 0, true, VRRP_DROP_INTERVAL),
+     255, VRRP_DROP_BAD_CHECKSUM},
+    IPV6("erratum 8301: interval 0", V6, V6_GOOD, "4:00 5:00", 0, true, VRRP_DROP_ZERO_INTERVAL),
     IPV6("erratum 8300: the first address is global", V6, V6_GOOD, "8:20 9:01", 0, true,
-         VRRP_DROP_LINK_LOCAL),
+         VRRP_DROP_MISSING_LINK_LOCAL),
     IPV6("our addresses without the link-local one, as of a keepalived that has none", V6,
          V6_GLOBAL_ONLY, "", 0, true, VRRP_ACCEPTED),
-    IPV6("other ones without it", V6, V6_GLOBAL_ONLY, "23:07", 0, true, VRRP_DROP_LINK_LOCAL),
-    IPV6("erratum 8300: fec0::", V6, V6_GOOD, "9:c0", 0, true, VRRP_DROP_LINK_LOCAL),
+    IPV6("other ones without it", V6, V6_GLOBAL_ONLY, "23:07", 0, true,
+         VRRP_DROP_MISSING_LINK_LOCAL),
+    IPV6("erratum 8300: fec0::", V6, V6_GOOD, "9:c0", 0, true, VRRP_DROP_MISSING_LINK_LOCAL),
     {"unicast to a multicast router", V6, V6_GOOD, "", 0, true, "fe80::2", "fe80::9", 255,
      VRRP_ACCEPTED},
     {"multicast to a unicast router", V6_UNICAST, V6_GOOD, "", 0, false, "fe80::2", "ff02::12", 255,
      VRRP_ACCEPTED},
     {"to somebody else", V6, V6_GOOD, "", 0, true, "fe80::2", "fe80::8", 255,
-     VRRP_DROP_DESTINATION},
-    {"another group", V6, V6_GOOD, "", 0, true, "fe80::2", "ff02::1", 255, VRRP_DROP_DESTINATION},
+     VRRP_DROP_BAD_DESTINATION},
+    {"another group", V6, V6_GOOD, "", 0, true, "fe80::2", "ff02::1", 255,
+     VRRP_DROP_BAD_DESTINATION},
     {"RFC 9568 5.1.2.1: not link-local", V6, V6_GOOD, "", 0, true, "2001:db8::2", "ff02::12", 255,
-     VRRP_DROP_SOURCE},
-    {"from no address", V6, V6_GOOD, "", 0, true, "::", "ff02::12", 255, VRRP_DROP_SOURCE},
+     VRRP_DROP_BAD_SOURCE},
+    {"from no address", V6, V6_GOOD, "", 0, true, "::", "ff02::12", 255, VRRP_DROP_BAD_SOURCE},
     {"unicast from a group", V6_UNICAST, V6_GOOD, "", 0, true, "ff02::2", "fe80::9", 255,
-     VRRP_DROP_SOURCE},
+     VRRP_DROP_BAD_SOURCE},
     {"our own address", V6, V6_GOOD, "", 0, true, "fe80::9", "ff02::12", 255, VRRP_DROP_OWN_SOURCE},
     {"a stray router", V6, V6_GOOD, "", 0, true, "fe80::77", "ff02::12", 255,
-     VRRP_DROP_FOREIGN_SOURCE},
+     VRRP_DROP_UNKNOWN_SOURCE},
     {"unicast from a stranger", V6_UNICAST, V6_GOOD, "", 0, true, "fe80::77", "fe80::9", 255,
-     VRRP_DROP_FOREIGN_SOURCE},
+     VRRP_DROP_UNKNOWN_SOURCE},
 };
 
 #define ROWS ARRAY_SIZE(rows)
@@ -179,7 +185,7 @@ static struct vrrp_params params_of(enum kind kind)
     params.peers[0] = address_of("fe80::2");
     params.peers[1] = address_of("2001:db8::2");
     params.peers[2] = address_of("ff02::2");
-    params.foreign_count = 0;
+    params.foreign_router_count = 0;
     return params;
 }
 
@@ -218,7 +224,7 @@ static size_t build_message(const struct row *row, uint8_t *bytes)
 }
 
 /* Decodes from a buffer of exactly the message's size, so that ASan detects over-reads. */
-static enum vrrp_drop validate_row(const struct row *row, struct vrrp_advert *ret_packet)
+static enum vrrp_drop_reason validate_row(const struct row *row, struct vrrp_advert *ret_packet)
 {
     const struct vrrp_params params = params_of(row->kind);
     uint8_t bytes[MESSAGE_BYTES], vrid;
@@ -233,9 +239,9 @@ static enum vrrp_drop validate_row(const struct row *row, struct vrrp_advert *re
     };
 
     memcpy(exact, bytes, length);
-    enum vrrp_drop drop = vrrp_packet_peek(&datagram, &vrid);
+    enum vrrp_drop_reason drop = vrrp_packet_check_header(&datagram, &vrid);
     if (drop == VRRP_ACCEPTED && vrid != params.vrid)
-        drop = VRRP_DROP_VRID;
+        drop = VRRP_DROP_UNKNOWN_VRID;
     if (drop == VRRP_ACCEPTED)
         drop = vrrp_packet_decode(&datagram, &params, ret_packet);
     test_free(exact);
@@ -247,7 +253,7 @@ static void test_accepts_or_drops_each_packet(void **state)
     (void)state;
     for (size_t i = 0; i < ROWS; i++) {
         struct vrrp_advert packet = {.priority = 77};
-        const enum vrrp_drop got = validate_row(&rows[i], &packet);
+        const enum vrrp_drop_reason got = validate_row(&rows[i], &packet);
 
         if (got != rows[i].expected)
             fail_msg("%s: %s, want %s", rows[i].description, vrrp_message_drop_name(got),
@@ -263,14 +269,15 @@ static void test_accepts_or_drops_each_packet(void **state)
  */
 static void test_every_reason_has_a_packet(void **state)
 {
-    bool seen[VRRP_DROP_REASONS] = {[VRRP_DROP_IP_HEADER] = true};
+    bool seen[VRRP_DROP_REASON_COUNT] = {[VRRP_DROP_BAD_IP_HEADER] = true};
 
     (void)state;
     for (size_t i = 0; i < ROWS; i++)
         seen[rows[i].expected] = true;
-    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+    for (size_t i = 0; i < VRRP_DROP_REASON_COUNT; i++)
         if (!seen[i])
-            fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)i));
+            fail_msg("no packet is dropped for %s",
+                     vrrp_message_drop_name((enum vrrp_drop_reason)i));
 }
 
 static void test_decodes_advert_fields(void **state)
@@ -283,7 +290,8 @@ static void test_decodes_advert_fields(void **state)
     assert_int_equal(packet.advert_interval_ns, NS_PER_S);
     /* The default form, which is not logged. */
     assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798);
-    assert_false(packet.sender_is_greater || packet.interval_differs || packet.addresses_differ);
+    assert_false(packet.has_greater_sender_address || packet.interval_differs ||
+                 packet.addresses_differ);
     for (size_t i = 0; i < ROWS; i++) {
         if (rows[i].expected != VRRP_ACCEPTED)
             continue;
@@ -311,10 +319,10 @@ static void test_compares_ipv6_sender_address(void **state)
     (void)state;
     params.peer_count = 0;
     assert_int_equal(vrrp_packet_decode(&datagram, &params, &packet), VRRP_ACCEPTED);
-    assert_true(packet.sender_is_greater);
+    assert_true(packet.has_greater_sender_address);
     params.source = address_of("fe80::1:0");
     assert_int_equal(vrrp_packet_decode(&datagram, &params, &packet), VRRP_ACCEPTED);
-    assert_false(packet.sender_is_greater);
+    assert_false(packet.has_greater_sender_address);
 }
 
 /*
@@ -420,7 +428,7 @@ static void test_encodes_and_decodes_reference_packets(void **state)
         assert_int_equal(vrrp_packet_encode(&params, &advert, &group, got), length);
         assert_memory_equal(got, expected, length);
         params.source.bytes[3] ^= 1; /* Decode as a different router. */
-        if (vrrp_packet_peek(&datagram, &vrid) != VRRP_ACCEPTED ||
+        if (vrrp_packet_check_header(&datagram, &vrid) != VRRP_ACCEPTED ||
             vrrp_packet_decode(&datagram, &params, &packet) != VRRP_ACCEPTED)
             fail_msg("%s is not accepted", vectors[i].description);
         assert_int_equal(packet.priority, vectors[i].priority);
@@ -446,13 +454,13 @@ static void test_omits_link_local_if_peer_does(void **state)
     (void)state;
     assert_int_equal(validate_row(&global, &packet), VRRP_ACCEPTED);
     vrrp_packet_update_quirks(&quirks, &packet);
-    advert.lacks_link_local = quirks.lacks_link_local;
+    advert.omits_link_local_address = quirks.omits_link_local_address;
     assert_int_equal(vrrp_packet_encode(&params, &advert, &group, bytes), 24);
     assert_int_equal(bytes[3], 1);
     assert_memory_equal(bytes + 8, params.addresses[1].bytes, ADDRESS_IPV6_BYTES);
     assert_int_equal(validate_row(&with_link_local, &packet), VRRP_ACCEPTED);
     vrrp_packet_update_quirks(&quirks, &packet);
-    assert_false(quirks.lacks_link_local);
+    assert_false(quirks.omits_link_local_address);
 }
 
 /* A short password is padded with zeros, as in keepalived. */

@@ -8,34 +8,35 @@
 
 #include <cmocka.h>
 
-#include "vrrp/protocol/peer_frame.h"
+#include "vrrp/protocol/heartbeat.h"
 
 #define SEEDS "../fuzz/corpus/vrrp_peer_frame/*"
 
-static enum vrrp_frame_drop validate_seed(const char *path)
+static enum vrrp_heartbeat_drop validate_seed(const char *path)
 {
-    const struct vrrp_peer_self self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
+    const struct vrrp_heartbeat_local_state self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
     struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
-    struct vrrp_peer_frame frame;
-    uint8_t bytes[VRRP_PEER_FRAME_BYTES_MAX];
+    struct vrrp_heartbeat frame;
+    uint8_t bytes[VRRP_HEARTBEAT_RECEIVE_BYTES_MAX];
     bool reply;
     FILE *file = fopen(path, "re");
 
     assert_non_null(file);
     const size_t size = fread(bytes, 1, sizeof(bytes), file);
     assert_int_equal(fclose(file), 0);
-    const enum vrrp_frame_drop drop = vrrp_peer_frame_decode(bytes, size, &frame);
-    return drop == VRRP_FRAME_ACCEPTED
-               ? vrrp_peer_frame_validate(&peer, &frame, &self, (struct monotime){1}, &reply)
+    const enum vrrp_heartbeat_drop drop = vrrp_heartbeat_decode(bytes, size, &frame);
+    return drop == VRRP_HEARTBEAT_ACCEPTED
+               ? vrrp_heartbeat_validate(&peer, &frame, &self, (struct monotime){1}, &reply)
                : drop;
 }
 
 static void test_seeds_reach_every_reason(void **state)
 {
-    bool reasons[VRRP_FRAME_DROPS] = {
-        [VRRP_FRAME_UNKNOWN_SENDER] = true, /* These are detected before the frame is decrypted. */
-        [VRRP_FRAME_LENGTH] = true,
-        [VRRP_FRAME_AUTHENTICATION] = true,
+    bool reasons[VRRP_HEARTBEAT_DROP_COUNT] = {
+        [VRRP_HEARTBEAT_UNKNOWN_SENDER] =
+            true, /* These are detected before the frame is decrypted. */
+        [VRRP_HEARTBEAT_BAD_LENGTH] = true,
+        [VRRP_HEARTBEAT_AUTH_FAILED] = true,
     };
     glob_t matches;
 
@@ -44,9 +45,10 @@ static void test_seeds_reach_every_reason(void **state)
     for (size_t i = 0; i < matches.gl_pathc; i++)
         reasons[validate_seed(matches.gl_pathv[i])] = true;
     globfree(&matches);
-    for (size_t i = 0; i < VRRP_FRAME_DROPS; i++)
+    for (size_t i = 0; i < VRRP_HEARTBEAT_DROP_COUNT; i++)
         if (!reasons[i])
-            fail_msg("no seed is judged %s", vrrp_message_frame_drop_name((enum vrrp_frame_drop)i));
+            fail_msg("no seed is judged %s",
+                     vrrp_message_heartbeat_drop_name((enum vrrp_heartbeat_drop)i));
 }
 
 int main(void)

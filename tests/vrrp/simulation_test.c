@@ -38,7 +38,7 @@ static void handle_event(struct lan *lan, int router, const struct vrrp_event *e
         deliver(lan, router, 0);
     if (actions & VRRP_ADD_ADDRESSES)
         lan->holds_addresses[router] = true;
-    if ((actions & VRRP_ANNOUNCE) && !lan->disconnected[router]) {
+    if ((actions & VRRP_ANNOUNCE_ADDRESSES) && !lan->disconnected[router]) {
         lan->last_announcer = router;
         lan->announcements++;
     }
@@ -85,12 +85,12 @@ static void run_for(struct lan *lan, int64_t duration_ns)
 static void set_conditions(struct lan *lan, int router, uint8_t priority, bool candidate)
 {
     struct vrrp_event event = {
-        .kind = VRRP_EVENT_CONDITIONS,
+        .kind = VRRP_EVENT_CONDITIONS_CHANGED,
         .conditions = lan->routers[router].conditions,
     };
 
     event.conditions.priority = priority;
-    event.conditions.candidate = candidate;
+    event.conditions.is_candidate = candidate;
     handle_event(lan, router, &event);
 }
 
@@ -116,12 +116,12 @@ static struct lan lan_new(bool preempt)
     struct lan lan = {.now = {SECOND}};
 
     for (int i = 0; i < ROUTERS; i++) {
-        const struct vrrp_conditions conditions = {
+        const struct vrrp_election_conditions conditions = {
             .advert_interval_ns = SECOND,
             .priority = (uint8_t)(100 + 10 * i),
-            .preempt = preempt,
-            .candidate = true,
-            .kernel_ready = true,
+            .preempt_mode = preempt,
+            .is_candidate = true,
+            .is_regha_net_ready = true,
         };
         vrrp_fsm_init(&lan.routers[i], &conditions);
         handle_event(&lan, i, &startup);
@@ -180,15 +180,15 @@ static int count_holders(const struct lan *lan)
 /* Starts a handover from the Active router to `to`, up to the removal of the addresses. */
 static void yield_to(struct lan *lan, int to)
 {
-    struct vrrp_event successor_event = {.kind = VRRP_EVENT_CONDITIONS,
+    struct vrrp_event successor_event = {.kind = VRRP_EVENT_CONDITIONS_CHANGED,
                                          .conditions = lan->routers[to].conditions};
-    struct vrrp_event yield_event = {.kind = VRRP_EVENT_CONDITIONS,
+    struct vrrp_event yield_event = {.kind = VRRP_EVENT_CONDITIONS_CHANGED,
                                      .conditions = lan->routers[2].conditions};
 
-    successor_event.conditions.successor = true;
+    successor_event.conditions.is_handover_target = true;
     handle_event(lan, to, &successor_event);
-    yield_event.conditions.yield = true;
-    yield_event.conditions.candidate = false;
+    yield_event.conditions.is_graceful_handover = true;
+    yield_event.conditions.is_candidate = false;
     handle_event(lan, 2, &yield_event);
     assert_int_equal(find_active(lan), 2);
     assert_int_equal(count_holders(lan), 0);
@@ -200,7 +200,7 @@ static void yield_to(struct lan *lan, int to)
  */
 static void test_handover_to_successor_is_immediate(void **state)
 {
-    const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
+    const struct vrrp_event released = {.kind = VRRP_EVENT_ADDRESSES_REMOVED};
     struct lan lan = lan_new(false);
 
     (void)state;
@@ -218,7 +218,7 @@ static void test_handover_to_successor_is_immediate(void **state)
 /* If the successor fails at that moment, the next router takes over after only its Skew_Time. */
 static void test_handover_survives_lost_successor(void **state)
 {
-    const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
+    const struct vrrp_event released = {.kind = VRRP_EVENT_ADDRESSES_REMOVED};
     struct lan lan = lan_new(false);
 
     (void)state;
@@ -236,7 +236,7 @@ static void test_degraded_active_is_replaced_once(void **state)
     struct lan lan = lan_new(false);
 
     (void)state;
-    set_conditions(&lan, 2, VRRP_PRIORITY_ORPHANED, true);
+    set_conditions(&lan, 2, VRRP_PRIORITY_WITHOUT_REGHAD, true);
     run_for(&lan, SECOND);
     assert_int_equal(find_active(&lan), 1);
     set_conditions(&lan, 2, 120, true);
@@ -264,7 +264,7 @@ static void test_no_failover_if_all_are_degraded(void **state)
 /* Reports to every router without addresses that the kernel has removed them. */
 static void report_released(struct lan *lan)
 {
-    const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
+    const struct vrrp_event released = {.kind = VRRP_EVENT_ADDRESSES_REMOVED};
 
     for (int i = 0; i < ROUTERS; i++)
         if (!lan->holds_addresses[i])

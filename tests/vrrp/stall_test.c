@@ -22,12 +22,12 @@ static struct monotime peer_time(int64_t ms)
     return (struct monotime){9000 * NS_PER_S + ms * NS_PER_MS};
 }
 
-static struct vrrp_stall make_peer_with_timestamp(void)
+static struct vrrp_stall_detector make_peer_with_timestamp(void)
 {
-    struct vrrp_stall peer = {0};
+    struct vrrp_stall_detector peer = {0};
 
-    vrrp_stall_record_reading(&peer, OWN_INCARNATION, local_time(0).ns, peer_time(0));
-    (void)vrrp_stall_make_times(&peer, OWN_INCARNATION, peer_time(0), peer_time(0));
+    vrrp_stall_record_peer_clock(&peer, OWN_INCARNATION, local_time(0).ns, peer_time(0));
+    (void)vrrp_stall_build_timestamps(&peer, OWN_INCARNATION, peer_time(0), peer_time(0));
     return peer;
 }
 
@@ -49,45 +49,45 @@ static void test_measures_time_lost_in_stall(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct vrrp_stall peer = make_peer_with_timestamp();
-        const struct vrrp_stall_times times = vrrp_stall_make_times(
+        struct vrrp_stall_detector peer = make_peer_with_timestamp();
+        const struct vrrp_stall_timestamps times = vrrp_stall_build_timestamps(
             &peer, rows[i].incarnation, peer_time(0), peer_time(rows[i].peer_ms));
 
         print_message("%s\n", rows[i].description);
-        assert_int_equal(vrrp_stall_lost_ns(&times, local_time(rows[i].local_ms)),
+        assert_int_equal(vrrp_stall_clock_stopped_ns(&times, local_time(rows[i].local_ms)),
                          rows[i].lost_ms * NS_PER_MS);
     }
 }
 
 static void test_detects_stall_if_local_node_sends_first(void **state)
 {
-    struct vrrp_stall peer = make_peer_with_timestamp();
+    struct vrrp_stall_detector peer = make_peer_with_timestamp();
 
     (void)state;
-    vrrp_stall_record_reading(&peer, OWN_INCARNATION, local_time(100).ns, peer_time(2100));
-    struct vrrp_stall_times times =
-        vrrp_stall_make_times(&peer, OWN_INCARNATION, peer_time(50), peer_time(2200));
-    assert_int_equal(vrrp_stall_lost_ns(&times, local_time(200)), 1950 * NS_PER_MS);
-    assert_int_equal(times.followed_ns, local_time(50).ns);
-    times = vrrp_stall_make_times(&peer, OWN_INCARNATION, peer_time(50), peer_time(2400));
-    assert_int_equal(vrrp_stall_lost_ns(&times, local_time(400)), 0);
+    vrrp_stall_record_peer_clock(&peer, OWN_INCARNATION, local_time(100).ns, peer_time(2100));
+    struct vrrp_stall_timestamps times =
+        vrrp_stall_build_timestamps(&peer, OWN_INCARNATION, peer_time(50), peer_time(2200));
+    assert_int_equal(vrrp_stall_clock_stopped_ns(&times, local_time(200)), 1950 * NS_PER_MS);
+    assert_int_equal(times.last_advert_received_ns, local_time(50).ns);
+    times = vrrp_stall_build_timestamps(&peer, OWN_INCARNATION, peer_time(50), peer_time(2400));
+    assert_int_equal(vrrp_stall_clock_stopped_ns(&times, local_time(400)), 0);
 }
 
 /* No stall is detected with an older peer, a restarted peer or impossible values. */
 static void test_ignores_missing_or_invalid_times(void **state)
 {
-    struct vrrp_stall restarted = {0};
-    const struct vrrp_stall_times rows[] = {
+    struct vrrp_stall_detector restarted = {0};
+    const struct vrrp_stall_timestamps rows[] = {
         {0},
-        vrrp_stall_make_times(&restarted, OWN_INCARNATION, peer_time(0), peer_time(0)),
-        {.returned_ns = INT64_MAX, .kept_ns = INT64_MAX},
-        {.returned_ns = INT64_MIN, .kept_ns = INT64_MAX},
-        {.returned_ns = 1, .kept_ns = INT64_MIN},
+        vrrp_stall_build_timestamps(&restarted, OWN_INCARNATION, peer_time(0), peer_time(0)),
+        {.echoed_clock_ns = INT64_MAX, .echo_delay_ns = INT64_MAX},
+        {.echoed_clock_ns = INT64_MIN, .echo_delay_ns = INT64_MAX},
+        {.echoed_clock_ns = 1, .echo_delay_ns = INT64_MIN},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_int_equal(vrrp_stall_lost_ns(&rows[i], local_time(0)), 0);
+        assert_int_equal(vrrp_stall_clock_stopped_ns(&rows[i], local_time(0)), 0);
 }
 
 int main(void)

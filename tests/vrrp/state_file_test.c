@@ -107,39 +107,40 @@ static void test_persists_waiting_state(void **state)
 {
     struct vrrp_state_file file = open_state_file(*state);
 
-    assert_false(vrrp_state_file_is_waiting(&file));
+    assert_false(vrrp_state_file_is_waiting_to_join(&file));
     vrrp_state_file_record_waiting(&file);
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
-    assert_true(vrrp_state_file_is_waiting(&file));
+    assert_true(vrrp_state_file_is_waiting_to_join(&file));
     assert_false(vrrp_state_file_has_recent_advert(&file, INT64_MAX, now));
     vrrp_state_file_record_inactive(&file);
-    assert_false(vrrp_state_file_is_waiting(&file));
+    assert_false(vrrp_state_file_is_waiting_to_join(&file));
     vrrp_state_file_close(&file, true);
 }
 
 static void test_persists_peer_quirks(void **state)
 {
-    const struct vrrp_peer_quirks quirks = {.rfc9568_streak = 3, .lacks_link_local = true};
+    const struct vrrp_peer_quirks quirks = {.rfc9568_checksum_streak = 3,
+                                            .omits_link_local_address = true};
     struct vrrp_state_file file = open_state_file(*state);
 
-    assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
+    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
     vrrp_state_file_record_quirks(&file, &quirks);
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
-    assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_streak, 3);
-    assert_true(vrrp_state_file_quirks(&file).lacks_link_local);
+    assert_int_equal(vrrp_state_file_read_quirks(&file).rfc9568_checksum_streak, 3);
+    assert_true(vrrp_state_file_read_quirks(&file).omits_link_local_address);
     vrrp_state_file_close(&file, true);
     file = open_state_file(*state);
-    assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_streak, 0);
-    assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
+    assert_int_equal(vrrp_state_file_read_quirks(&file).rfc9568_checksum_streak, 0);
+    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
     vrrp_state_file_close(&file, true);
 }
 
 /* A file of an older release, which ends before the quirks, can still be resumed. */
 static void test_reads_file_of_older_release(void **state)
 {
-    const struct vrrp_peer_quirks quirks = {.lacks_link_local = true};
+    const struct vrrp_peer_quirks quirks = {.omits_link_local_address = true};
     const off_t old_format_bytes = 8 + 40 + 256 * 8;
     struct vrrp_state_file file = open_state_file(*state);
 
@@ -149,7 +150,7 @@ static void test_reads_file_of_older_release(void **state)
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
     assert_true(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
-    assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
+    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
     vrrp_state_file_close(&file, true);
 }
 
@@ -239,8 +240,9 @@ static void test_works_without_directory(void **state)
     assert_true(vrrp_state_file_open(&file, "/nonexistent", &params, &err) < 0);
     assert_non_null(strstr(err.text, "/nonexistent/eth0-ipv4"));
     vrrp_state_file_record_advert(&file, now);
-    vrrp_state_file_record_quirks(&file, &(struct vrrp_peer_quirks){.lacks_link_local = true});
-    assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
+    vrrp_state_file_record_quirks(&file,
+                                  &(struct vrrp_peer_quirks){.omits_link_local_address = true});
+    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
     assert_false(vrrp_state_file_has_recent_advert(&file, INT64_MAX, now));
     vrrp_state_file_close(&file, true);
 }

@@ -57,7 +57,7 @@ static void test_schedules_frames_between_adverts(void **unused)
         const struct vrrp_advert_schedule adverts = {row->advert_interval_ms * MS,
                                                      time_at(row->next_advert_ms)};
         const struct monotime next =
-            vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, time_at(0));
+            vrrp_timers_next_heartbeat_time(HEARTBEAT_MS * MS, &adverts, time_at(0));
 
         if (next.ns != time_at(row->next_frame_ms).ns)
             fail_msg("%s: next after %lld us", row->description,
@@ -76,7 +76,8 @@ static void test_heartbeat_is_never_delayed(void **unused)
         random = random * 1664525 + 1013904223;
         const struct vrrp_advert_schedule adverts = {
             (random >> 8) % 300 * MS, monotime_add(now, (random >> 16) % 300 * MS - 20 * MS)};
-        const struct monotime next = vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, now);
+        const struct monotime next =
+            vrrp_timers_next_heartbeat_time(HEARTBEAT_MS * MS, &adverts, now);
 
         assert_true(next.ns > now.ns);
         assert_true(monotime_since(now, next) <= HEARTBEAT_MS * MS);
@@ -95,7 +96,7 @@ static void test_frames_stay_midway_between_adverts(void **unused)
     (void)unused;
     for (int count = 0; count < 100; count++) {
         const struct vrrp_advert_schedule adverts = {100 * MS, monotime_add(advert, 100 * MS)};
-        frame = vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, frame);
+        frame = vrrp_timers_next_heartbeat_time(HEARTBEAT_MS * MS, &adverts, frame);
         /* The process wakes slightly late; the delays must not accumulate. */
         frame = monotime_add(frame, 300 * US);
         if (count > 0)

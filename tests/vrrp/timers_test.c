@@ -37,7 +37,7 @@ static void test_second_advert_is_never_late(void **state)
         for (int64_t router = 0; router < ROUTERS; router++) {
             const struct monotime now = scattered_time(router);
             const int64_t wait_ns =
-                monotime_since(now, vrrp_timers_next_advert(intervals_ns[i], now));
+                monotime_since(now, vrrp_timers_next_advert_time(intervals_ns[i], now));
             assert_in_range(wait_ns, intervals_ns[i] - intervals_ns[i] / PHASES, intervals_ns[i]);
         }
 }
@@ -49,7 +49,7 @@ static void test_adverts_are_aligned_to_few_phases(void **state)
         bool seen[PHASES] = {false};
         for (int64_t router = 0; router < ROUTERS; router++) {
             const struct monotime due =
-                vrrp_timers_next_advert(intervals_ns[i], scattered_time(router));
+                vrrp_timers_next_advert_time(intervals_ns[i], scattered_time(router));
             const int64_t phase_ns = due.ns % intervals_ns[i];
             assert_int_equal(phase_ns % (intervals_ns[i] / PHASES), 0);
             seen[phase_ns / (intervals_ns[i] / PHASES)] = true;

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/protocol/view.h"
+#include "vrrp/protocol/net_cache.h"
 
 static const struct vrrp_params params = {
     .interface = "eth0",
@@ -50,32 +50,32 @@ static void test_detects_held_and_removed_addresses(void **state)
             .addresses = {params.addresses[1], params.addresses[0]},
             .present = {row->second_present, row->first_present},
         };
-        struct vrrp_view view = {0};
+        struct vrrp_net_cache view = {0};
 
-        assert_int_equal(vrrp_view_store_link(&view, &link), 0);
-        assert_int_equal(vrrp_view_store_status(&view, &status), 0);
-        if (vrrp_view_has_all_addresses(&view, &params) != row->held ||
-            vrrp_view_are_addresses_removed(&view, &params) != row->removed)
+        assert_int_equal(vrrp_net_cache_store_link(&view, &link), 0);
+        assert_int_equal(vrrp_net_cache_store_status(&view, &status), 0);
+        if (vrrp_net_cache_has_all_addresses(&view, &params) != row->held ||
+            vrrp_net_cache_are_addresses_removed(&view, &params) != row->removed)
             fail_msg("%s", row->description);
-        vrrp_view_fini(&view);
+        vrrp_net_cache_fini(&view);
     }
 }
 
 static void test_latest_link_state_wins(void **state)
 {
     struct kernel_link link = {.interface = "eth0", .ifindex = 2, .up = true};
-    struct vrrp_view view = {0};
+    struct vrrp_net_cache view = {0};
 
     (void)state;
-    assert_null(vrrp_view_link(&view, "eth0"));
+    assert_null(vrrp_net_cache_find_link(&view, "eth0"));
     for (unsigned index = 1; index < 40; index++) {
         link.ifindex = index;
-        assert_int_equal(vrrp_view_store_link(&view, &link), 0);
+        assert_int_equal(vrrp_net_cache_store_link(&view, &link), 0);
     }
     assert_int_equal(view.link_count, 1);
-    assert_int_equal(vrrp_view_link(&view, "eth0")->ifindex, 39);
-    assert_null(vrrp_view_link(&view, "eth1"));
-    vrrp_view_fini(&view);
+    assert_int_equal(vrrp_net_cache_find_link(&view, "eth0")->ifindex, 39);
+    assert_null(vrrp_net_cache_find_link(&view, "eth1"));
+    vrrp_net_cache_fini(&view);
 }
 
 int main(void)

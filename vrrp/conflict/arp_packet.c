@@ -3,20 +3,20 @@
 
 #include "base/net/checksum.h"
 
-#define ARP_BYTES                 28
-#define ARP_OPERATION_LOW_OFFSET  7
-#define ARP_REPLY                 2
-#define ARP_SENDER_MAC_OFFSET     8
-#define ARP_SENDER_ADDRESS_OFFSET 14
-#define ARP_TARGET_ADDRESS_OFFSET 24
+#define ARP_PACKET_BYTES           28
+#define ARP_OPCODE_LOW_BYTE_OFFSET 7
+#define ARP_REPLY                  2
+#define ARP_SENDER_MAC_OFFSET      8
+#define ARP_SENDER_ADDRESS_OFFSET  14
+#define ARP_TARGET_ADDRESS_OFFSET  24
 
 /* Size of a Neighbor Solicitation or Advertisement without options. */
-#define ND_BYTES             24
-#define ND_TARGET_OFFSET     8
-#define NA_TYPE              136
-#define HOP_LIMIT            255
-#define ND_OPTION_UNIT_BYTES 8
-#define ND_OPTION_TARGET_MAC 2
+#define ND_MESSAGE_BYTES            24
+#define ND_TARGET_OFFSET            8
+#define ICMPV6_TYPE_NEIGHBOR_ADVERT 136
+#define HOP_LIMIT                   255
+#define ND_OPTION_UNIT_BYTES        8
+#define ND_OPTION_TARGET_MAC        2
 
 #define IPV6_HEADER_BYTES           40
 #define IPV6_DESTINATION_OFFSET     24
@@ -32,8 +32,9 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
     static const uint8_t expected_header[] = {0, 1, 0x08, 0x00, 6, 4, 0};
     static const uint8_t zero_address[ADDRESS_IPV4_BYTES];
 
-    if (length_bytes < ARP_BYTES || memcmp(packet, expected_header, sizeof(expected_header)) != 0 ||
-        packet[ARP_OPERATION_LOW_OFFSET] == 0 || packet[ARP_OPERATION_LOW_OFFSET] > ARP_REPLY ||
+    if (length_bytes < ARP_PACKET_BYTES ||
+        memcmp(packet, expected_header, sizeof(expected_header)) != 0 ||
+        packet[ARP_OPCODE_LOW_BYTE_OFFSET] == 0 || packet[ARP_OPCODE_LOW_BYTE_OFFSET] > ARP_REPLY ||
         memcmp(packet + ARP_SENDER_ADDRESS_OFFSET, zero_address, sizeof(zero_address)) == 0)
         return false;
     *ret_claim = (struct vrrp_address_claim){.address = {AF_INET, 32, {0}}};
@@ -63,16 +64,17 @@ static bool find_target_mac(const uint8_t *options, size_t length_bytes,
 }
 
 /* Performs the validity checks of RFC 4861 section 7.1.2 that the kernel has not already done. */
-bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const uint8_t *source,
-                              int hop_limit, struct vrrp_address_claim *ret_claim)
+bool vrrp_arp_packet_parse_neighbor_advert(const uint8_t *message, size_t length_bytes,
+                                           const uint8_t *source, int hop_limit,
+                                           struct vrrp_address_claim *ret_claim)
 {
     struct vrrp_address_claim claim = {.address = {AF_INET6, 128, {0}},
                                        .source = {AF_INET6, 128, {0}}};
 
     /* A target that starts with 0xff is a multicast address, which is invalid. */
-    if (length_bytes < ND_BYTES || message[0] != NA_TYPE || message[1] != 0 ||
-        hop_limit != HOP_LIMIT || message[ND_TARGET_OFFSET] == 0xff ||
-        !find_target_mac(message + ND_BYTES, length_bytes - ND_BYTES, claim.mac))
+    if (length_bytes < ND_MESSAGE_BYTES || message[0] != ICMPV6_TYPE_NEIGHBOR_ADVERT ||
+        message[1] != 0 || hop_limit != HOP_LIMIT || message[ND_TARGET_OFFSET] == 0xff ||
+        !find_target_mac(message + ND_MESSAGE_BYTES, length_bytes - ND_MESSAGE_BYTES, claim.mac))
         return false;
     memcpy(claim.address.bytes, message + ND_TARGET_OFFSET, ADDRESS_IPV6_BYTES);
     memcpy(claim.source.bytes, source, ADDRESS_IPV6_BYTES);
@@ -88,16 +90,16 @@ static size_t write_arp_probe(const struct address *address, const uint8_t mac[K
     memcpy(packet, request, sizeof(request));
     memcpy(packet + ARP_SENDER_MAC_OFFSET, mac, KERNEL_MAC_BYTES);
     memcpy(packet + ARP_TARGET_ADDRESS_OFFSET, address->bytes, ADDRESS_IPV4_BYTES);
-    return ARP_BYTES;
+    return ARP_PACKET_BYTES;
 }
 
 /*
  * Writes a Neighbor Solicitation to the solicited-node multicast group of `address` (RFC 4291
  * section 2.7.1).
  */
-static size_t write_solicitation(const struct address *address, uint8_t *packet)
+static size_t write_neighbor_solicitation(const struct address *address, uint8_t *packet)
 {
-    static const uint8_t ipv6_header_start[] = {0x60, 0, 0, 0, 0, ND_BYTES, 58, HOP_LIMIT};
+    static const uint8_t ipv6_header_start[] = {0x60, 0, 0, 0, 0, ND_MESSAGE_BYTES, 58, HOP_LIMIT};
     static const uint8_t solicited_node_prefix[SOLICITED_NODE_PREFIX_BYTES] = {
         0xff, 0x02, [11] = 1, [12] = 0xff};
 
@@ -106,8 +108,8 @@ static size_t write_solicitation(const struct address *address, uint8_t *packet)
     memcpy(packet + IPV6_DESTINATION_OFFSET, solicited_node_prefix, sizeof(solicited_node_prefix));
     packet[IPV6_HEADER_BYTES] = 135;
     memcpy(packet + IPV6_HEADER_BYTES + ND_TARGET_OFFSET, address->bytes, ADDRESS_IPV6_BYTES);
-    checksum_write_icmpv6(packet, ND_BYTES);
-    return IPV6_HEADER_BYTES + ND_BYTES;
+    checksum_write_icmpv6(packet, ND_MESSAGE_BYTES);
+    return IPV6_HEADER_BYTES + ND_MESSAGE_BYTES;
 }
 
 size_t vrrp_arp_packet_build_probe(const struct address *address,
@@ -126,5 +128,5 @@ size_t vrrp_arp_packet_build_probe(const struct address *address,
      */
     memcpy(ret_destination_mac, (const uint8_t[]){0x33, 0x33, 0xff}, 3);
     memcpy(ret_destination_mac + 3, address->bytes + SOLICITED_NODE_PREFIX_BYTES, 3);
-    return write_solicitation(address, packet);
+    return write_neighbor_solicitation(address, packet);
 }

@@ -37,8 +37,9 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
  * Parses a Neighbor Advertisement, starting at its ICMPv6 header; the kernel has verified the
  * checksum. `source` is the 16-byte IPv6 source address. Returns false if the message is invalid.
  */
-bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const uint8_t *source,
-                              int hop_limit, struct vrrp_address_claim *ret_claim);
+bool vrrp_arp_packet_parse_neighbor_advert(const uint8_t *message, size_t length_bytes,
+                                           const uint8_t *source, int hop_limit,
+                                           struct vrrp_address_claim *ret_claim);
 
 /*
  * Buffer size for an address probe: a Neighbor Solicitation with its IPv6 header. An ARP probe

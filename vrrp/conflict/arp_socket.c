@@ -10,21 +10,21 @@
 
 #include "vrrp/filter.h"
 
-#define PACKET_BYTES  256
-#define CONTROL_BYTES 128
+#define PACKET_BYTES      256
+#define CMSG_BUFFER_BYTES 128
 /*
  * Packet offsets that the BPF filters test: the ARP sender address, and the last 4 bytes of a
  * Neighbor Advertisement's target address.
  */
-#define ARP_SENDER_OFFSET     14
-#define NA_TARGET_TAIL_OFFSET 20
+#define ARP_SENDER_OFFSET          14
+#define ND_TARGET_LAST_WORD_OFFSET 20
 
 static int attach_filter(int fd, const struct vrrp_filter_range *ranges, size_t count,
                          uint32_t offset)
 {
-    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
+    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX];
     const struct sock_fprog filter = {
-        vrrp_filter_build_ranges(ranges, count, offset, program),
+        vrrp_filter_build_for_ranges(ranges, count, offset, program),
         program,
     };
 
@@ -55,19 +55,19 @@ static int open_arp_socket(struct vrrp_arp_socket *sockets, struct err *err)
  * Opens the socket for Neighbor Advertisements. The kernel discards other ICMPv6 types and packets
  * with bad checksums.
  */
-static int open_na_socket(struct vrrp_arp_socket *sockets, struct err *err)
+static int open_icmpv6_socket(struct vrrp_arp_socket *sockets, struct err *err)
 {
     struct icmp6_filter icmp_filter;
     const int on = 1;
     const int fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
 
-    sockets->na_fd = fd;
+    sockets->icmpv6_fd = fd;
     if (fd < 0)
         return errno == EAFNOSUPPORT ? 0
                                      : err_set_from_errno(err, "cannot open a socket for ICMPv6");
     ICMP6_FILTER_SETBLOCKALL(&icmp_filter);
     ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &icmp_filter);
-    if (attach_filter(fd, NULL, 0, NA_TARGET_TAIL_OFFSET) < 0 ||
+    if (attach_filter(fd, NULL, 0, ND_TARGET_LAST_WORD_OFFSET) < 0 ||
         setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &icmp_filter, sizeof(icmp_filter)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on)) < 0)
@@ -80,15 +80,15 @@ int vrrp_arp_socket_open(struct vrrp_arp_socket *sockets, struct err *err)
     *sockets = (struct vrrp_arp_socket){-1, -1};
     const int r = open_arp_socket(sockets, err);
 
-    return r < 0 ? r : open_na_socket(sockets, err);
+    return r < 0 ? r : open_icmpv6_socket(sockets, err);
 }
 
 void vrrp_arp_socket_close(struct vrrp_arp_socket *sockets)
 {
     if (sockets->arp_fd >= 0)
         close(sockets->arp_fd);
-    if (sockets->na_fd >= 0)
-        close(sockets->na_fd);
+    if (sockets->icmpv6_fd >= 0)
+        close(sockets->icmpv6_fd);
     *sockets = (struct vrrp_arp_socket){-1, -1};
 }
 
@@ -103,7 +103,7 @@ static int compare_u32(const void *a, const void *b)
  * Returns the 32 bits that the BPF filter compares: the whole IPv4 address, or the last 4 bytes of
  * an IPv6 address.
  */
-static uint32_t filter_key(const struct address *address)
+static uint32_t get_filter_key(const struct address *address)
 {
     uint32_t address_bits;
 
@@ -123,10 +123,10 @@ static int set_family_filter(int fd, const struct address *const *addresses, siz
     if (filter_keys && ranges) {
         for (size_t i = 0; i < count; i++)
             if (addresses[i]->family == family)
-                filter_keys[key_count++] = filter_key(addresses[i]);
+                filter_keys[key_count++] = get_filter_key(addresses[i]);
         qsort(filter_keys, key_count, sizeof(*filter_keys), compare_u32);
         r = attach_filter(fd, ranges, vrrp_filter_merge_ranges(filter_keys, key_count, ranges),
-                          family == AF_INET6 ? NA_TARGET_TAIL_OFFSET : ARP_SENDER_OFFSET);
+                          family == AF_INET6 ? ND_TARGET_LAST_WORD_OFFSET : ARP_SENDER_OFFSET);
     }
     free(filter_keys);
     free(ranges);
@@ -138,15 +138,15 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
 {
     const int r = set_family_filter(sockets->arp_fd, addresses, count, AF_INET);
 
-    return r < 0 || sockets->na_fd < 0
+    return r < 0 || sockets->icmpv6_fd < 0
                ? r
-               : set_family_filter(sockets->na_fd, addresses, count, AF_INET6);
+               : set_family_filter(sockets->icmpv6_fd, addresses, count, AF_INET6);
 }
 
 /* One received packet with its source address and control messages. */
 struct received_packet {
     uint8_t bytes[PACKET_BYTES];
-    _Alignas(struct cmsghdr) uint8_t control[CONTROL_BYTES];
+    _Alignas(struct cmsghdr) uint8_t control[CMSG_BUFFER_BYTES];
     union {
         struct sockaddr_ll link;
         struct sockaddr_in6 ipv6;
@@ -184,8 +184,8 @@ static bool parse_arp_claim(struct received_packet *received_packet,
     return true;
 }
 
-static bool parse_na_claim(struct received_packet *received_packet,
-                           struct vrrp_address_claim *ret_claim)
+static bool parse_neighbor_advert_claim(struct received_packet *received_packet,
+                                        struct vrrp_address_claim *ret_claim)
 {
     struct msghdr *const header = &received_packet->header;
     struct in6_pktinfo pktinfo = {.ipi6_ifindex = 0};
@@ -199,27 +199,28 @@ static bool parse_na_claim(struct received_packet *received_packet,
         if (cmsg->cmsg_type == IPV6_PKTINFO && cmsg->cmsg_len >= CMSG_LEN(sizeof(pktinfo)))
             memcpy(&pktinfo, CMSG_DATA(cmsg), sizeof(pktinfo));
     }
-    if (!vrrp_arp_packet_parse_na(received_packet->bytes, received_packet->length_bytes,
-                                  received_packet->from.ipv6.sin6_addr.s6_addr, hop_limit,
-                                  ret_claim))
+    if (!vrrp_arp_packet_parse_neighbor_advert(
+            received_packet->bytes, received_packet->length_bytes,
+            received_packet->from.ipv6.sin6_addr.s6_addr, hop_limit, ret_claim))
         return false;
     ret_claim->ifindex = (uint32_t)pktinfo.ipi6_ifindex;
     return true;
 }
 
-size_t vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
-                                   struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH])
+size_t
+vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
+                            struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH_SIZE])
 {
     struct received_packet received_packet;
     size_t count = 0;
 
-    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && receive_packet(sockets->arp_fd, &received_packet);
-         i++)
+    for (int i = 0;
+         i < VRRP_ARP_SOCKET_BATCH_SIZE && receive_packet(sockets->arp_fd, &received_packet); i++)
         count += parse_arp_claim(&received_packet, &ret_claims[count]);
-    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && sockets->na_fd >= 0 &&
-                    receive_packet(sockets->na_fd, &received_packet);
+    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH_SIZE && sockets->icmpv6_fd >= 0 &&
+                    receive_packet(sockets->icmpv6_fd, &received_packet);
          i++)
-        count += parse_na_claim(&received_packet, &ret_claims[count]);
+        count += parse_neighbor_advert_claim(&received_packet, &ret_claims[count]);
     return count;
 }
 

@@ -14,11 +14,11 @@
 #include "vrrp/conflict/arp_packet.h"
 
 /* Maximum number of packets read from each socket per call. The kernel queues about as many. */
-#define VRRP_ARP_SOCKET_BATCH 256
+#define VRRP_ARP_SOCKET_BATCH_SIZE 256
 
 struct vrrp_arp_socket {
     int arp_fd;
-    int na_fd; /* -1 on a host without IPv6. */
+    int icmpv6_fd; /* -1 on a host without IPv6. */
 };
 
 /*
@@ -40,8 +40,9 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
  * Reads the address claims (ARP packets and Neighbor Advertisements) received since the last call.
  * Returns their count.
  */
-size_t vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
-                                   struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH]);
+size_t
+vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
+                            struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH_SIZE]);
 
 /*
  * Sends an ARP probe or Neighbor Solicitation for `address` on interface `ifindex`, whose MAC

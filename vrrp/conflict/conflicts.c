@@ -8,7 +8,7 @@
  * Limit on address probes per second. The socket can queue this many replies, and sending this many
  * does not delay adverts.
  */
-#define PROBES_PER_CHECK_MAX    VRRP_ARP_SOCKET_BATCH
+#define PROBES_PER_CHECK_MAX    VRRP_ARP_SOCKET_BATCH_SIZE
 #define FAILURE_LOG_INTERVAL_NS NS_PER_S
 #define LOG_INTERVAL_NS         (60 * NS_PER_S)
 
@@ -17,7 +17,7 @@
  * address.
  */
 struct claims {
-    struct vrrp_address_claim entries[2 * VRRP_ARP_SOCKET_BATCH];
+    struct vrrp_address_claim entries[2 * VRRP_ARP_SOCKET_BATCH_SIZE];
     size_t count;
 };
 
@@ -36,7 +36,7 @@ static int compare_claims(const void *left, const void *right)
 
 static void read_claims(const struct vrrp_conflicts *conflicts, struct claims *claims)
 {
-    claims->count = conflicts->is_watching
+    claims->count = conflicts->has_watched_addresses
                         ? vrrp_arp_socket_read_claims(&conflicts->socket, claims->entries)
                         : 0;
     qsort(claims->entries, claims->count, sizeof(claims->entries[0]), compare_claims);
@@ -83,19 +83,21 @@ static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp
  * Returns whether this node has `address` and whether it is watched for conflicts. An address that
  * regha-net has not added yet, or cannot add, is not watched.
  */
-static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *router,
-                                                    const struct address *address)
+static struct vrrp_conflict_address_location get_ownership(const struct vrrp_router *router,
+                                                           const struct address *address)
 {
-    const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
-    struct vrrp_conflict_ownership ownership = router->conflicts.ownership;
+    const struct kernel_status *status =
+        vrrp_net_cache_find_status(&router->shared->view, &router->params);
+    struct vrrp_conflict_address_location ownership = router->conflicts.location;
 
-    if (address_is_same(address, &router->conflicts.source))
-        return (struct vrrp_conflict_ownership){.is_watched = true, .is_local = true};
-    if (!ownership.is_local)
+    if (address_is_same(address, &router->conflicts.advert_source))
+        return (struct vrrp_conflict_address_location){.is_detection_enabled = true,
+                                                       .is_on_this_node = true};
+    if (!ownership.is_on_this_node)
         return ownership;
-    ownership.is_watched = status && status->should_own && status->settled;
-    if (ownership.is_watched && status->changed_ns > ownership.since.ns)
-        ownership.since.ns = status->changed_ns;
+    ownership.is_detection_enabled = status && status->should_own && status->settled;
+    if (ownership.is_detection_enabled && status->changed_ns > ownership.changed_at.ns)
+        ownership.changed_at.ns = status->changed_ns;
     return ownership;
 }
 
@@ -106,7 +108,7 @@ static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *ro
 static struct vrrp_conflict *find_or_create_conflict(struct vrrp_router *router,
                                                      const struct address *address)
 {
-    struct vrrp_conflict *conflict = router->conflicts.first;
+    struct vrrp_conflict *conflict = router->conflicts.first_conflict;
 
     while (conflict && !address_is_same(&conflict->claim.address, address))
         conflict = conflict->next;
@@ -114,15 +116,15 @@ static struct vrrp_conflict *find_or_create_conflict(struct vrrp_router *router,
         return conflict;
     conflict = calloc(1, sizeof(*conflict));
     if (conflict) {
-        conflict->next = router->conflicts.first;
-        router->conflicts.first = conflict;
+        conflict->next = router->conflicts.first_conflict;
+        router->conflicts.first_conflict = conflict;
     }
     return conflict;
 }
 
 static size_t count_watched_vips(const struct vrrp_router *router)
 {
-    return router->conflicts.ownership.is_watched ? router->params.address_count : 0;
+    return router->conflicts.location.is_detection_enabled ? router->params.address_count : 0;
 }
 
 /*
@@ -132,27 +134,28 @@ static size_t count_watched_vips(const struct vrrp_router *router)
  */
 static size_t count_watched_addresses(const struct vrrp_router *router)
 {
-    return count_watched_vips(router) + (router->conflicts.source.family != 0);
+    return count_watched_vips(router) + (router->conflicts.advert_source.family != 0);
 }
 
-static const struct address *get_watched_address(const struct vrrp_router *router, size_t position)
+static const struct address *get_watched_address(const struct vrrp_router *router,
+                                                 size_t address_index)
 {
-    return position < count_watched_vips(router) ? &router->params.addresses[position]
-                                                 : &router->conflicts.source;
+    return address_index < count_watched_vips(router) ? &router->params.addresses[address_index]
+                                                      : &router->conflicts.advert_source;
 }
 
 static void record_claims(const struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                           const struct claims *claims, struct monotime now)
 {
     const struct kernel_link *link =
-        vrrp_view_link(&router->shared->view, router->params.interface);
+        vrrp_net_cache_find_link(&router->shared->view, router->params.interface);
 
     for (size_t i = 0; link && i < count_watched_addresses(router); i++) {
         const struct address *address = get_watched_address(router, i);
 
         for (size_t j = find_claim(claims, address);
              j < claims->count && address_is_same(&claims->entries[j].address, address); j++) {
-            const struct vrrp_conflict_ownership ownership = get_ownership(router, address);
+            const struct vrrp_conflict_address_location ownership = get_ownership(router, address);
             const struct vrrp_address_claim *claim = &claims->entries[j];
             struct vrrp_conflict *conflict =
                 claim->ifindex == link->ifindex &&
@@ -161,7 +164,8 @@ static void record_claims(const struct vrrp_conflicts *conflicts, struct vrrp_ro
                     : NULL;
 
             if (conflict)
-                vrrp_conflict_record_claim(conflict, &ownership, claim, conflicts->last_read, now);
+                vrrp_conflict_record_claim(conflict, &ownership, claim, conflicts->last_read_at,
+                                           now);
         }
     }
 }
@@ -183,20 +187,20 @@ static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_rou
                 "source=%s held=%d times=%llu suppressed=%llu",
                 router->params.name, router->params.interface,
                 address_format_host(&claim->address, address), mac[0], mac[1], mac[2], mac[3],
-                mac[4], mac[5], source, conflict->was_local, (unsigned long long)conflict->count,
-                (unsigned long long)suppressed_count);
+                mac[4], mac[5], source, conflict->was_on_this_node,
+                (unsigned long long)conflict->count, (unsigned long long)suppressed_count);
 }
 
 /*
  * Makes regha-net announce `address` again, by incrementing the address's serial number in the
  * desired state.
  */
-static void defend_address(struct vrrp_router *router, const struct address *address)
+static void reannounce_address(struct vrrp_router *router, const struct address *address)
 {
     for (size_t i = 0; i < router->kernel_goal.address_count; i++)
         if (address_is_same(&router->kernel_goal.addresses[i], address))
             router->kernel_goal.defend_serials[i]++;
-    router->kernel_dirty = true;
+    router->is_kernel_goal_dirty = true;
 }
 
 static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_router *router,
@@ -207,32 +211,32 @@ static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_route
      * forward that address's traffic to this Backup.
      */
     const struct kernel_link *link =
-        vrrp_view_link(&router->shared->view, router->params.interface);
+        vrrp_net_cache_find_link(&router->shared->view, router->params.interface);
 
     if (link && link->up)
         vrrp_arp_socket_send_probe(&conflicts->socket, link->ifindex, link->mac, address);
-    conflicts->probes_left--;
+    conflicts->remaining_probe_budget--;
 }
 
 static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                              struct vrrp_conflict *conflict, struct monotime now)
 {
-    const struct vrrp_conflict_ownership ownership =
+    const struct vrrp_conflict_address_location ownership =
         get_ownership(router, &conflict->claim.address);
 
     if (vrrp_conflict_evaluate(conflict, &ownership, now)) {
         log_conflict(conflicts, router, conflict, now);
-        if (conflict->was_local)
-            defend_address(router, &conflict->claim.address);
-        router->status_dirty = router->shared->flush_pending = true;
+        if (conflict->was_on_this_node)
+            reannounce_address(router, &conflict->claim.address);
+        router->is_status_dirty = router->shared->flush_pending = true;
     }
-    if (conflict->count > 0 && ownership.is_watched && conflicts->probes_left > 0 &&
-        monotime_reached(conflict->probe_at, now)) {
+    if (conflict->count > 0 && ownership.is_detection_enabled &&
+        conflicts->remaining_probe_budget > 0 && monotime_reached(conflict->next_probe_at, now)) {
         send_probe(conflicts, router, &conflict->claim.address);
-        if (conflicts->probes_left > 0 && router->params.source.family == AF_INET &&
+        if (conflicts->remaining_probe_budget > 0 && router->params.source.family == AF_INET &&
             !address_is_same(&conflict->claim.address, &router->params.source))
             send_probe(conflicts, router, &router->params.source);
-        conflict->probe_at = MONOTIME_NEVER;
+        conflict->next_probe_at = MONOTIME_NEVER;
     }
 }
 
@@ -244,11 +248,11 @@ static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_ro
                                 struct monotime now)
 {
     if (!monotime_reached(vrrp_conflict_next_probe_time(&router->conflicts), now) ||
-        conflicts->probes_left < router->params.address_count)
+        conflicts->remaining_probe_budget < router->params.address_count)
         return;
     for (size_t i = 0; i < router->params.address_count; i++)
         send_probe(conflicts, router, &router->params.addresses[i]);
-    router->conflicts.probed_at = now;
+    router->conflicts.last_probed_at = now;
 }
 
 /*
@@ -257,15 +261,16 @@ static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_ro
  */
 static bool update_ownership(struct vrrp_router *router, struct monotime now)
 {
-    struct vrrp_conflict_ownership *ownership = &router->conflicts.ownership;
+    struct vrrp_conflict_address_location *ownership = &router->conflicts.location;
     const bool has_addresses = router->kernel_goal.should_own;
-    const bool is_watched = has_addresses || vrrp_router_has_no_active(router);
+    const bool is_watched = has_addresses || vrrp_router_is_backup_without_active(router);
 
-    ownership->guard_ns = router->kernel_goal.guard_ns;
-    if (is_watched == ownership->is_watched && has_addresses == ownership->is_local)
+    ownership->fencing_timeout_ns = router->kernel_goal.guard_ns;
+    if (is_watched == ownership->is_detection_enabled &&
+        has_addresses == ownership->is_on_this_node)
         return false;
-    *ownership =
-        (struct vrrp_conflict_ownership){is_watched, has_addresses, now, ownership->guard_ns};
+    *ownership = (struct vrrp_conflict_address_location){is_watched, has_addresses, now,
+                                                         ownership->fencing_timeout_ns};
     return true;
 }
 
@@ -274,15 +279,15 @@ static bool update_ownership(struct vrrp_router *router, struct monotime now)
  * A source that is also a virtual address is not watched, because another node may legitimately
  * have it.
  */
-static bool update_source(struct vrrp_router *router)
+static bool update_watched_source(struct vrrp_router *router)
 {
     const struct vrrp_params *params = &router->params;
-    const struct address previous_source = router->conflicts.source;
+    const struct address previous_source = router->conflicts.advert_source;
     bool is_watched = params->source.family == AF_INET;
 
     for (size_t i = 0; i < params->address_count; i++)
         is_watched &= !address_is_same(&params->addresses[i], &params->source);
-    router->conflicts.source = is_watched ? params->source : (struct address){0};
+    router->conflicts.advert_source = is_watched ? params->source : (struct address){0};
     return is_watched ? !address_is_same(&previous_source, &params->source)
                       : previous_source.family != 0;
 }
@@ -304,11 +309,11 @@ static void update_filter(struct vrrp_conflicts *conflicts, struct monotime now)
          router = router->next)
         for (size_t i = 0; i < count_watched_addresses(router); i++)
             addresses[count++] = get_watched_address(router, i);
-    conflicts->filter_outdated =
+    conflicts->is_filter_outdated =
         !addresses || vrrp_arp_socket_set_filter(&conflicts->socket, addresses, count) < 0;
-    conflicts->is_watching = count > 0;
+    conflicts->has_watched_addresses = count > 0;
     free(addresses);
-    if (conflicts->filter_outdated &&
+    if (conflicts->is_filter_outdated &&
         log_limit_allows(&conflicts->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
         log_warning("whether other hosts have an address of ours is not watched, trying again",
@@ -321,13 +326,13 @@ void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
     bool has_watch_list_changed = false;
 
     read_claims(conflicts, &claims);
-    conflicts->probes_left = PROBES_PER_CHECK_MAX;
+    conflicts->remaining_probe_budget = PROBES_PER_CHECK_MAX;
     for (struct vrrp_router *router = conflicts->routers->first; router; router = router->next) {
         has_watch_list_changed |= update_ownership(router, now);
-        has_watch_list_changed |= update_source(router);
+        has_watch_list_changed |= update_watched_source(router);
         if (claims.count > 0)
             record_claims(conflicts, router, &claims, now);
-        for (struct vrrp_conflict *conflict = router->conflicts.first; conflict;
+        for (struct vrrp_conflict *conflict = router->conflicts.first_conflict; conflict;
              conflict = conflict->next)
             process_conflict(conflicts, router, conflict, now);
         probe_all_addresses(conflicts, router, now);
@@ -336,10 +341,10 @@ void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
      * Do not rebuild the filter while addresses are moving between nodes. Conflicts are ignored
      * during that time, and the takeover needs the CPU.
      */
-    if (conflicts->filter_outdated && !has_watch_list_changed)
+    if (conflicts->is_filter_outdated && !has_watch_list_changed)
         update_filter(conflicts, now);
-    conflicts->filter_outdated |= has_watch_list_changed;
-    conflicts->last_read = now;
+    conflicts->is_filter_outdated |= has_watch_list_changed;
+    conflicts->last_read_at = now;
 }
 
 int vrrp_conflicts_open(struct vrrp_conflicts *conflicts, struct vrrp_routers *routers,

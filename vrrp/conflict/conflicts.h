@@ -27,12 +27,12 @@ struct vrrp_conflicts {
     struct vrrp_routers *routers;
     struct vrrp_arp_socket socket;
     struct kernel_macs local_macs; /* MAC addresses of this host. */
-    struct monotime last_read;     /* When the ARP and ICMPv6 sockets were last read. */
-    bool is_watching;              /* The socket filter accepts at least one address. */
+    struct monotime last_read_at;  /* When the ARP and ICMPv6 sockets were last read. */
+    bool has_watched_addresses;    /* The socket filter accepts at least one address. */
     /* The socket filter must be rebuilt, because the watched addresses have changed. */
-    bool filter_outdated;
+    bool is_filter_outdated;
     /* Address probes that may still be sent in the current one-second check. */
-    unsigned probes_left;
+    unsigned remaining_probe_budget;
     struct log_limit failure_log_limit, conflict_log_limit;
 };
 

@@ -26,12 +26,12 @@
 #define STALL_MERGE_WINDOW_NS (1 * NS_PER_S)
 
 static void append_routers(const struct vrrp_routers *routers, bool select_resigned,
-                           struct vrrp_peer_frame *frame)
+                           struct vrrp_heartbeat *heartbeat)
 {
     for (const struct vrrp_router *router = routers->first;
-         router && frame->router_count < VRRP_PEER_ROUTERS; router = router->next)
+         router && heartbeat->router_count < VRRP_PEER_ROUTERS_MAX; router = router->next)
         if (router->has_resigned == select_resigned)
-            frame->routers[frame->router_count++] = (struct vrrp_peer_router){
+            heartbeat->routers[heartbeat->router_count++] = (struct vrrp_peer_router){
                 .vrid = router->params.vrid,
                 .family = router->params.family,
                 .state = (uint8_t)vrrp_router_state(router),
@@ -44,10 +44,10 @@ static void append_routers(const struct vrrp_routers *routers, bool select_resig
  * peers need resignations most urgently.
  */
 void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
-                                    struct vrrp_peer_frame *frame)
+                                    struct vrrp_heartbeat *heartbeat)
 {
-    append_routers(routers, true, frame);
-    append_routers(routers, false, frame);
+    append_routers(routers, true, heartbeat);
+    append_routers(routers, false, heartbeat);
 }
 
 static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_peer_router *b)
@@ -59,40 +59,42 @@ static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_p
  * Returns the heartbeat's router entry with the VRID and family of `key`; NULL if there is no match
  * or more than one.
  */
-static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_frame *frame,
-                                                        const struct vrrp_peer_router *key)
+static const struct vrrp_peer_router *
+find_unique_router_entry(const struct vrrp_heartbeat *heartbeat, const struct vrrp_peer_router *key)
 {
     const struct vrrp_peer_router *match = NULL;
 
-    for (size_t i = 0; i < frame->router_count; i++) {
-        if (!is_same_router(&frame->routers[i], key))
+    for (size_t i = 0; i < heartbeat->router_count; i++) {
+        if (!is_same_router(&heartbeat->routers[i], key))
             continue;
         if (match)
             return NULL;
-        match = &frame->routers[i];
+        match = &heartbeat->routers[i];
     }
     return match;
 }
 
 /* Whether the sender of the heartbeat `frame` is Active for `router`, on any interface. */
-static bool is_sender_active(const struct vrrp_peer_frame *frame,
+static bool is_sender_active(const struct vrrp_heartbeat *heartbeat,
                              const struct vrrp_peer_router *router)
 {
-    for (size_t i = 0; i < frame->router_count; i++)
-        if (is_same_router(&frame->routers[i], router) && frame->routers[i].state == VRRP_ACTIVE)
+    for (size_t i = 0; i < heartbeat->router_count; i++)
+        if (is_same_router(&heartbeat->routers[i], router) &&
+            heartbeat->routers[i].state == VRRP_ACTIVE)
             return true;
     return false;
 }
 
 const struct vrrp_peer_router *
-vrrp_peers_find_resigned(const struct vrrp_peer_frame *previous_frame,
-                         const struct vrrp_peer_frame *frame, size_t entry_index)
+vrrp_peers_find_resigned_router(const struct vrrp_heartbeat *previous_heartbeat,
+                                const struct vrrp_heartbeat *heartbeat, size_t entry_index)
 {
-    const struct vrrp_peer_router *router_entry = &frame->routers[entry_index];
-    const struct vrrp_peer_router *previous_entry = find_unique_entry(previous_frame, router_entry);
+    const struct vrrp_peer_router *router_entry = &heartbeat->routers[entry_index];
+    const struct vrrp_peer_router *previous_entry =
+        find_unique_router_entry(previous_heartbeat, router_entry);
 
     if (router_entry->priority != 0 || router_entry->state != VRRP_INITIALIZE ||
-        !find_unique_entry(frame, router_entry))
+        !find_unique_router_entry(heartbeat, router_entry))
         return NULL;
     return previous_entry && previous_entry->state == VRRP_ACTIVE ? previous_entry : NULL;
 }
@@ -153,23 +155,24 @@ static struct monotime find_last_advert_before_takeover(const struct vrrp_router
  * Called when the heartbeat `frame` shows that this machine was stalled. Notifies each local router
  * for which the sender is Active.
  */
-static void notify_replaced_routers(const struct vrrp_routers *routers,
-                                    const struct vrrp_peer_frame *frame, struct monotime now)
+static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
+                                            const struct vrrp_heartbeat *heartbeat,
+                                            struct monotime now)
 {
     const struct vrrp_event event = {
-        .kind = VRRP_EVENT_REPLACED,
-        .last_advert_seen = {frame->times.followed_ns},
+        .kind = VRRP_EVENT_PEER_TOOK_OVER,
+        .last_advert_delivered_at = {heartbeat->timestamps.last_advert_received_ns},
     };
 
-    for (size_t i = 0; i < frame->router_count; i++) {
-        const struct vrrp_peer_router *router_entry = &frame->routers[i];
+    for (size_t i = 0; i < heartbeat->router_count; i++) {
+        const struct vrrp_peer_router *router_entry = &heartbeat->routers[i];
         const struct vrrp_router *router = find_local_router(routers, router_entry);
 
         /*
          * Do not step down for a peer with a degraded priority, because this node would preempt it
          * again immediately.
          */
-        if (router && find_unique_entry(frame, router_entry) &&
+        if (router && find_unique_router_entry(heartbeat, router_entry) &&
             router_entry->state == VRRP_ACTIVE &&
             router_entry->priority > VRRP_PRIORITY_DEGRADED_MAX)
             vrrp_group_handle_event(router->group, &event, now);
@@ -180,86 +183,88 @@ static void notify_replaced_routers(const struct vrrp_routers *routers,
  * Logs and reports a stall of this machine: its clock lost `lost_ns` relative to the clock of
  * `node`.
  */
-static void report_machine_stall(struct vrrp_routers *routers, const char *node, int64_t lost_ns,
+static void report_machine_stall(struct vrrp_routers *routers, const char *node, int64_t stopped_ns,
                                  struct monotime now)
 {
-    if (monotime_since(routers->shared.last_stall, now) < STALL_MERGE_WINDOW_NS)
+    if (monotime_since(routers->shared.last_stall_at, now) < STALL_MERGE_WINDOW_NS)
         return;
-    routers->shared.last_stall = now;
+    routers->shared.last_stall_at = now;
     log_warning("this machine stood still, and its clock with it", "at_least_ms=%lld seen_by=%s",
-                (long long)(lost_ns / NS_PER_MS), node);
+                (long long)(stopped_ns / NS_PER_MS), node);
     for (struct vrrp_router *router = routers->first; router; router = router->next)
         vrrp_router_mark_status_dirty(router);
 }
 
 /* Sending and receiving heartbeats, and tracking which nodes are alive. */
 
-#define LOG_INTERVAL_NS      (60 * NS_PER_S)
-#define REPLY_INTERVAL_NS    (10 * NS_PER_MS)
-#define CIPHERTEXT_BYTES_MAX (VRRP_PEER_FRAME_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
+#define LOG_INTERVAL_NS       (60 * NS_PER_S)
+#define REPLY_INTERVAL_MIN_NS (10 * NS_PER_MS)
+#define CIPHERTEXT_BYTES_MAX  (VRRP_HEARTBEAT_RECEIVE_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
 /* Maximum datagrams per read, so that a flood cannot starve the timers. */
-#define DATAGRAMS_PER_READ_MAX     64
-#define SOCKET_PRIORITY            6
-#define UNLISTED_CHECK_INTERVAL_NS (100 * NS_PER_MS)
+#define DATAGRAMS_PER_READ_MAX           64
+#define SOCKET_PRIORITY                  6
+#define UNKNOWN_SENDER_CHECK_INTERVAL_NS (100 * NS_PER_MS)
 
-static struct vrrp_peer_self build_local_identity(const struct vrrp_peers *peers,
-                                                  struct monotime now)
+static struct vrrp_heartbeat_local_state build_local_state(const struct vrrp_peers *peers,
+                                                           struct monotime now)
 {
-    return (struct vrrp_peer_self){
+    return (struct vrrp_heartbeat_local_state){
         .incarnation = peers->incarnation,
         .fresh_nonce = vrrp_crypto_random(),
-        .heartbeat_ns = peers->goal.heartbeat_ns,
-        .next_frame_ns = monotime_since(now, peers->frame_timer.deadline),
+        .heartbeat_interval_ns = peers->goal.heartbeat_interval_ns,
+        .next_heartbeat_in_ns = monotime_since(now, peers->heartbeat_timer.deadline),
     };
 }
 
-static void mark_dirty(struct vrrp_peers *peers, size_t node_index)
+static void mark_needs_report(struct vrrp_peers *peers, size_t node_index)
 {
-    peers->nodes[node_index].dirty = peers->routers->shared.flush_pending = true;
+    peers->nodes[node_index].needs_report = peers->routers->shared.flush_pending = true;
 }
 
 /* Completes, encrypts and sends a heartbeat to one node. */
 
-static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_peer_frame *frame,
-                       struct monotime now)
+static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
+                           struct vrrp_heartbeat *heartbeat, struct monotime now)
 {
     const struct vrrp_cluster_goal *goal = &peers->goal;
     const struct vrrp_crypto_endpoints endpoints = {
-        .from = goal->nodes[goal->self].address,
+        .from = goal->nodes[goal->self_index].address,
         .to = goal->nodes[node_index].address,
     };
-    uint8_t plaintext[VRRP_PEER_FRAME_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
-    struct sockaddr_storage to;
-    const socklen_t to_bytes = address_to_sockaddr(&endpoints.to, goal->port, 0, &to);
+    uint8_t plaintext[VRRP_HEARTBEAT_ENCODED_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
+    struct sockaddr_storage destination;
+    const socklen_t destination_bytes =
+        address_to_sockaddr(&endpoints.to, goal->port, 0, &destination);
 
-    frame->counter = ++peers->frame_counter;
-    frame->leaving = peers->leaving;
-    vrrp_peers_write_router_states(peers->routers, frame);
-    frame->times = vrrp_stall_make_times(&peers->nodes[node_index].stall, frame->to,
-                                         find_last_advert_before_takeover(peers->routers), now);
-    frame->blob_bytes = goal->blob_bytes;
-    memcpy(frame->blob, goal->blob, goal->blob_bytes);
-    const int length = wire_encode(&vrrp_peer_frame_layout, frame, plaintext, sizeof(plaintext));
+    heartbeat->sequence = ++peers->heartbeat_sequence;
+    heartbeat->is_shutting_down = peers->is_shutting_down;
+    vrrp_peers_write_router_states(peers->routers, heartbeat);
+    heartbeat->timestamps = vrrp_stall_build_timestamps(
+        &peers->nodes[node_index].stall_detector, heartbeat->receiver_incarnation,
+        find_last_advert_before_takeover(peers->routers), now);
+    heartbeat->payload_bytes = goal->status_blob_bytes;
+    memcpy(heartbeat->payload, goal->status_blob, goal->status_blob_bytes);
+    const int length = wire_encode(&vrrp_heartbeat_layout, heartbeat, plaintext, sizeof(plaintext));
     if (length < 0)
         abort(); /* Cannot happen, because the buffer is sized for the largest heartbeat. */
     const size_t ciphertext_bytes =
         vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plaintext, (size_t)length, ciphertext);
     /* The error is only counted; the other node will report the missing heartbeats. */
     if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
-               (const struct sockaddr *)&to, to_bytes) < 0)
+               (const struct sockaddr *)&destination, destination_bytes) < 0)
         peers->send_errors++;
 }
 
-static void send_to_all(struct vrrp_peers *peers, struct monotime now)
+static void send_heartbeat_to_all(struct vrrp_peers *peers, struct monotime now)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++) {
-        const struct vrrp_peer_self self = build_local_identity(peers, now);
-        struct vrrp_peer_frame frame = {0};
+        const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
+        struct vrrp_heartbeat heartbeat = {0};
 
-        if (i == peers->goal.self)
+        if (i == peers->goal.self_index)
             continue;
-        vrrp_peer_frame_prepare(&peers->nodes[i].peer, &self, &frame);
-        send_frame(peers, i, &frame, now);
+        vrrp_heartbeat_prepare(&peers->nodes[i].peer, &local_state, &heartbeat);
+        send_heartbeat(peers, i, &heartbeat, now);
     }
 }
 
@@ -275,13 +280,13 @@ static size_t find_node(const struct vrrp_peers *peers, const struct address *ad
     return i;
 }
 
-static void log_reachable(const struct vrrp_peers *peers, size_t node_index)
+static void log_reachability_change(const struct vrrp_peers *peers, size_t node_index)
 {
     const char *name = peers->goal.nodes[node_index].name;
 
-    if (peers->nodes[node_index].reported_liveness.reachable)
+    if (peers->nodes[node_index].reported_liveness.is_reachable)
         log_info("a node is reachable", "node=%s", name);
-    else if (peers->nodes[node_index].peer.leaving)
+    else if (peers->nodes[node_index].peer.is_shutting_down)
         log_info("a node is leaving", "node=%s", name);
     else
         log_warning("no frames from a node any more" LOG_ID("a node has fallen silent"), "node=%s",
@@ -303,14 +308,15 @@ static void check_liveness(struct vrrp_peers *peers, struct monotime now)
         node->reported_liveness = vrrp_liveness_evaluate(&node->peer.liveness, now);
         next_deadline =
             monotime_min(next_deadline, vrrp_liveness_deadline(&node->peer.liveness, now));
-        if (node->reported_liveness.missed_at.ns != previous_liveness.missed_at.ns ||
-            node->reported_liveness.silent != previous_liveness.silent)
-            mark_dirty(peers, i);
-        if (node->reported_liveness.reachable == previous_liveness.reachable)
+        if (node->reported_liveness.missed_packet_due_at.ns !=
+                previous_liveness.missed_packet_due_at.ns ||
+            node->reported_liveness.is_silent != previous_liveness.is_silent)
+            mark_needs_report(peers, i);
+        if (node->reported_liveness.is_reachable == previous_liveness.is_reachable)
             continue;
         node->reachability_changed_at = now;
-        mark_dirty(peers, i);
-        log_reachable(peers, i);
+        mark_needs_report(peers, i);
+        log_reachability_change(peers, i);
     }
     if (next_deadline.ns == MONOTIME_NEVER.ns)
         loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
@@ -318,7 +324,7 @@ static void check_liveness(struct vrrp_peers *peers, struct monotime now)
         (void)loop_timer_set(peers->routers->shared.loop, &peers->liveness_timer, next_deadline);
 }
 
-static void handle_liveness(struct loop_timer *timer, struct monotime now)
+static void handle_liveness_timer(struct loop_timer *timer, struct monotime now)
 {
     check_liveness(timer->owner, now);
 }
@@ -332,7 +338,7 @@ static void handle_advert(void *owner, const struct vrrp_advert *advert, struct 
     struct vrrp_peers *peers = owner;
     const size_t node_index = find_node(peers, &advert->sender);
 
-    if (node_index == peers->goal.node_count || node_index == peers->goal.self)
+    if (node_index == peers->goal.node_count || node_index == peers->goal.self_index)
         return;
     vrrp_liveness_record_advert(&peers->nodes[node_index].peer.liveness,
                                 advert->priority == 0 ? 0 : advert->advert_interval_ns,
@@ -344,28 +350,31 @@ static void handle_advert(void *owner, const struct vrrp_advert *advert, struct 
  * Counts and logs a rejected heartbeat. For an unknown sender, `node_index` is the local node's
  * index.
  */
-static void reject_frame(struct vrrp_peers *peers, size_t node_index, enum vrrp_frame_drop drop,
-                         const struct address *source, struct monotime now)
+static void reject_heartbeat(struct vrrp_peers *peers, size_t node_index,
+                             enum vrrp_heartbeat_drop drop_reason, const struct address *source,
+                             struct monotime now)
 {
     struct vrrp_peers_node *node = &peers->nodes[node_index];
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed_count;
 
-    node->peer.rejected_counts[drop]++;
+    node->peer.rejected_counts[drop_reason]++;
     if (log_limit_allows(&node->reject_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         log_warning("peer frame rejected", "reason=%s source=%s suppressed=%llu",
-                    vrrp_message_frame_drop_name(drop), address_format_host(source, text),
-                    (unsigned long long)suppressed_count);
+                    vrrp_message_heartbeat_drop_name(drop_reason),
+                    address_format_host(source, text), (unsigned long long)suppressed_count);
 }
 
-static bool has_frame_changed(const struct vrrp_peer_frame *frame,
-                              const struct vrrp_peer_frame *previous_frame)
+static bool has_heartbeat_changed(const struct vrrp_heartbeat *heartbeat,
+                                  const struct vrrp_heartbeat *previous_heartbeat)
 {
-    return frame->from != previous_frame->from || frame->leaving != previous_frame->leaving ||
-           frame->router_count != previous_frame->router_count ||
-           frame->blob_bytes != previous_frame->blob_bytes ||
-           memcmp(frame->routers, previous_frame->routers, sizeof(frame->routers)) != 0 ||
-           memcmp(frame->blob, previous_frame->blob, frame->blob_bytes) != 0;
+    return heartbeat->sender_incarnation != previous_heartbeat->sender_incarnation ||
+           heartbeat->is_shutting_down != previous_heartbeat->is_shutting_down ||
+           heartbeat->router_count != previous_heartbeat->router_count ||
+           heartbeat->payload_bytes != previous_heartbeat->payload_bytes ||
+           memcmp(heartbeat->routers, previous_heartbeat->routers, sizeof(heartbeat->routers)) !=
+               0 ||
+           memcmp(heartbeat->payload, previous_heartbeat->payload, heartbeat->payload_bytes) != 0;
 }
 
 /*
@@ -376,61 +385,62 @@ static bool is_active_elsewhere(const struct vrrp_peers *peers, size_t excluded_
                                 const struct vrrp_peer_router *router)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++)
-        if (i != excluded_node && i != peers->goal.self &&
-            is_sender_active(&peers->nodes[i].last_frame, router))
+        if (i != excluded_node && i != peers->goal.self_index &&
+            is_sender_active(&peers->nodes[i].last_heartbeat, router))
             return true;
     return false;
 }
 
 static void handle_resignations(struct vrrp_peers *peers, size_t node_index,
-                                const struct vrrp_peer_frame *frame, struct monotime now)
+                                const struct vrrp_heartbeat *heartbeat, struct monotime now)
 {
-    for (size_t entry_index = 0; entry_index < frame->router_count; entry_index++) {
-        const struct vrrp_peer_router *previous_entry =
-            vrrp_peers_find_resigned(&peers->nodes[node_index].last_frame, frame, entry_index);
+    for (size_t entry_index = 0; entry_index < heartbeat->router_count; entry_index++) {
+        const struct vrrp_peer_router *previous_entry = vrrp_peers_find_resigned_router(
+            &peers->nodes[node_index].last_heartbeat, heartbeat, entry_index);
         if (previous_entry && !is_active_elsewhere(peers, node_index, previous_entry))
             notify_router_of_resignation(peers->routers, previous_entry, now);
     }
 }
 
-static void send_reply(struct vrrp_peers *peers, size_t node_index,
-                       const struct vrrp_peer_frame *request, struct monotime now)
+static void send_reply_heartbeat(struct vrrp_peers *peers, size_t node_index,
+                                 const struct vrrp_heartbeat *request, struct monotime now)
 {
     struct vrrp_peers_node *node = &peers->nodes[node_index];
-    const struct vrrp_peer_self self = build_local_identity(peers, now);
-    struct vrrp_peer_frame frame = {0};
+    const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
+    struct vrrp_heartbeat heartbeat = {0};
 
     if (!monotime_reached(node->next_reply_at, now))
         return;
-    node->next_reply_at = monotime_add(now, REPLY_INTERVAL_NS);
-    vrrp_peer_frame_prepare_reply(&node->peer, &self, request, &frame);
-    send_frame(peers, node_index, &frame, now);
+    node->next_reply_at = monotime_add(now, REPLY_INTERVAL_MIN_NS);
+    vrrp_heartbeat_prepare_reply(&node->peer, &local_state, request, &heartbeat);
+    send_heartbeat(peers, node_index, &heartbeat, now);
 }
 
-void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
-                             const struct vrrp_peer_frame *frame, struct monotime now)
+void vrrp_peers_handle_heartbeat(struct vrrp_peers *peers, size_t node_index,
+                                 const struct vrrp_heartbeat *heartbeat, struct monotime now)
 {
-    const struct vrrp_peer_self self = build_local_identity(peers, now);
+    const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
     struct vrrp_peers_node *node = &peers->nodes[node_index];
     bool needs_reply;
-    const enum vrrp_frame_drop drop =
-        vrrp_peer_frame_validate(&node->peer, frame, &self, now, &needs_reply);
+    const enum vrrp_heartbeat_drop drop_reason =
+        vrrp_heartbeat_validate(&node->peer, heartbeat, &local_state, now, &needs_reply);
 
     if (needs_reply)
-        send_reply(peers, node_index, frame, now);
-    if (drop != VRRP_FRAME_ACCEPTED)
+        send_reply_heartbeat(peers, node_index, heartbeat, now);
+    if (drop_reason != VRRP_HEARTBEAT_ACCEPTED)
         return;
     /* Read the clock again, because the heartbeat may have arrived after `now` was sampled. */
     const struct monotime received_at = monotime_now();
-    const int64_t lost_ns = vrrp_stall_lost_ns(&frame->times, received_at);
-    if (lost_ns > node->clock_lost_ns)
-        node->clock_lost_ns = lost_ns;
-    vrrp_stall_record_reading(&node->stall, frame->from, frame->times.clock_ns, received_at);
-    if (frame->from == node->last_frame.from)
-        handle_resignations(peers, node_index, frame, now);
-    if (has_frame_changed(frame, &node->last_frame))
-        mark_dirty(peers, node_index);
-    node->last_frame = *frame;
+    const int64_t stopped_ns = vrrp_stall_clock_stopped_ns(&heartbeat->timestamps, received_at);
+    if (stopped_ns > node->clock_stopped_ns)
+        node->clock_stopped_ns = stopped_ns;
+    vrrp_stall_record_peer_clock(&node->stall_detector, heartbeat->sender_incarnation,
+                                 heartbeat->timestamps.clock_ns, received_at);
+    if (heartbeat->sender_incarnation == node->last_heartbeat.sender_incarnation)
+        handle_resignations(peers, node_index, heartbeat, now);
+    if (has_heartbeat_changed(heartbeat, &node->last_heartbeat))
+        mark_needs_report(peers, node_index);
+    node->last_heartbeat = *heartbeat;
     check_liveness(peers, now);
 }
 
@@ -445,13 +455,13 @@ static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_cip
 
     if (ciphertext->length_bytes < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES ||
         ciphertext->length_bytes > CIPHERTEXT_BYTES_MAX ||
-        !monotime_reached(peers->next_unlisted_check, now))
+        !monotime_reached(peers->next_unknown_sender_check_at, now))
         return;
-    peers->next_unlisted_check = monotime_add(now, UNLISTED_CHECK_INTERVAL_NS);
+    peers->next_unknown_sender_check_at = monotime_add(now, UNKNOWN_SENDER_CHECK_INTERVAL_NS);
     if (vrrp_crypto_decrypt(ciphertext, endpoints, plaintext) < 0)
         return;
-    peers->unlisted_node = endpoints->from;
-    peers->unlisted_node_at = now;
+    peers->unconfigured_node = endpoints->from;
+    peers->unconfigured_node_seen_at = now;
 }
 
 static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size_t length,
@@ -460,73 +470,74 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
     const struct vrrp_cluster_goal *goal = &peers->goal;
     const size_t node_index = find_node(peers, source);
     const struct vrrp_crypto_endpoints endpoints = {.from = *source,
-                                                    .to = goal->nodes[goal->self].address};
+                                                    .to = goal->nodes[goal->self_index].address};
     const struct vrrp_ciphertext ciphertext = {bytes, length, goal->keys, goal->key_count};
     uint8_t plaintext[CIPHERTEXT_BYTES_MAX];
-    struct vrrp_peer_frame frame;
+    struct vrrp_heartbeat heartbeat;
 
     if (node_index == goal->node_count)
         check_unknown_sender(peers, &ciphertext, &endpoints, now);
-    if (node_index == goal->node_count || node_index == goal->self) {
-        reject_frame(peers, goal->self, VRRP_FRAME_UNKNOWN_SENDER, source, now);
+    if (node_index == goal->node_count || node_index == goal->self_index) {
+        reject_heartbeat(peers, goal->self_index, VRRP_HEARTBEAT_UNKNOWN_SENDER, source, now);
         return;
     }
     if (length < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES || length > CIPHERTEXT_BYTES_MAX) {
-        reject_frame(peers, node_index, VRRP_FRAME_LENGTH, source, now);
+        reject_heartbeat(peers, node_index, VRRP_HEARTBEAT_BAD_LENGTH, source, now);
         return;
     }
     const int plaintext_bytes = vrrp_crypto_decrypt(&ciphertext, &endpoints, plaintext);
-    const enum vrrp_frame_drop drop =
-        plaintext_bytes < 0 ? VRRP_FRAME_AUTHENTICATION
-                            : vrrp_peer_frame_decode(plaintext, (size_t)plaintext_bytes, &frame);
-    if (drop == VRRP_FRAME_ACCEPTED)
-        vrrp_peers_handle_frame(peers, node_index, &frame, now);
+    const enum vrrp_heartbeat_drop drop_reason =
+        plaintext_bytes < 0 ? VRRP_HEARTBEAT_AUTH_FAILED
+                            : vrrp_heartbeat_decode(plaintext, (size_t)plaintext_bytes, &heartbeat);
+    if (drop_reason == VRRP_HEARTBEAT_ACCEPTED)
+        vrrp_peers_handle_heartbeat(peers, node_index, &heartbeat, now);
     else
-        reject_frame(peers, node_index, drop, source, now);
+        reject_heartbeat(peers, node_index, drop_reason, source, now);
 }
 
 /*
  * Handles a stall of this machine that heartbeats have revealed. Call after all queued heartbeats
  * are read, because only a node's latest one shows whether it is still Active.
  */
-static void check_stall(struct vrrp_peers *peers, struct monotime now)
+static void handle_detected_stall(struct vrrp_peers *peers, struct monotime now)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++) {
         struct vrrp_peers_node *node = &peers->nodes[i];
 
-        if (node->clock_lost_ns == 0)
+        if (node->clock_stopped_ns == 0)
             continue;
-        report_machine_stall(peers->routers, peers->goal.nodes[i].name, node->clock_lost_ns, now);
-        notify_replaced_routers(peers->routers, &node->last_frame, now);
-        node->clock_lost_ns = 0;
+        report_machine_stall(peers->routers, peers->goal.nodes[i].name, node->clock_stopped_ns,
+                             now);
+        notify_routers_of_peer_takeover(peers->routers, &node->last_heartbeat, now);
+        node->clock_stopped_ns = 0;
     }
 }
 
-static void read_frames(void *owner, struct monotime now)
+static void read_heartbeats(void *owner, struct monotime now)
 {
     struct vrrp_peers *peers = owner;
     uint8_t bytes[CIPHERTEXT_BYTES_MAX + 1];
-    struct sockaddr_storage from;
+    struct sockaddr_storage sender;
 
     for (int count = 0; count < DATAGRAMS_PER_READ_MAX && peers->io.fd >= 0; count++) {
-        socklen_t from_bytes = sizeof(from);
+        socklen_t sender_bytes = sizeof(sender);
         const ssize_t length = recvfrom(peers->io.fd, bytes, sizeof(bytes), MSG_DONTWAIT,
-                                        (struct sockaddr *)&from, &from_bytes);
+                                        (struct sockaddr *)&sender, &sender_bytes);
         if (length < 0 && errno == EAGAIN)
             break;
         /* Ignore the error for an earlier heartbeat: no process listens on the peer's port. */
         if (length < 0)
             continue;
-        const struct address source = address_from_sockaddr(&from);
+        const struct address source = address_from_sockaddr(&sender);
         handle_datagram(peers, bytes, (size_t)length, &source, now);
     }
-    check_stall(peers, now);
+    handle_detected_stall(peers, now);
 }
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     (void)events;
-    read_frames(io->owner, now);
+    read_heartbeats(io->owner, now);
 }
 
 /* Opening and closing the heartbeat socket. */
@@ -544,7 +555,7 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
 {
     struct sockaddr_storage local_address;
     const socklen_t local_address_bytes =
-        address_to_sockaddr(&goal->nodes[goal->self].address, goal->port, 0, &local_address);
+        address_to_sockaddr(&goal->nodes[goal->self_index].address, goal->port, 0, &local_address);
     const int fd = socket(local_address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
@@ -582,18 +593,19 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
     peers->io.fd = -1;
 }
 
-static void handle_frame_timer(struct loop_timer *timer, struct monotime now)
+static void handle_heartbeat_timer(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_peers *peers = timer->owner;
     const struct vrrp_advert_schedule advert_schedule =
         vrrp_routers_advert_schedule(peers->routers);
 
-    (void)loop_timer_set(peers->routers->shared.loop, timer,
-                         vrrp_timers_next_frame(peers->goal.heartbeat_ns, &advert_schedule, now));
+    (void)loop_timer_set(
+        peers->routers->shared.loop, timer,
+        vrrp_timers_next_heartbeat_time(peers->goal.heartbeat_interval_ns, &advert_schedule, now));
     if (peers->io.fd < 0)
         open_socket(peers, now);
     if (peers->io.fd >= 0)
-        send_to_all(peers, now);
+        send_heartbeat_to_all(peers, now);
 }
 
 int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, struct err *err)
@@ -604,10 +616,10 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
     if (vrrp_crypto_init() < 0)
         return err_set(err, EIO, "libsodium finds no randomness");
     peers->incarnation = vrrp_crypto_random();
-    loop_timer_init(&peers->frame_timer, "peer frames", handle_frame_timer, peers);
-    loop_timer_init(&peers->liveness_timer, "peer liveness", handle_liveness, peers);
+    loop_timer_init(&peers->heartbeat_timer, "peer frames", handle_heartbeat_timer, peers);
+    loop_timer_init(&peers->liveness_timer, "peer liveness", handle_liveness_timer, peers);
     routers->shared.on_advert = handle_advert;
-    routers->shared.read_heartbeats = read_frames;
+    routers->shared.read_heartbeats = read_heartbeats;
     routers->shared.peers = peers;
     return 0;
 }
@@ -615,7 +627,7 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
 void vrrp_peers_fini(struct vrrp_peers *peers)
 {
     close_socket(peers);
-    loop_timer_cancel(peers->routers->shared.loop, &peers->frame_timer);
+    loop_timer_cancel(peers->routers->shared.loop, &peers->heartbeat_timer);
     loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
     vrrp_crypto_wipe(&peers->goal, sizeof(peers->goal));
 }
@@ -623,7 +635,8 @@ void vrrp_peers_fini(struct vrrp_peers *peers)
 /* Moves the state of each node that is still configured to its index in the new node list. */
 static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal)
 {
-    struct vrrp_peers_node *previous_nodes = calloc(VRRP_CLUSTER_NODES, sizeof(*previous_nodes));
+    struct vrrp_peers_node *previous_nodes =
+        calloc(VRRP_CLUSTER_NODES_MAX, sizeof(*previous_nodes));
 
     if (previous_nodes)
         memcpy(previous_nodes, peers->nodes, sizeof(peers->nodes));
@@ -651,10 +664,11 @@ void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goa
     }
     const bool is_socket_unchanged =
         current_goal->node_count > 0 && current_goal->port == goal->port &&
-        address_is_same(&current_goal->nodes[current_goal->self].address,
-                        &goal->nodes[goal->self].address);
-    const bool blob_changed = current_goal->blob_bytes != goal->blob_bytes ||
-                              memcmp(current_goal->blob, goal->blob, goal->blob_bytes);
+        address_is_same(&current_goal->nodes[current_goal->self_index].address,
+                        &goal->nodes[goal->self_index].address);
+    const bool has_payload_changed =
+        current_goal->status_blob_bytes != goal->status_blob_bytes ||
+        memcmp(current_goal->status_blob, goal->status_blob, goal->status_blob_bytes);
 
     if (!is_socket_unchanged)
         close_socket(peers);
@@ -663,24 +677,24 @@ void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goa
         reindex_nodes(peers, goal);
     *current_goal = *goal;
     for (size_t i = 0; i < goal->node_count; i++)
-        mark_dirty(peers, i);
+        mark_needs_report(peers, i);
     check_liveness(peers, now);
-    if (!is_socket_unchanged || blob_changed)
-        (void)loop_timer_set(peers->routers->shared.loop, &peers->frame_timer, now);
+    if (!is_socket_unchanged || has_payload_changed)
+        (void)loop_timer_set(peers->routers->shared.loop, &peers->heartbeat_timer, now);
 }
 
-void vrrp_peers_flush(struct vrrp_peers *peers, struct monotime now)
+void vrrp_peers_send_pending_resignations(struct vrrp_peers *peers, struct monotime now)
 {
     if (peers->routers->shared.has_pending_resignation && peers->io.fd >= 0)
-        send_to_all(peers, now);
+        send_heartbeat_to_all(peers, now);
     peers->routers->shared.has_pending_resignation = false;
 }
 
 void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now)
 {
-    peers->leaving = true;
+    peers->is_shutting_down = true;
     if (peers->io.fd >= 0)
-        send_to_all(peers, now);
+        send_heartbeat_to_all(peers, now);
 }
 
 size_t vrrp_peers_count(const struct vrrp_peers *peers)
@@ -695,24 +709,27 @@ void vrrp_peers_get_state(const struct vrrp_peers *peers, size_t node_index,
     const struct vrrp_peer *peer = &node->peer;
 
     *ret_state = (struct vrrp_peer_state){
-        .node = (uint8_t)node_index,
-        .reachable = node->reported_liveness.reachable,
-        .leaving = peer->leaving,
-        .seen_ns = peer->last_seen_at.ns,
-        .since_ns = node->reachability_changed_at.ns,
-        .missed_ns = node->reported_liveness.missed_at.ns,
-        .silent = node->reported_liveness.silent,
-        .incarnation = node_index == peers->goal.self ? peers->incarnation : peer->incarnation,
-        .received = peer->accepted_count,
-        .router_count = node->last_frame.router_count,
-        .blob_bytes = node->last_frame.blob_bytes,
+        .node_index = (uint8_t)node_index,
+        .is_reachable = node->reported_liveness.is_reachable,
+        .is_shutting_down = peer->is_shutting_down,
+        .last_heartbeat_ns = peer->last_seen_at.ns,
+        .reachable_changed_ns = node->reachability_changed_at.ns,
+        .overdue_since_ns = node->reported_liveness.missed_packet_due_at.ns,
+        .is_presumed_down = node->reported_liveness.is_silent,
+        .process_instance_id =
+            node_index == peers->goal.self_index ? peers->incarnation : peer->incarnation,
+        .accepted_heartbeats = peer->accepted_count,
+        .router_count = node->last_heartbeat.router_count,
+        .status_blob_bytes = node->last_heartbeat.payload_bytes,
     };
-    if (node_index == peers->goal.self) {
-        ret_state->unlisted_node = peers->unlisted_node;
-        ret_state->unlisted_node_ns = peers->unlisted_node_at.ns;
+    if (node_index == peers->goal.self_index) {
+        ret_state->unlisted_node = peers->unconfigured_node;
+        ret_state->unlisted_node_seen_ns = peers->unconfigured_node_seen_at.ns;
     }
     memcpy(ret_state->name, peers->goal.nodes[node_index].name, sizeof(ret_state->name));
-    memcpy(ret_state->rejected, peer->rejected_counts, sizeof(ret_state->rejected));
-    memcpy(ret_state->routers, node->last_frame.routers, sizeof(ret_state->routers));
-    memcpy(ret_state->blob, node->last_frame.blob, node->last_frame.blob_bytes);
+    memcpy(ret_state->rejected_heartbeats, peer->rejected_counts,
+           sizeof(ret_state->rejected_heartbeats));
+    memcpy(ret_state->routers, node->last_heartbeat.routers, sizeof(ret_state->routers));
+    memcpy(ret_state->status_blob, node->last_heartbeat.payload,
+           node->last_heartbeat.payload_bytes);
 }

@@ -22,11 +22,11 @@
 #ifndef VRRP_PEERS_PEERS_H
 #define VRRP_PEERS_PEERS_H
 
-#include "vrrp/protocol/peer_frame.h"
+#include "vrrp/protocol/heartbeat.h"
 #include "vrrp/routers.h"
 
 void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
-                                    struct vrrp_peer_frame *frame);
+                                    struct vrrp_heartbeat *heartbeat);
 
 /*
  * Checks whether router entry `entry_index` of a heartbeat is a resignation. If so, returns the
@@ -36,45 +36,45 @@ void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
  * distinguish the entries.
  */
 const struct vrrp_peer_router *
-vrrp_peers_find_resigned(const struct vrrp_peer_frame *previous_frame,
-                         const struct vrrp_peer_frame *frame, size_t entry_index);
+vrrp_peers_find_resigned_router(const struct vrrp_heartbeat *previous_heartbeat,
+                                const struct vrrp_heartbeat *heartbeat, size_t entry_index);
 
 struct vrrp_peers_node {
     struct vrrp_peer peer;
     struct vrrp_liveness_result reported_liveness; /* Liveness as last reported to reghad. */
     /* When the node last became reachable or unreachable. */
     struct monotime reachability_changed_at;
-    struct vrrp_peer_frame last_frame; /* The node's last accepted heartbeat. */
+    struct vrrp_heartbeat last_heartbeat; /* The node's last accepted heartbeat. */
     /*
      * Earliest time for the next reply to this node. Replies are rate-limited, because old
      * heartbeats may be replayed.
      */
     struct monotime next_reply_at;
-    struct vrrp_stall stall;
+    struct vrrp_stall_detector stall_detector;
     /* How long this machine's clock was stopped, according to this node's latest heartbeats. */
-    int64_t clock_lost_ns;
+    int64_t clock_stopped_ns;
     struct log_limit reject_log_limit;
-    bool dirty; /* The node's state must be reported to reghad. */
+    bool needs_report; /* The node's state must be reported to reghad. */
 };
 
 struct vrrp_peers {
     struct vrrp_routers *routers;
     /* The heartbeat configuration; its node_count is 0 if there are no peers. */
     struct vrrp_cluster_goal goal;
-    struct vrrp_peers_node nodes[VRRP_CLUSTER_NODES];
+    struct vrrp_peers_node nodes[VRRP_CLUSTER_NODES_MAX];
     uint64_t incarnation;
-    uint64_t frame_counter;
+    uint64_t heartbeat_sequence;
     struct loop_io io; /* fd is -1 while the socket is closed. */
-    struct loop_timer frame_timer;
+    struct loop_timer heartbeat_timer;
     struct loop_timer liveness_timer;
     struct log_limit failure_log_limit;
     /* The last sender that has the cluster key but is not a configured node; family 0 if none. */
-    struct address unlisted_node;
-    struct monotime unlisted_node_at;
+    struct address unconfigured_node;
+    struct monotime unconfigured_node_seen_at;
     /* Earliest time for the next attempt to decrypt a heartbeat from an unknown sender. */
-    struct monotime next_unlisted_check;
+    struct monotime next_unknown_sender_check_at;
     uint64_t send_errors;
-    bool leaving;
+    bool is_shutting_down;
 };
 
 /* Initializes the heartbeat state. Returns 0, or a negative errno with the reason in `err`. */
@@ -89,14 +89,14 @@ void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goa
                          struct monotime now);
 
 /* Handles an authenticated heartbeat from node `node_index`. */
-void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
-                             const struct vrrp_peer_frame *frame, struct monotime now);
+void vrrp_peers_handle_heartbeat(struct vrrp_peers *peers, size_t node_index,
+                                 const struct vrrp_heartbeat *heartbeat, struct monotime now);
 
 /*
  * Call at the end of each event loop iteration. Sends a heartbeat immediately if a router has
  * resigned, so that the other nodes can take over.
  */
-void vrrp_peers_flush(struct vrrp_peers *peers, struct monotime now);
+void vrrp_peers_send_pending_resignations(struct vrrp_peers *peers, struct monotime now);
 
 /*
  * Announces an orderly shutdown, so that the other nodes do not treat the missing heartbeats as a

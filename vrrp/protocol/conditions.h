@@ -11,52 +11,53 @@
 
 #include "vrrp/params.h"
 
-struct vrrp_conditions {
+struct vrrp_election_conditions {
     int64_t advert_interval_ns;
     int64_t preempt_delay_ns;
     /* Wait after a link comes up, because a new link may not forward packets yet. */
-    int64_t link_delay_ns;
+    int64_t link_up_delay_ns;
     uint8_t priority; /* Effective priority. */
     uint8_t version;  /* VRRP version; selects the Skew_Time formula (RFC 3768 for version 2). */
-    bool preempt;
-    bool candidate;
+    bool preempt_mode;
+    bool is_candidate;
     /* Graceful handover: if `candidate` is false, resign only after the addresses are removed. */
-    bool yield;
+    bool is_graceful_handover;
     /*
      * This node is the target of a handover and takes over immediately when the Active router
      * resigns.
      */
-    bool successor;
-    bool kernel_ready; /* regha-net is connected and can move the addresses. */
+    bool is_handover_target;
+    bool is_regha_net_ready; /* regha-net is connected and can move the addresses. */
     /* This node was Active for too long without any of its virtual addresses. */
-    bool addresses_failed;
+    bool has_address_failure;
     /* reghad is disconnected or has only just reconnected, so this node must not preempt. */
-    bool unsupervised;
+    bool is_reghad_unavailable;
 };
 
-bool vrrp_conditions_equal(const struct vrrp_conditions *a, const struct vrrp_conditions *b);
+bool vrrp_conditions_equal(const struct vrrp_election_conditions *a,
+                           const struct vrrp_election_conditions *b);
 
 /*
  * Merges the election inputs of two routers of a group. A restriction on either router applies to
  * both, and the argument order does not matter. While a group migrates from version 2 to 3, the
  * longer Skew_Time of version 2 applies.
  */
-struct vrrp_conditions vrrp_conditions_merge(const struct vrrp_conditions *a,
-                                             const struct vrrp_conditions *b);
+struct vrrp_election_conditions vrrp_conditions_merge(const struct vrrp_election_conditions *a,
+                                                      const struct vrrp_election_conditions *b);
 
 /* Whether this node may become Active at all. */
-bool vrrp_conditions_may_take_over(const struct vrrp_conditions *conditions);
+bool vrrp_conditions_may_take_over(const struct vrrp_election_conditions *conditions);
 
 /*
  * Whether this node may take over from an Active router that advertises a degraded priority (1 to
  * 8).
  */
-bool vrrp_conditions_may_preempt_degraded(const struct vrrp_conditions *conditions);
+bool vrrp_conditions_may_preempt_degraded(const struct vrrp_election_conditions *conditions);
 
 /*
  * Whether this node is the address owner, which takes over without waiting (RFC 9568 section
  * 6.4.1).
  */
-bool vrrp_conditions_is_owner(const struct vrrp_conditions *conditions);
+bool vrrp_conditions_is_address_owner(const struct vrrp_election_conditions *conditions);
 
 #endif

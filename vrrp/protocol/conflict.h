@@ -31,13 +31,13 @@
 /*
  * Whether this node has a virtual router's addresses, and whether conflicts for them are detected.
  */
-struct vrrp_conflict_ownership {
+struct vrrp_conflict_address_location {
     /* Conflicts are detected, because the addresses are on this node or on none of our nodes. */
-    bool is_watched;
-    bool is_local;         /* This node has the addresses. */
-    struct monotime since; /* When `is_watched` or `is_local` last changed. */
+    bool is_detection_enabled;
+    bool is_on_this_node;       /* This node has the addresses. */
+    struct monotime changed_at; /* When `is_watched` or `is_local` last changed. */
     /* The self-fencing timeout; an election needs this long to detect a silent Active router. */
-    int64_t guard_ns;
+    int64_t fencing_timeout_ns;
 };
 
 /* One virtual address that another host has claimed in an ARP packet or Neighbor Advertisement. */
@@ -46,19 +46,20 @@ struct vrrp_conflict {
     bool is_claim_pending;           /* `claim` has not been evaluated yet. */
     struct monotime claimed_at;      /* When `claim` was read from the socket. */
     uint64_t count; /* Number of conflicts so far; the members below describe the last one. */
-    bool was_local; /* This node had the address at the time of the conflict. */
+    bool was_on_this_node; /* This node had the address at the time of the conflict. */
     struct monotime detected_at;
-    struct monotime probe_at; /* When to probe whether the other host still has the address. */
+    struct monotime next_probe_at; /* When to probe whether the other host still has the address. */
     struct vrrp_conflict *next;
 };
 
 /* Conflict detection state for the addresses of one virtual router. */
-struct vrrp_conflict_watch {
-    struct vrrp_conflict_ownership ownership;
-    struct monotime probed_at;   /* When all addresses were last probed. */
-    struct vrrp_conflict *first; /* List of the addresses that another host has ever claimed. */
+struct vrrp_conflict_detector {
+    struct vrrp_conflict_address_location location;
+    struct monotime last_probed_at; /* When all addresses were last probed. */
+    struct vrrp_conflict
+        *first_conflict; /* List of the addresses that another host has ever claimed. */
     /* Source address of our adverts if it is also watched for conflicts; otherwise family 0. */
-    struct address source;
+    struct address advert_source;
 };
 
 /*
@@ -66,7 +67,7 @@ struct vrrp_conflict_watch {
  * `now`.
  */
 void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
-                                const struct vrrp_conflict_ownership *ownership,
+                                const struct vrrp_conflict_address_location *location,
                                 const struct vrrp_address_claim *claim,
                                 struct monotime arrived_after, struct monotime now);
 
@@ -75,9 +76,10 @@ void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
  * an address conflict.
  */
 bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
-                            const struct vrrp_conflict_ownership *ownership, struct monotime now);
+                            const struct vrrp_conflict_address_location *location,
+                            struct monotime now);
 
 /* Returns when the router's addresses should next be probed for conflicts. */
-struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_watch *watch);
+struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_detector *detector);
 
 #endif

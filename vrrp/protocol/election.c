@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* A router of a group counts as silent after this many Active_Down_Intervals without an advert. */
-#define SILENT_DOWN_INTERVALS 2
+#define SILENT_AFTER_ACTIVE_DOWN_INTERVALS 2
 
 static const struct address NO_ADDRESS;
 
@@ -23,7 +23,7 @@ static bool sorts_before(const struct vrrp_election_member *a, const struct vrrp
 
 void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_member *member)
 {
-    struct vrrp_election_member **link = &election->first;
+    struct vrrp_election_member **link = &election->first_member;
 
     while (*link && sorts_before(*link, member))
         link = &(*link)->next;
@@ -33,13 +33,13 @@ void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_memb
 
 void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_member *member)
 {
-    struct vrrp_election_member **link = &election->first;
+    struct vrrp_election_member **link = &election->first_member;
 
     while (*link != member)
         link = &(*link)->next;
     *link = member->next;
     member->next = NULL;
-    member->active_address = NO_ADDRESS;
+    member->active_router_address = NO_ADDRESS;
     member->last_advert_at = member->adverts_seen_since = (struct monotime){0};
 }
 
@@ -47,22 +47,23 @@ void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_m
  * Clears the Active router's address on every network segment if a different router has become
  * Active.
  */
-static void forget_previous_active(struct vrrp_election *election,
-                                   const struct address *previous_active)
+static void clear_active_addresses_if_changed(struct vrrp_election *election,
+                                              const struct address *previous_active)
 {
-    if (address_is_same(&election->fsm.active_address, previous_active))
+    if (address_is_same(&election->fsm.active_router_address, previous_active))
         return;
-    for (struct vrrp_election_member *member = election->first; member; member = member->next)
-        member->active_address = NO_ADDRESS;
+    for (struct vrrp_election_member *member = election->first_member; member;
+         member = member->next)
+        member->active_router_address = NO_ADDRESS;
 }
 
 unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct vrrp_event *event,
                                     struct monotime now)
 {
-    const struct address previous_active = election->fsm.active_address;
+    const struct address previous_active = election->fsm.active_router_address;
     const unsigned actions = vrrp_fsm_handle_event(&election->fsm, event, now);
 
-    forget_previous_active(election, &previous_active);
+    clear_active_addresses_if_changed(election, &previous_active);
     return actions;
 }
 
@@ -71,23 +72,24 @@ unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct
  * differs per segment. If the Active router has not been seen on this segment yet, a sender with
  * its priority is assumed to be the Active router.
  */
-static struct address canonical_sender(const struct vrrp_election *election,
-                                       const struct vrrp_election_member *member,
-                                       const struct vrrp_advert *advert)
+static struct address canonical_sender_address(const struct vrrp_election *election,
+                                               const struct vrrp_election_member *member,
+                                               const struct vrrp_advert *advert)
 {
     const struct vrrp_fsm *fsm = &election->fsm;
-    const bool is_active = member->active_address.family != 0
-                               ? address_is_same(&member->active_address, &advert->sender)
+    const bool is_active = member->active_router_address.family != 0
+                               ? address_is_same(&member->active_router_address, &advert->sender)
                                : advert->priority == fsm->active_priority;
 
-    return fsm->active_address.family != 0 && is_active ? fsm->active_address : advert->sender;
+    return fsm->active_router_address.family != 0 && is_active ? fsm->active_router_address
+                                                               : advert->sender;
 }
 
-static bool is_recent(const struct vrrp_election *election, struct monotime last_seen,
-                      struct monotime now)
+static bool is_within_active_down_interval(const struct vrrp_election *election,
+                                           struct monotime last_seen, struct monotime now)
 {
     return last_seen.ns != 0 &&
-           monotime_since(last_seen, now) < vrrp_fsm_active_down_ns(&election->fsm);
+           monotime_since(last_seen, now) < vrrp_fsm_active_down_interval_ns(&election->fsm);
 }
 
 /*
@@ -95,17 +97,17 @@ static bool is_recent(const struct vrrp_election *election, struct monotime last
  * receives adverts. A later segment qualifies only after all earlier ones were silent for an
  * Active_Down_Interval.
  */
-static bool decides_ties(const struct vrrp_election *election,
-                         const struct vrrp_election_member *member, struct monotime now)
+static bool is_tie_breaking_segment(const struct vrrp_election *election,
+                                    const struct vrrp_election_member *member, struct monotime now)
 {
-    if (member == election->first)
+    if (member == election->first_member)
         return true;
-    for (const struct vrrp_election_member *earlier_member = election->first;
+    for (const struct vrrp_election_member *earlier_member = election->first_member;
          earlier_member != member; earlier_member = earlier_member->next)
-        if (is_recent(election, earlier_member->last_advert_at, now))
+        if (is_within_active_down_interval(election, earlier_member->last_advert_at, now))
             return false;
     return monotime_since(member->adverts_seen_since, now) >=
-           vrrp_fsm_active_down_ns(&election->fsm);
+           vrrp_fsm_active_down_interval_ns(&election->fsm);
 }
 
 unsigned vrrp_election_handle_advert(struct vrrp_election *election,
@@ -113,19 +115,20 @@ unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      const struct vrrp_advert *advert, struct monotime now)
 {
     struct vrrp_event event = {.kind = VRRP_EVENT_ADVERT, .advert = *advert};
-    const struct address previous_active = election->fsm.active_address;
+    const struct address previous_active = election->fsm.active_router_address;
 
-    if (!is_recent(election, member->last_advert_at, advert->received_at))
+    if (!is_within_active_down_interval(election, member->last_advert_at, advert->received_at))
         member->adverts_seen_since = advert->received_at;
     member->last_advert_at = advert->received_at;
-    event.advert.sender = canonical_sender(election, member, advert);
-    event.advert.sender_is_greater &= decides_ties(election, member, advert->received_at);
+    event.advert.sender = canonical_sender_address(election, member, advert);
+    event.advert.has_greater_sender_address &=
+        is_tie_breaking_segment(election, member, advert->received_at);
     const unsigned actions = vrrp_fsm_handle_event(&election->fsm, &event, now);
 
-    forget_previous_active(election, &previous_active);
-    if (election->fsm.active_address.family != 0 &&
-        address_is_same(&election->fsm.active_address, &event.advert.sender))
-        member->active_address = advert->sender;
+    clear_active_addresses_if_changed(election, &previous_active);
+    if (election->fsm.active_router_address.family != 0 &&
+        address_is_same(&election->fsm.active_router_address, &event.advert.sender))
+        member->active_router_address = advert->sender;
     return actions;
 }
 
@@ -134,12 +137,12 @@ unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, s
     const struct vrrp_fsm *fsm = &election->fsm;
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_ADVERT,
-        .advert = {.sender = fsm->active_address, .received_at = now},
+        .advert = {.sender = fsm->active_router_address, .received_at = now},
     };
     const bool is_already_waiting =
-        fsm->wait_kind == VRRP_WAIT_SKEW && fsm->wait_reason == VRRP_REASON_PEER_RESIGNED;
+        fsm->wait_kind == VRRP_WAIT_SKEW_TIME && fsm->takeover_reason == VRRP_REASON_PEER_RESIGNED;
 
-    if (fsm->state != VRRP_BACKUP || fsm->active_address.family == 0 || is_already_waiting)
+    if (fsm->state != VRRP_BACKUP || fsm->active_router_address.family == 0 || is_already_waiting)
         return 0;
     return vrrp_election_handle_event(election, &event, now);
 }
@@ -147,20 +150,22 @@ unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, s
 const struct vrrp_election_member *
 vrrp_election_find_silent_member(const struct vrrp_election *election, struct monotime now)
 {
-    const int64_t threshold_ns = SILENT_DOWN_INTERVALS * vrrp_fsm_active_down_ns(&election->fsm);
+    const int64_t threshold_ns =
+        SILENT_AFTER_ACTIVE_DOWN_INTERVALS * vrrp_fsm_active_down_interval_ns(&election->fsm);
     const struct vrrp_election_member *silent_member = NULL;
-    bool has_active = false;
+    bool has_active_router = false;
 
     if (election->fsm.state != VRRP_BACKUP ||
         monotime_since(election->fsm.changed_at, now) < threshold_ns)
         return NULL;
-    for (const struct vrrp_election_member *member = election->first; member;
+    for (const struct vrrp_election_member *member = election->first_member; member;
          member = member->next) {
         if (member->has_joined && monotime_since(member->last_advert_at, now) >= threshold_ns &&
             monotime_since(member->joined_at, now) >= threshold_ns)
             silent_member = member;
-        has_active |= is_recent(election, member->last_advert_at, now) &&
-                      monotime_since(member->adverts_seen_since, now) >= threshold_ns;
+        has_active_router |=
+            is_within_active_down_interval(election, member->last_advert_at, now) &&
+            monotime_since(member->adverts_seen_since, now) >= threshold_ns;
     }
-    return has_active ? silent_member : NULL;
+    return has_active_router ? silent_member : NULL;
 }

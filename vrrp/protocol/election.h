@@ -37,7 +37,7 @@ struct vrrp_election_member {
      * Address of the current Active router on this member's network segment; family 0 if not seen
      * there.
      */
-    struct address active_address;
+    struct address active_router_address;
     /* Start of the current uninterrupted series of adverts from any router. */
     struct monotime adverts_seen_since;
     struct monotime last_advert_at; /* Time of the last advert from any router; 0 means never. */
@@ -46,7 +46,8 @@ struct vrrp_election_member {
 
 struct vrrp_election {
     struct vrrp_fsm fsm;
-    struct vrrp_election_member *first; /* List of members, sorted by VRID, family and name. */
+    struct vrrp_election_member
+        *first_member; /* List of members, sorted by VRID, family and name. */
 };
 
 void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_member *member);

@@ -21,8 +21,8 @@
 /* Burst size for replies to resignations, because several routers may resign at once. */
 #define RESIGNATION_REPLY_BURST 8
 /* If another router stays Active for this long, it is assumed not to receive our adverts. */
-#define ONE_WAY_LOSS_THRESHOLD_NS (5 * NS_PER_S)
-#define ANNOUNCE_PERIOD_MAX_NS    (60 * NS_PER_S)
+#define ADVERTS_IGNORED_THRESHOLD_NS (5 * NS_PER_S)
+#define ANNOUNCE_PERIOD_MAX_NS       (60 * NS_PER_S)
 /*
  * After a split brain, the last gratuitous ARP or NA is delayed by a quarter of the advert
  * interval.
@@ -52,17 +52,17 @@ static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_n
  * Announcements back off if that router ignores our adverts and stays Active. An advert between its
  * periodic ones shows that it is stepping down, so the hosts then get an announcement soon.
  */
-static bool may_announce(struct vrrp_reply_limits *replies, int64_t period_ns,
+static bool may_announce(struct vrrp_reply_rate_limits *reply_limits, int64_t period_ns,
                          int64_t advert_gap_ns, struct monotime now)
 {
-    const int64_t age_ns = monotime_since(replies->first_seen, now);
+    const int64_t age_ns = monotime_since(reply_limits->other_router_first_seen_at, now);
 
-    if (age_ns >= ONE_WAY_LOSS_THRESHOLD_NS)
+    if (age_ns >= ADVERTS_IGNORED_THRESHOLD_NS)
         period_ns = advert_gap_ns < period_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_PERIOD_MAX_NS);
-    if (replies->last_announcement.ns != 0 &&
-        !monotime_reached(monotime_add(replies->last_announcement, period_ns), now))
+    if (reply_limits->last_announcement_at.ns != 0 &&
+        !monotime_reached(monotime_add(reply_limits->last_announcement_at, period_ns), now))
         return false;
-    replies->last_announcement = now;
+    reply_limits->last_announcement_at = now;
     return true;
 }
 
@@ -72,34 +72,37 @@ static bool may_announce(struct vrrp_reply_limits *replies, int64_t period_ns,
  *
  * If that router has long ignored our adverts, the announcement waits until its own adverts stop.
  */
-static struct monotime final_announcement_time(const struct vrrp_reply_limits *replies,
+static struct monotime final_announcement_time(const struct vrrp_reply_rate_limits *reply_limits,
                                                int64_t interval_ns, struct monotime now)
 {
     const int64_t delay_ns = interval_ns / FINAL_ANNOUNCE_DELAY_DIVISOR;
 
-    if (monotime_since(replies->first_seen, now) >= ONE_WAY_LOSS_THRESHOLD_NS)
+    if (monotime_since(reply_limits->other_router_first_seen_at, now) >=
+        ADVERTS_IGNORED_THRESHOLD_NS)
         return monotime_add(now, 2 * interval_ns);
     return monotime_add(
         now, MIN(MAX(delay_ns, FINAL_ANNOUNCE_DELAY_MIN_NS), FINAL_ANNOUNCE_DELAY_MAX_NS));
 }
 
 /* Decides how this Active router replies to another router's advert or resignation. */
-static struct vrrp_reply choose_reply(struct vrrp_reply_limits *replies, int64_t interval_ns,
-                                      bool is_resignation, struct monotime now)
+static struct vrrp_advert_response choose_reply(struct vrrp_reply_rate_limits *reply_limits,
+                                                int64_t interval_ns, bool is_resignation,
+                                                struct monotime now)
 {
     const int64_t period_ns = MAX(interval_ns / 2, REPLY_PERIOD_MIN_NS);
-    const int64_t advert_gap_ns = monotime_since(replies->last_seen, now);
-    struct vrrp_reply reply;
+    const int64_t advert_gap_ns = monotime_since(reply_limits->other_router_last_seen_at, now);
+    struct vrrp_advert_response reply;
 
-    if (replies->last_seen.ns == 0 || advert_gap_ns >= vrrp_params_down_timeout_ns(interval_ns))
-        replies->first_seen = now;
-    replies->last_seen = now;
-    reply.send_announcement = may_announce(replies, period_ns, advert_gap_ns, now);
-    reply.send_advert = is_resignation ? rate_limit_allows(&replies->next_resignation_reply,
+    if (reply_limits->other_router_last_seen_at.ns == 0 ||
+        advert_gap_ns >= vrrp_params_min_active_down_ns(interval_ns))
+        reply_limits->other_router_first_seen_at = now;
+    reply_limits->other_router_last_seen_at = now;
+    reply.send_announcement = may_announce(reply_limits, period_ns, advert_gap_ns, now);
+    reply.send_advert = is_resignation ? rate_limit_allows(&reply_limits->next_resignation_reply_at,
                                                            period_ns, RESIGNATION_REPLY_BURST, now)
-                                       : rate_limit_allows(&replies->next_advert_reply, period_ns,
-                                                           ADVERT_REPLY_BURST, now);
-    replies->final_announcement_at = final_announcement_time(replies, interval_ns, now);
+                                       : rate_limit_allows(&reply_limits->next_advert_reply_at,
+                                                           period_ns, ADVERT_REPLY_BURST, now);
+    reply_limits->final_announcement_at = final_announcement_time(reply_limits, interval_ns, now);
     return reply;
 }
 
@@ -107,12 +110,13 @@ static struct vrrp_reply choose_reply(struct vrrp_reply_limits *replies, int64_t
  * Returns true once when the last announcement after a split brain is due. Called with each
  * periodic advert.
  */
-static bool consume_final_announcement(struct vrrp_reply_limits *replies, struct monotime now)
+static bool consume_final_announcement(struct vrrp_reply_rate_limits *reply_limits,
+                                       struct monotime now)
 {
-    const bool is_due = monotime_reached(replies->final_announcement_at, now);
+    const bool is_due = monotime_reached(reply_limits->final_announcement_at, now);
 
     if (is_due)
-        replies->final_announcement_at = MONOTIME_NEVER;
+        reply_limits->final_announcement_at = MONOTIME_NEVER;
     return is_due;
 }
 
@@ -122,13 +126,13 @@ static bool consume_final_announcement(struct vrrp_reply_limits *replies, struct
  * During a handover, the kernel gets at most a quarter of the advert interval to remove the
  * addresses.
  */
-#define YIELD_TIMEOUT_DIVISOR 4
-#define TIME_TOLERANCE_DIVISOR                                                                     \
+#define HANDOVER_TIMEOUT_INTERVAL_DIVISOR 4
+#define ADVERT_TIME_TOLERANCE_DIVISOR                                                              \
     4 /* Two nodes agree on the time of an advert to within a quarter of an interval. */
 
 static const struct address NO_ADDRESS;
 
-void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions)
+void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_election_conditions *conditions)
 {
     *fsm = (struct vrrp_fsm){
         .conditions = *conditions,
@@ -146,18 +150,18 @@ int64_t vrrp_fsm_skew_ns(const struct vrrp_fsm *fsm)
                                fsm->active_advert_interval_ns);
 }
 
-int64_t vrrp_fsm_active_down_ns(const struct vrrp_fsm *fsm)
+int64_t vrrp_fsm_active_down_interval_ns(const struct vrrp_fsm *fsm)
 {
-    return vrrp_params_down_timeout_ns(fsm->active_advert_interval_ns) + vrrp_fsm_skew_ns(fsm);
+    return vrrp_params_min_active_down_ns(fsm->active_advert_interval_ns) + vrrp_fsm_skew_ns(fsm);
 }
 
-static bool is_degraded(uint8_t priority)
+static bool is_degraded_priority(uint8_t priority)
 {
     return priority <= VRRP_PRIORITY_DEGRADED_MAX;
 }
 
-static void enter_state(struct vrrp_fsm *fsm, enum vrrp_state state, enum vrrp_reason reason,
-                        struct monotime now)
+static void enter_state(struct vrrp_fsm *fsm, enum vrrp_state state,
+                        enum vrrp_transition_reason reason, struct monotime now)
 {
     fsm->state = state;
     fsm->reason = reason;
@@ -166,18 +170,18 @@ static void enter_state(struct vrrp_fsm *fsm, enum vrrp_state state, enum vrrp_r
 
 static int64_t backup_timeout_ns(const struct vrrp_fsm *fsm)
 {
-    if (fsm->wait_kind == VRRP_WAIT_DOWN)
-        return vrrp_fsm_active_down_ns(fsm);
+    if (fsm->wait_kind == VRRP_WAIT_ACTIVE_DOWN_INTERVAL)
+        return vrrp_fsm_active_down_interval_ns(fsm);
     return vrrp_fsm_skew_ns(fsm) +
-           (fsm->wait_kind == VRRP_WAIT_SKEW ? 0 : fsm->active_advert_interval_ns);
+           (fsm->wait_kind == VRRP_WAIT_SKEW_TIME ? 0 : fsm->active_advert_interval_ns);
 }
 
-static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum vrrp_reason reason,
-                               struct monotime since)
+static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_backup_timeout wait_kind,
+                               enum vrrp_transition_reason reason, struct monotime since)
 {
-    fsm->wait_kind = wait;
-    fsm->wait_reason = reason;
-    fsm->wait_since = since;
+    fsm->wait_kind = wait_kind;
+    fsm->takeover_reason = reason;
+    fsm->wait_started_at = since;
     fsm->deadline = monotime_add(since, backup_timeout_ns(fsm));
 }
 
@@ -185,31 +189,32 @@ static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum v
  * Whether link_delay is still running. A new link may not forward packets yet, so missing adverts
  * do not prove that no router is Active.
  */
-static bool is_link_new(const struct vrrp_fsm *fsm, struct monotime now)
+static bool is_link_delay_running(const struct vrrp_fsm *fsm, struct monotime now)
 {
-    return !monotime_reached(fsm->wait_since, now);
+    return !monotime_reached(fsm->wait_started_at, now);
 }
 
 static void reset_active_router(struct vrrp_fsm *fsm)
 {
-    fsm->active_address = NO_ADDRESS;
+    fsm->active_router_address = NO_ADDRESS;
     fsm->active_priority = 0;
     fsm->active_advert_interval_ns = fsm->conditions.advert_interval_ns;
     fsm->preempt_at = MONOTIME_NEVER;
     fsm->reply_limits.final_announcement_at = MONOTIME_NEVER;
-    fsm->is_yielding = fsm->is_conceding = false;
+    fsm->is_handing_over = fsm->is_stepping_down = false;
 }
 
-static void become_backup(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
+static void become_backup(struct vrrp_fsm *fsm, enum vrrp_transition_reason reason,
+                          struct monotime now)
 {
     enter_state(fsm, VRRP_BACKUP, reason, now);
     reset_active_router(fsm);
-    set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, now);
+    set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_ACTIVE_TIMED_OUT, now);
 }
 
-static void record_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+static void record_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
-    fsm->active_address = advert->sender;
+    fsm->active_router_address = advert->sender;
     fsm->active_priority = advert->priority;
     fsm->last_received_at = advert->received_at;
 }
@@ -220,11 +225,12 @@ static void record_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert
  */
 static void track_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
-    record_active(fsm, advert);
+    record_active_router(fsm, advert);
     fsm->active_advert_interval_ns =
         vrrp_timers_learned_interval_ns(fsm->conditions.version, fsm->conditions.advert_interval_ns,
-                                        advert->advert_interval_ns, advert->sender_is_listed);
-    set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, advert->received_at);
+                                        advert->advert_interval_ns, advert->is_sender_configured);
+    set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_ACTIVE_TIMED_OUT,
+                       advert->received_at);
 }
 
 /*
@@ -238,25 +244,27 @@ static unsigned send_periodic_advert(struct vrrp_fsm *fsm, struct monotime now)
     fsm->deadline = monotime_add(fsm->deadline, interval_ns);
     if (monotime_reached(fsm->deadline, now))
         fsm->deadline = monotime_add(now, interval_ns);
-    fsm->last_sent_at = fsm->last_periodic_at = now;
+    fsm->last_sent_at = fsm->last_periodic_advert_at = now;
     return VRRP_SEND_ADVERT;
 }
 
 static unsigned send_advert_now(struct vrrp_fsm *fsm, struct monotime now)
 {
-    fsm->deadline = vrrp_timers_next_advert(fsm->conditions.advert_interval_ns, now);
+    fsm->deadline = vrrp_timers_next_advert_time(fsm->conditions.advert_interval_ns, now);
     fsm->last_sent_at = now;
     return VRRP_SEND_ADVERT;
 }
 
-static unsigned become_active(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
+static unsigned become_active(struct vrrp_fsm *fsm, enum vrrp_transition_reason reason,
+                              struct monotime now)
 {
     enter_state(fsm, VRRP_ACTIVE, reason, now);
     reset_active_router(fsm);
     return send_advert_now(fsm, now) | VRRP_ADD_ADDRESSES;
 }
 
-static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
+static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_transition_reason reason,
+                              struct monotime now)
 {
     enter_state(fsm, VRRP_INITIALIZE, reason, now);
     reset_active_router(fsm);
@@ -272,22 +280,23 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
 {
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
-        if (event->should_resume && fsm->conditions.candidate)
+        if (event->should_resume_active && fsm->conditions.is_candidate)
             return become_active(fsm, VRRP_REASON_RESUMED, now);
-        if (vrrp_conditions_is_owner(&fsm->conditions) && fsm->conditions.link_delay_ns == 0)
-            return become_active(fsm, VRRP_REASON_STARTUP, now) | VRRP_ANNOUNCE;
+        if (vrrp_conditions_is_address_owner(&fsm->conditions) &&
+            fsm->conditions.link_up_delay_ns == 0)
+            return become_active(fsm, VRRP_REASON_STARTUP, now) | VRRP_ANNOUNCE_ADDRESSES;
         become_backup(fsm, VRRP_REASON_STARTUP, now);
-        set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT,
-                           monotime_add(now, fsm->conditions.link_delay_ns));
+        set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_ACTIVE_TIMED_OUT,
+                           monotime_add(now, fsm->conditions.link_up_delay_ns));
         return VRRP_REMOVE_ADDRESSES;
-    case VRRP_EVENT_CONDITIONS:
+    case VRRP_EVENT_CONDITIONS_CHANGED:
         fsm->conditions = event->conditions;
         return 0;
     case VRRP_EVENT_SHUTDOWN:
     case VRRP_EVENT_TIMER:
     case VRRP_EVENT_ADVERT:
-    case VRRP_EVENT_RELEASED:
-    case VRRP_EVENT_REPLACED:
+    case VRRP_EVENT_ADDRESSES_REMOVED:
+    case VRRP_EVENT_PEER_TOOK_OVER:
         return 0;
     }
     return 0;
@@ -299,9 +308,9 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
  */
 static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime now)
 {
-    if (vrrp_conditions_is_owner(&fsm->conditions) && priority < VRRP_PRIORITY_OWNER)
+    if (vrrp_conditions_is_address_owner(&fsm->conditions) && priority < VRRP_PRIORITY_OWNER)
         return true; /* The address owner always preempts (RFC 9568 section 6.1, Preempt_Mode). */
-    if (!fsm->conditions.preempt || priority >= fsm->conditions.priority) {
+    if (!fsm->conditions.preempt_mode || priority >= fsm->conditions.priority) {
         fsm->preempt_at = MONOTIME_NEVER;
         return false;
     }
@@ -310,25 +319,27 @@ static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime 
     return monotime_reached(fsm->preempt_at, now);
 }
 
-static bool is_from_tracked_router(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+static bool is_from_current_active_router(const struct vrrp_fsm *fsm,
+                                          const struct vrrp_advert *advert)
 {
-    return address_is_same(&fsm->active_address, &advert->sender);
+    return address_is_same(&fsm->active_router_address, &advert->sender);
 }
 
 /*
  * Handles an advert with a degraded priority: this healthy Backup takes over after its Skew_Time.
  */
-static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+static void preempt_degraded_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     const int64_t skew_ns = vrrp_fsm_skew_ns(fsm);
 
     /* Ignore a late advert from the degraded router if a healthy router has already taken over. */
-    if (fsm->active_address.family != 0 && !is_from_tracked_router(fsm, advert) &&
-        !is_degraded(fsm->active_priority))
+    if (fsm->active_router_address.family != 0 && !is_from_current_active_router(fsm, advert) &&
+        !is_degraded_priority(fsm->active_priority))
         return;
-    record_active(fsm, advert);
+    record_active_router(fsm, advert);
     if (monotime_add(advert->received_at, skew_ns).ns < fsm->deadline.ns)
-        set_backup_timeout(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_DEGRADED, advert->received_at);
+        set_backup_timeout(fsm, VRRP_WAIT_SKEW_TIME, VRRP_REASON_PEER_DEGRADED,
+                           advert->received_at);
 }
 
 /*
@@ -344,15 +355,15 @@ static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_adver
      * otherwise force an election. A node that has seen no Active router yet accepts any
      * resignation.
      */
-    if (fsm->active_address.family != 0 && !is_from_tracked_router(fsm, advert)) {
+    if (fsm->active_router_address.family != 0 && !is_from_current_active_router(fsm, advert)) {
         fsm->resignations_ignored++;
         return 0;
     }
     fsm->last_received_at = advert->received_at;
-    if (fsm->conditions.successor && vrrp_conditions_may_take_over(&fsm->conditions))
-        return become_active(fsm, VRRP_REASON_HANDED_OVER, now) | VRRP_ANNOUNCE;
+    if (fsm->conditions.is_handover_target && vrrp_conditions_may_take_over(&fsm->conditions))
+        return become_active(fsm, VRRP_REASON_HANDED_OVER, now) | VRRP_ANNOUNCE_ADDRESSES;
     fsm->preempt_at = MONOTIME_NEVER;
-    set_backup_timeout(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_RESIGNED, advert->received_at);
+    set_backup_timeout(fsm, VRRP_WAIT_SKEW_TIME, VRRP_REASON_PEER_RESIGNED, advert->received_at);
     return 0;
 }
 
@@ -360,11 +371,12 @@ static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_adver
 static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                     struct monotime now)
 {
-    if (vrrp_conditions_may_preempt_degraded(&fsm->conditions) && is_degraded(advert->priority)) {
-        preempt_degraded(fsm, advert);
+    if (vrrp_conditions_may_preempt_degraded(&fsm->conditions) &&
+        is_degraded_priority(advert->priority)) {
+        preempt_degraded_router(fsm, advert);
         return;
     }
-    if (fsm->conditions.unsupervised || !may_preempt(fsm, advert->priority, now) ||
+    if (fsm->conditions.is_reghad_unavailable || !may_preempt(fsm, advert->priority, now) ||
         !vrrp_conditions_may_take_over(&fsm->conditions)) {
         track_active_router(fsm, advert);
         return;
@@ -372,13 +384,14 @@ static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_adve
     /*
      * The RFC discards this advert: the Active_Down_Timer keeps running, so this node will preempt.
      */
-    if (fsm->active_address.family == 0 || is_from_tracked_router(fsm, advert))
-        record_active(fsm, advert);
+    if (fsm->active_router_address.family == 0 || is_from_current_active_router(fsm, advert))
+        record_active_router(fsm, advert);
     /* The advert proves that the link forwards packets, so link_delay ends. */
-    if (is_link_new(fsm, now))
-        set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT, advert->received_at);
-    if (fsm->wait_kind == VRRP_WAIT_DOWN)
-        fsm->wait_reason = VRRP_REASON_PREEMPT;
+    if (is_link_delay_running(fsm, now))
+        set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_PREEMPTING,
+                           advert->received_at);
+    if (fsm->wait_kind == VRRP_WAIT_ACTIVE_DOWN_INTERVAL)
+        fsm->takeover_reason = VRRP_REASON_PREEMPTING;
 }
 
 /* Whether the process stalled long enough that the socket's queue may have dropped adverts. */
@@ -394,32 +407,32 @@ static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
 static unsigned handle_timer_in_backup(struct vrrp_fsm *fsm, struct monotime now)
 {
     if (has_missed_adverts(fsm, now)) {
-        set_backup_timeout(fsm, VRRP_WAIT_INTERVAL, fsm->wait_reason, now);
+        set_backup_timeout(fsm, VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW, fsm->takeover_reason, now);
         return 0;
     }
     if (vrrp_conditions_may_take_over(&fsm->conditions))
-        return become_active(fsm, fsm->wait_reason, now) | VRRP_ANNOUNCE;
+        return become_active(fsm, fsm->takeover_reason, now) | VRRP_ANNOUNCE_ADDRESSES;
     reset_active_router(fsm);
     fsm->deadline = MONOTIME_NEVER;
     return 0;
 }
 
 static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
-                                        const struct vrrp_conditions *conditions,
+                                        const struct vrrp_election_conditions *conditions,
                                         struct monotime now)
 {
-    const bool was_owner = vrrp_conditions_is_owner(&fsm->conditions);
+    const bool was_address_owner = vrrp_conditions_is_address_owner(&fsm->conditions);
 
     fsm->conditions = *conditions;
-    if (fsm->active_address.family == 0)
+    if (fsm->active_router_address.family == 0)
         fsm->active_advert_interval_ns = conditions->advert_interval_ns;
     if (fsm->deadline.ns != MONOTIME_NEVER.ns)
-        set_backup_timeout(fsm, fsm->wait_kind, fsm->wait_reason, fsm->wait_since);
+        set_backup_timeout(fsm, fsm->wait_kind, fsm->takeover_reason, fsm->wait_started_at);
     else if (vrrp_conditions_may_take_over(&fsm->conditions))
-        set_backup_timeout(fsm, VRRP_WAIT_SKEW, VRRP_REASON_TIMEOUT, now);
-    if (vrrp_conditions_is_owner(&fsm->conditions) && !was_owner &&
-        fsm->wait_kind != VRRP_WAIT_INTERVAL && !is_link_new(fsm, now)) {
-        fsm->wait_reason = VRRP_REASON_PREEMPT;
+        set_backup_timeout(fsm, VRRP_WAIT_SKEW_TIME, VRRP_REASON_ACTIVE_TIMED_OUT, now);
+    if (vrrp_conditions_is_address_owner(&fsm->conditions) && !was_address_owner &&
+        fsm->wait_kind != VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW && !is_link_delay_running(fsm, now)) {
+        fsm->takeover_reason = VRRP_REASON_PREEMPTING;
         fsm->deadline = now;
     }
 }
@@ -431,10 +444,10 @@ static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
  */
 static unsigned finish_stepping_down(struct vrrp_fsm *fsm)
 {
-    const bool should_send = fsm->is_conceding && fsm->active_address.family != 0 &&
+    const bool should_send = fsm->is_stepping_down && fsm->active_router_address.family != 0 &&
                              fsm->active_priority >= fsm->conditions.priority;
 
-    fsm->is_conceding = false;
+    fsm->is_stepping_down = false;
     return should_send ? VRRP_SEND_ADVERT : 0;
 }
 
@@ -444,7 +457,7 @@ static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *
 {
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
-    case VRRP_EVENT_REPLACED:
+    case VRRP_EVENT_PEER_TOOK_OVER:
         return 0;
     case VRRP_EVENT_SHUTDOWN:
         become_initialize(fsm, event->reason, now);
@@ -456,10 +469,10 @@ static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *
             return handle_resignation(fsm, &event->advert, now);
         handle_advert_in_backup(fsm, &event->advert, now);
         return 0;
-    case VRRP_EVENT_CONDITIONS:
+    case VRRP_EVENT_CONDITIONS_CHANGED:
         handle_conditions_in_backup(fsm, &event->conditions, now);
         return 0;
-    case VRRP_EVENT_RELEASED:
+    case VRRP_EVENT_ADDRESSES_REMOVED:
         return finish_stepping_down(fsm);
     }
     return 0;
@@ -469,7 +482,7 @@ static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *ad
 {
     if (advert->priority != fsm->conditions.priority)
         return advert->priority > fsm->conditions.priority;
-    return advert->sender_is_greater;
+    return advert->has_greater_sender_address;
 }
 
 /*
@@ -481,7 +494,7 @@ static unsigned step_down_for_sender(struct vrrp_fsm *fsm, const struct vrrp_adv
 {
     become_backup(fsm, VRRP_REASON_PREEMPTED, now);
     track_active_router(fsm, advert);
-    fsm->is_conceding = true;
+    fsm->is_stepping_down = true;
     return VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES;
 }
 
@@ -494,11 +507,11 @@ static unsigned handle_advert_in_active(struct vrrp_fsm *fsm, const struct vrrp_
 {
     if (advert->priority != 0 && outranks_us(fsm, advert))
         return step_down_for_sender(fsm, advert, now);
-    if (fsm->is_yielding)
+    if (fsm->is_handing_over)
         return 0;
-    const struct vrrp_reply reply = choose_reply(
+    const struct vrrp_advert_response reply = choose_reply(
         &fsm->reply_limits, fsm->conditions.advert_interval_ns, advert->priority == 0, now);
-    const unsigned announce_action = reply.send_announcement ? VRRP_ANNOUNCE : 0;
+    const unsigned announce_action = reply.send_announcement ? VRRP_ANNOUNCE_ADDRESSES : 0;
     if (!reply.send_advert)
         return announce_action;
     if (advert->priority == 0)
@@ -521,15 +534,17 @@ static unsigned handle_timer_in_active(struct vrrp_fsm *fsm, struct monotime now
 {
     const unsigned advert_action = send_periodic_advert(fsm, now);
 
-    return consume_final_announcement(&fsm->reply_limits, now) ? advert_action | VRRP_ANNOUNCE
-                                                               : advert_action;
+    return consume_final_announcement(&fsm->reply_limits, now)
+               ? advert_action | VRRP_ANNOUNCE_ADDRESSES
+               : advert_action;
 }
 
 static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
 {
-    become_backup(
-        fsm, fsm->conditions.addresses_failed ? VRRP_REASON_NO_KERNEL : VRRP_REASON_NOT_CANDIDATE,
-        now);
+    become_backup(fsm,
+                  fsm->conditions.has_address_failure ? VRRP_REASON_CANNOT_ADD_ADDRESSES
+                                                      : VRRP_REASON_NOT_ELIGIBLE,
+                  now);
     return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
 }
 
@@ -540,28 +555,29 @@ static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
  */
 static unsigned begin_handover(struct vrrp_fsm *fsm, struct monotime now)
 {
-    if (!fsm->is_yielding)
-        fsm->deadline =
-            monotime_add(now, fsm->conditions.advert_interval_ns / YIELD_TIMEOUT_DIVISOR);
-    fsm->is_yielding = true;
+    if (!fsm->is_handing_over)
+        fsm->deadline = monotime_add(now, fsm->conditions.advert_interval_ns /
+                                              HANDOVER_TIMEOUT_INTERVAL_DIVISOR);
+    fsm->is_handing_over = true;
     return VRRP_REMOVE_ADDRESSES;
 }
 
 static unsigned handle_conditions_in_active(struct vrrp_fsm *fsm,
-                                            const struct vrrp_conditions *conditions,
+                                            const struct vrrp_election_conditions *conditions,
                                             struct monotime now)
 {
-    const struct vrrp_conditions previous_conditions = fsm->conditions;
+    const struct vrrp_election_conditions previous_conditions = fsm->conditions;
 
     fsm->conditions = *conditions;
     fsm->active_advert_interval_ns = conditions->advert_interval_ns;
-    if (conditions->addresses_failed || (!conditions->candidate && !conditions->yield))
+    if (conditions->has_address_failure ||
+        (!conditions->is_candidate && !conditions->is_graceful_handover))
         return resign(fsm, now);
-    if (!conditions->candidate)
+    if (!conditions->is_candidate)
         return begin_handover(fsm, now);
-    if (fsm->is_yielding) {
-        fsm->is_yielding = false;
-        return send_advert_now(fsm, now) | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE;
+    if (fsm->is_handing_over) {
+        fsm->is_handing_over = false;
+        return send_advert_now(fsm, now) | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES;
     }
     /*
      * Advertise a new interval or priority immediately: peers learn the interval from the advert,
@@ -579,7 +595,7 @@ static unsigned handle_conditions_in_active(struct vrrp_fsm *fsm,
 static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 {
     return monotime_since(fsm->last_sent_at, now) >=
-           vrrp_params_down_timeout_ns(fsm->conditions.advert_interval_ns);
+           vrrp_params_min_active_down_ns(fsm->conditions.advert_interval_ns);
 }
 
 /*
@@ -590,21 +606,22 @@ static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
  * The last advert must be a periodic one, because the time of an extra advert may be
  * indistinguishable from the previous one.
  */
-static bool may_step_down_after_stall(const struct vrrp_fsm *fsm, struct monotime last_advert_seen)
+static bool may_step_down_after_stall(const struct vrrp_fsm *fsm,
+                                      struct monotime last_advert_delivered_at)
 {
-    const int64_t tolerance_ns = fsm->conditions.advert_interval_ns / TIME_TOLERANCE_DIVISOR;
+    const int64_t tolerance_ns = fsm->conditions.advert_interval_ns / ADVERT_TIME_TOLERANCE_DIVISOR;
 
-    return !fsm->conditions.preempt && !vrrp_conditions_is_owner(&fsm->conditions) &&
-           fsm->last_sent_at.ns == fsm->last_periodic_at.ns &&
-           last_advert_seen.ns >= fsm->last_sent_at.ns - tolerance_ns;
+    return !fsm->conditions.preempt_mode && !vrrp_conditions_is_address_owner(&fsm->conditions) &&
+           fsm->last_sent_at.ns == fsm->last_periodic_advert_at.ns &&
+           last_advert_delivered_at.ns >= fsm->last_sent_at.ns - tolerance_ns;
 }
 
 /* Becomes Backup after a stall, and listens for one advert interval before sending anything. */
 static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                    struct monotime now)
 {
-    become_backup(fsm, VRRP_REASON_STALLED, now);
-    set_backup_timeout(fsm, VRRP_WAIT_INTERVAL, VRRP_REASON_TIMEOUT, now);
+    become_backup(fsm, VRRP_REASON_PROCESS_STALLED, now);
+    set_backup_timeout(fsm, VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW, VRRP_REASON_ACTIVE_TIMED_OUT, now);
     /* The result can be ignored, because a Backup that only listens has no further actions. */
     if (event->kind != VRRP_EVENT_TIMER)
         (void)handle_in_backup(fsm, event, now);
@@ -625,15 +642,15 @@ static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *
         become_initialize(fsm, event->reason, now);
         return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
     case VRRP_EVENT_TIMER:
-        return fsm->is_yielding ? resign(fsm, now) : handle_timer_in_active(fsm, now);
+        return fsm->is_handing_over ? resign(fsm, now) : handle_timer_in_active(fsm, now);
     case VRRP_EVENT_ADVERT:
         return handle_advert_in_active(fsm, &event->advert, now);
-    case VRRP_EVENT_CONDITIONS:
+    case VRRP_EVENT_CONDITIONS_CHANGED:
         return handle_conditions_in_active(fsm, &event->conditions, now);
-    case VRRP_EVENT_RELEASED:
-        return fsm->is_yielding ? resign(fsm, now) : 0;
-    case VRRP_EVENT_REPLACED:
-        return may_step_down_after_stall(fsm, event->last_advert_seen)
+    case VRRP_EVENT_ADDRESSES_REMOVED:
+        return fsm->is_handing_over ? resign(fsm, now) : 0;
+    case VRRP_EVENT_PEER_TOOK_OVER:
+        return may_step_down_after_stall(fsm, event->last_advert_delivered_at)
                    ? recover_from_stall(fsm, event, now)
                    : 0;
     }
@@ -653,7 +670,7 @@ unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *ev
         return handle_in_backup(fsm, event, now);
     case VRRP_ACTIVE:
         return handle_in_active(fsm, event, now);
-    case VRRP_STATES:
+    case VRRP_STATE_COUNT:
         break;
     }
     return 0;

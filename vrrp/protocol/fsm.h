@@ -41,26 +41,26 @@
 #include "vrrp/protocol/conditions.h"
 #include "vrrp/protocol/packet.h"
 
-struct vrrp_reply_limits {
+struct vrrp_reply_rate_limits {
     /* Rate limit state for replies to another Active router that loses the election. */
-    struct monotime next_advert_reply;
+    struct monotime next_advert_reply_at;
     /* Rate limit state for replies to adverts with priority 0. */
-    struct monotime next_resignation_reply;
+    struct monotime next_resignation_reply_at;
     /* Start of the current uninterrupted series of adverts from another router. */
-    struct monotime first_seen;
-    struct monotime last_seen; /* Time of the last advert from another router. */
+    struct monotime other_router_first_seen_at;
+    struct monotime other_router_last_seen_at; /* Time of the last advert from another router. */
     /*
      * When the addresses were last announced (gratuitous ARP or NA) in reply to an advert; 0 means
      * never.
      */
-    struct monotime last_announcement;
+    struct monotime last_announcement_at;
     /*
      * When to announce the addresses once more after a split brain; MONOTIME_NEVER if not pending.
      */
     struct monotime final_announcement_at;
 };
 
-struct vrrp_reply {
+struct vrrp_advert_response {
     bool send_advert, send_announcement;
 };
 
@@ -69,10 +69,10 @@ enum vrrp_event_kind {
     VRRP_EVENT_SHUTDOWN, /* The interface cannot or must not be used any longer; see `reason`. */
     VRRP_EVENT_TIMER,
     VRRP_EVENT_ADVERT,
-    VRRP_EVENT_CONDITIONS,
-    VRRP_EVENT_RELEASED, /* The kernel has removed the addresses. */
+    VRRP_EVENT_CONDITIONS_CHANGED,
+    VRRP_EVENT_ADDRESSES_REMOVED, /* The kernel has removed the addresses. */
     /* This machine was stalled, and a peer has become Active in the meantime. */
-    VRRP_EVENT_REPLACED,
+    VRRP_EVENT_PEER_TOOK_OVER,
 };
 
 struct vrrp_event {
@@ -81,12 +81,12 @@ struct vrrp_event {
      * For VRRP_EVENT_STARTUP: this node was Active just before a restart and still has the
      * addresses.
      */
-    bool should_resume;
-    enum vrrp_reason reason;           /* Valid for VRRP_EVENT_SHUTDOWN. */
-    struct vrrp_advert advert;         /* Valid for VRRP_EVENT_ADVERT. */
-    struct vrrp_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS. */
+    bool should_resume_active;
+    enum vrrp_transition_reason reason;         /* Valid for VRRP_EVENT_SHUTDOWN. */
+    struct vrrp_advert advert;                  /* Valid for VRRP_EVENT_ADVERT. */
+    struct vrrp_election_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS. */
     /* For VRRP_EVENT_REPLACED: when the last of our adverts reached the peer, on our clock. */
-    struct monotime last_advert_seen;
+    struct monotime last_advert_delivered_at;
 };
 
 /* Actions for the caller, executed in bit order: the advert goes first (RFC 9568 section 6.4.2). */
@@ -95,43 +95,45 @@ enum vrrp_action {
     VRRP_SEND_RESIGNATION = 1 << 1, /* An ADVERTISEMENT with priority 0. */
     VRRP_ADD_ADDRESSES = 1 << 2,
     VRRP_REMOVE_ADDRESSES = 1 << 3,
-    VRRP_ANNOUNCE = 1 << 4, /* Gratuitous ARP or unsolicited NA. */
+    VRRP_ANNOUNCE_ADDRESSES = 1 << 4, /* Gratuitous ARP or unsolicited NA. */
 };
 
 /* The timeout that a Backup is waiting for. */
-enum vrrp_wait {
-    VRRP_WAIT_DOWN, /* Active_Down_Interval without an advert. */
+enum vrrp_backup_timeout {
+    VRRP_WAIT_ACTIVE_DOWN_INTERVAL, /* Active_Down_Interval without an advert. */
     /* Skew_Time, because the Active router has resigned or advertises a degraded priority. */
-    VRRP_WAIT_SKEW,
+    VRRP_WAIT_SKEW_TIME,
     /* One advert interval plus Skew_Time, because adverts may have been missed. */
-    VRRP_WAIT_INTERVAL,
+    VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW,
 };
 
 struct vrrp_fsm {
-    struct vrrp_conditions conditions;
+    struct vrrp_election_conditions conditions;
     enum vrrp_state state;
-    enum vrrp_reason reason;           /* Reason for the last state change. */
-    struct monotime changed_at;        /* Time of the last state change. */
-    int64_t active_advert_interval_ns; /* Learned from the Active router's adverts. */
-    struct monotime deadline;          /* When VRRP_EVENT_TIMER is due. */
-    enum vrrp_wait wait_kind;
+    enum vrrp_transition_reason reason; /* Reason for the last state change. */
+    struct monotime changed_at;         /* Time of the last state change. */
+    int64_t active_advert_interval_ns;  /* Learned from the Active router's adverts. */
+    struct monotime deadline;           /* When VRRP_EVENT_TIMER is due. */
+    enum vrrp_backup_timeout wait_kind;
     /* Reason to report for the state change if the Backup's timeout expires. */
-    enum vrrp_reason wait_reason;
-    struct monotime wait_since;
+    enum vrrp_transition_reason takeover_reason;
+    struct monotime wait_started_at;
     /* End of preempt_delay; MONOTIME_NEVER until a lower-priority Active router is seen. */
     struct monotime preempt_at;
-    bool is_yielding; /* Handover: still Active while the kernel removes the addresses. */
+    bool is_handing_over; /* Handover: still Active while the kernel removes the addresses. */
     /*
      * This node has lost an election and is Backup, but the kernel is still removing the addresses.
      */
-    bool is_conceding;
-    struct vrrp_reply_limits reply_limits; /* Rate limits for replies to other Active routers. */
+    bool is_stepping_down;
+    struct vrrp_reply_rate_limits
+        reply_limits; /* Rate limits for replies to other Active routers. */
     struct monotime last_sent_at;
-    struct monotime last_periodic_at; /* Time of the last advert triggered by the Adver_Timer. */
+    struct monotime
+        last_periodic_advert_at; /* Time of the last advert triggered by the Adver_Timer. */
     /* When the last advert from the current or previous Active router arrived; 0 means never. */
     struct monotime last_received_at;
     /* Address of the Active router that this Backup tracks; family 0 if none was seen. */
-    struct address active_address;
+    struct address active_router_address;
     uint8_t active_priority;
     /* Number of adverts sent in reply to another Active router that loses the election. */
     uint64_t reply_advert_count;
@@ -139,7 +141,7 @@ struct vrrp_fsm {
     uint64_t resignations_ignored;
 };
 
-void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions);
+void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_election_conditions *conditions);
 
 /* Handles one event that happened at `now`. Returns a mask of enum vrrp_action. */
 unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *event,
@@ -148,6 +150,6 @@ unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *ev
 int64_t vrrp_fsm_skew_ns(const struct vrrp_fsm *fsm);
 
 /* Active_Down_Interval, RFC 9568 section 6.1. */
-int64_t vrrp_fsm_active_down_ns(const struct vrrp_fsm *fsm);
+int64_t vrrp_fsm_active_down_interval_ns(const struct vrrp_fsm *fsm);
 
 #endif

@@ -6,111 +6,113 @@
 #include "base/macro.h"
 
 /* A packet is late 5/4 intervals after the previous packet. */
-#define LATE_QUARTERS 5
+#define LATE_AFTER_QUARTER_INTERVALS 5
 /*
  * Three adverts count as lost after 13/4 intervals, just over an Active_Down_Interval without the
  * skew.
  */
-#define ADVERTS_LOST_QUARTERS 13
+#define ADVERT_TIMEOUT_QUARTER_INTERVALS 13
 /*
  * Minimum delay before a heartbeat counts as late. An extra heartbeat may announce a very short
  * time until the periodic one, which still has the usual jitter.
  */
-#define FRAME_LATE_MIN_NS (25 * NS_PER_MS / 2)
+#define HEARTBEAT_LATE_MARGIN_MIN_NS (25 * NS_PER_MS / 2)
 
 static struct monotime add_quarter_intervals(struct monotime last_packet_at, int64_t interval_ns,
-                                             int64_t quarters)
+                                             int64_t quarter_intervals)
 {
-    return last_packet_at.ns == 0 ? MONOTIME_NEVER
-                                  : monotime_add(last_packet_at, interval_ns * quarters / 4);
+    return last_packet_at.ns == 0
+               ? MONOTIME_NEVER
+               : monotime_add(last_packet_at, interval_ns * quarter_intervals / 4);
 }
 
-static struct monotime frame_due_at(const struct vrrp_liveness *liveness)
+static struct monotime heartbeat_due_at(const struct vrrp_liveness *liveness)
 {
-    return add_quarter_intervals(liveness->last_frame, liveness->frame_interval_ns, 4);
+    return add_quarter_intervals(liveness->last_heartbeat_at, liveness->heartbeat_interval_ns, 4);
 }
 
-static struct monotime frame_late_at(const struct vrrp_liveness *liveness)
+static struct monotime heartbeat_late_at(const struct vrrp_liveness *liveness)
 {
     const struct monotime earliest_late_at =
-        monotime_add(frame_due_at(liveness), FRAME_LATE_MIN_NS);
-    const struct monotime late_at =
-        add_quarter_intervals(liveness->last_frame, liveness->frame_interval_ns, LATE_QUARTERS);
+        monotime_add(heartbeat_due_at(liveness), HEARTBEAT_LATE_MARGIN_MIN_NS);
+    const struct monotime late_at = add_quarter_intervals(
+        liveness->last_heartbeat_at, liveness->heartbeat_interval_ns, LATE_AFTER_QUARTER_INTERVALS);
 
     return late_at.ns < earliest_late_at.ns ? earliest_late_at : late_at;
 }
 
 static struct monotime advert_due_at(const struct vrrp_liveness *liveness)
 {
-    return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns, 4);
+    return add_quarter_intervals(liveness->last_advert_at, liveness->advert_interval_ns, 4);
 }
 
 static struct monotime advert_late_at(const struct vrrp_liveness *liveness)
 {
-    return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns,
-                                 LATE_QUARTERS);
+    return add_quarter_intervals(liveness->last_advert_at, liveness->advert_interval_ns,
+                                 LATE_AFTER_QUARTER_INTERVALS);
 }
 
-void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_frame_ns,
-                                int64_t timeout_ns, struct monotime now)
+void vrrp_liveness_record_heartbeat(struct vrrp_liveness *liveness, int64_t next_heartbeat_in_ns,
+                                    int64_t timeout_ns, struct monotime now)
 {
     const struct monotime adverts_stopped_at =
-        add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns, 8);
+        add_quarter_intervals(liveness->last_advert_at, liveness->advert_interval_ns, 8);
 
-    liveness->last_frame = now;
-    liveness->frame_interval_ns = next_frame_ns;
-    liveness->frame_timeout_ns = timeout_ns;
+    liveness->last_heartbeat_at = now;
+    liveness->heartbeat_interval_ns = next_heartbeat_in_ns;
+    liveness->heartbeat_timeout_ns = timeout_ns;
     /* Heartbeats continue but adverts have stopped, so the node is no longer Active. */
     if (monotime_reached(adverts_stopped_at, now))
-        liveness->last_advert.ns = 0;
+        liveness->last_advert_at.ns = 0;
 }
 
 void vrrp_liveness_record_advert(struct vrrp_liveness *liveness, int64_t interval_ns,
                                  struct monotime received_at)
 {
-    liveness->last_advert = interval_ns > 0 ? received_at : (struct monotime){0};
+    liveness->last_advert_at = interval_ns > 0 ? received_at : (struct monotime){0};
     liveness->advert_interval_ns = interval_ns;
 }
 
-static struct monotime frame_timeout_at(const struct vrrp_liveness *liveness)
+static struct monotime heartbeat_timeout_at(const struct vrrp_liveness *liveness)
 {
-    return liveness->last_frame.ns == 0
+    return liveness->last_heartbeat_at.ns == 0
                ? MONOTIME_NEVER
-               : monotime_add(liveness->last_frame, liveness->frame_timeout_ns);
+               : monotime_add(liveness->last_heartbeat_at, liveness->heartbeat_timeout_ns);
 }
 
 static struct monotime advert_timeout_at(const struct vrrp_liveness *liveness)
 {
-    return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns,
-                                 ADVERTS_LOST_QUARTERS);
+    return add_quarter_intervals(liveness->last_advert_at, liveness->advert_interval_ns,
+                                 ADVERT_TIMEOUT_QUARTER_INTERVALS);
 }
 
 struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
                                                    struct monotime now)
 {
-    const bool frames_timed_out = monotime_reached(frame_timeout_at(liveness), now);
+    const bool heartbeats_timed_out = monotime_reached(heartbeat_timeout_at(liveness), now);
     /*
      * One process sends both heartbeats and adverts, so a heartbeat after the missing advert proves
      * that the node is alive.
      */
     const bool adverts_timed_out = monotime_reached(advert_timeout_at(liveness), now) &&
-                                   liveness->last_frame.ns < advert_due_at(liveness).ns;
+                                   liveness->last_heartbeat_at.ns < advert_due_at(liveness).ns;
     struct monotime missed_at = MONOTIME_NEVER;
 
-    if (monotime_reached(frame_late_at(liveness), now))
-        missed_at = frame_due_at(liveness);
+    if (monotime_reached(heartbeat_late_at(liveness), now))
+        missed_at = heartbeat_due_at(liveness);
     if (monotime_reached(advert_late_at(liveness), now))
         missed_at = monotime_min(missed_at, advert_due_at(liveness));
     return (struct vrrp_liveness_result){
-        .missed_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
-        .reachable = liveness->last_frame.ns != 0 && !frames_timed_out,
-        .silent = frames_timed_out || adverts_timed_out,
+        .missed_packet_due_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
+        .is_reachable = liveness->last_heartbeat_at.ns != 0 && !heartbeats_timed_out,
+        .is_silent = heartbeats_timed_out || adverts_timed_out,
     };
 }
 
 struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now)
 {
-    const struct monotime change_times[] = {frame_late_at(liveness), frame_timeout_at(liveness),
+    const struct monotime change_times[] = {heartbeat_late_at(liveness),
+                                            heartbeat_timeout_at(liveness),
                                             advert_late_at(liveness), advert_timeout_at(liveness)};
     struct monotime next_change_at = MONOTIME_NEVER;
 

@@ -27,27 +27,28 @@ struct vrrp_liveness {
      * Arrival times of the last heartbeat and the last advert; 0 if no further packet of that kind
      * is expected.
      */
-    struct monotime last_frame, last_advert;
-    int64_t frame_interval_ns, frame_timeout_ns;
+    struct monotime last_heartbeat_at, last_advert_at;
+    int64_t heartbeat_interval_ns, heartbeat_timeout_ns;
     int64_t advert_interval_ns;
 };
 
 struct vrrp_liveness_result {
-    struct monotime missed_at; /* When the first missing packet was due; 0 if none is missing. */
-    bool reachable;            /* A heartbeat arrived within the heartbeat timeout. */
+    struct monotime
+        missed_packet_due_at; /* When the first missing packet was due; 0 if none is missing. */
+    bool is_reachable;        /* A heartbeat arrived within the heartbeat timeout. */
     /*
      * The heartbeats have timed out, or three adverts are missing and no heartbeat has arrived
      * since.
      */
-    bool silent;
+    bool is_silent;
 };
 
 /*
  * Records an accepted heartbeat. The next heartbeat is due after `next_frame_ns`, and the node
  * counts as silent after `timeout_ns` without one.
  */
-void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_frame_ns,
-                                int64_t timeout_ns, struct monotime now);
+void vrrp_liveness_record_heartbeat(struct vrrp_liveness *liveness, int64_t next_heartbeat_in_ns,
+                                    int64_t timeout_ns, struct monotime now);
 
 /*
  * Records an accepted advert. `interval_ns` is 0 for a resignation, after which no advert is

@@ -23,8 +23,8 @@
 #define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
 #define CARP_PACKET_BYTES                                                                          \
     36 /* CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always CARP_WORDS. */
-#define CARP_WORDS               7
-#define RFC9568_STREAK_THRESHOLD 3
+#define CARP_AUTH_LENGTH_WORDS      7
+#define RFC9568_CHECKSUM_STREAK_MIN 3
 
 static uint16_t read_be16(const uint8_t *bytes)
 {
@@ -44,17 +44,17 @@ struct address vrrp_packet_multicast_group(uint8_t family)
     return (struct address){AF_INET, 32, {224, 0, 0, 18}};
 }
 
-enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length_bytes,
-                                             struct vrrp_datagram *ret_datagram)
+enum vrrp_drop_reason vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length_bytes,
+                                                    struct vrrp_datagram *ret_datagram)
 {
     if (length_bytes < IP_HEADER_BYTES_MIN || bytes[0] >> 4 != IP_VERSION)
-        return VRRP_DROP_IP_HEADER;
+        return VRRP_DROP_BAD_IP_HEADER;
 
     const size_t header_bytes = (size_t)(bytes[0] & 0x0f) * IP_WORD_BYTES;
     const size_t total_bytes = read_be16(bytes + IP_TOTAL_LENGTH_OFFSET);
     if (header_bytes < IP_HEADER_BYTES_MIN || total_bytes < header_bytes ||
         total_bytes > length_bytes || bytes[IP_PROTOCOL_OFFSET] != VRRP_PACKET_PROTOCOL)
-        return VRRP_DROP_IP_HEADER;
+        return VRRP_DROP_BAD_IP_HEADER;
 
     /* Bytes beyond the total length are the padding of a short Ethernet frame. */
     *ret_datagram = (struct vrrp_datagram){
@@ -75,25 +75,26 @@ static bool is_carp(const struct vrrp_datagram *datagram)
 {
     return datagram->bytes[0] == (VERSION_2 << 4 | TYPE_ADVERTISEMENT) &&
            datagram->length_bytes == CARP_PACKET_BYTES &&
-           datagram->bytes[ADDRESS_COUNT_OFFSET] == CARP_WORDS;
+           datagram->bytes[ADDRESS_COUNT_OFFSET] == CARP_AUTH_LENGTH_WORDS;
 }
 
-enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *ret_vrid)
+enum vrrp_drop_reason vrrp_packet_check_header(const struct vrrp_datagram *datagram,
+                                               uint8_t *ret_vrid)
 {
     const uint8_t *bytes = datagram->bytes;
 
     if (datagram->ttl != VRRP_PACKET_TTL)
-        return VRRP_DROP_TTL;
+        return VRRP_DROP_BAD_TTL;
     if (datagram->length_bytes < HEADER_BYTES)
         return VRRP_DROP_TRUNCATED;
     if (bytes[0] >> 4 != VERSION_2 && bytes[0] >> 4 != VERSION_3)
-        return VRRP_DROP_VERSION;
+        return VRRP_DROP_BAD_VERSION;
     if ((bytes[0] & 0x0f) != TYPE_ADVERTISEMENT)
-        return VRRP_DROP_TYPE;
+        return VRRP_DROP_BAD_TYPE;
     if (is_carp(datagram))
         return VRRP_DROP_CARP;
     if (bytes[0] >> 4 == VERSION_2 && datagram->source.family == AF_INET6)
-        return VRRP_DROP_VERSION;
+        return VRRP_DROP_BAD_VERSION;
     *ret_vrid = bytes[1];
     return VRRP_ACCEPTED;
 }
@@ -125,28 +126,29 @@ static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
     return sum + VRRP_PACKET_PROTOCOL + (uint32_t)length_bytes;
 }
 
-static bool is_valid_sum(uint32_t sum)
+static bool is_valid_checksum(uint32_t sum)
 {
     return fold_checksum(sum) == 0xffff;
 }
 
 /* Returns the form of the datagram's checksum, or VRRP_CHECKSUM_AUTO if the checksum is invalid. */
-static enum vrrp_checksum detect_checksum_form(const struct vrrp_datagram *datagram)
+static enum vrrp_checksum_mode detect_checksum_form(const struct vrrp_datagram *datagram)
 {
     const uint32_t sum = add_checksum_words(0, datagram->bytes, datagram->length_bytes);
     const uint32_t sum_with_pseudo_header =
         add_pseudo_header(sum, &datagram->source, &datagram->destination, datagram->length_bytes);
 
     if (datagram->bytes[0] >> 4 == VERSION_2) /* RFC 3768 section 5.3.8: no pseudo-header. */
-        return is_valid_sum(sum) ? VRRP_CHECKSUM_RFC5798 : VRRP_CHECKSUM_AUTO;
-    if (is_valid_sum(sum_with_pseudo_header))
+        return is_valid_checksum(sum) ? VRRP_CHECKSUM_RFC5798 : VRRP_CHECKSUM_AUTO;
+    if (is_valid_checksum(sum_with_pseudo_header))
         return VRRP_CHECKSUM_RFC5798;
-    if (datagram->source.family == AF_INET && is_valid_sum(sum))
+    if (datagram->source.family == AF_INET && is_valid_checksum(sum))
         return VRRP_CHECKSUM_RFC9568;
     return VRRP_CHECKSUM_AUTO;
 }
 
-static bool is_listed(const struct address *list, size_t count, const struct address *address)
+static bool contains_address(const struct address *list, size_t count,
+                             const struct address *address)
 {
     for (size_t i = 0; i < count; i++)
         if (address_is_same(&list[i], address))
@@ -170,8 +172,9 @@ static bool is_valid_source(const struct vrrp_datagram *datagram, bool is_multic
 
 static bool is_known_sender(const struct vrrp_datagram *datagram, const struct vrrp_params *params)
 {
-    return is_listed(params->peers, params->peer_count, &datagram->source) ||
-           is_listed(params->foreign, params->foreign_count, &datagram->source);
+    return contains_address(params->peers, params->peer_count, &datagram->source) ||
+           contains_address(params->foreign_routers, params->foreign_router_count,
+                            &datagram->source);
 }
 
 /*
@@ -193,24 +196,24 @@ static bool is_unicast_to_this_host(const struct vrrp_datagram *datagram,
  * nodes change the transport one at a time. Rejecting either form would leave two nodes Active
  * during the change.
  */
-static enum vrrp_drop check_endpoints(const struct vrrp_datagram *datagram,
-                                      const struct vrrp_params *params)
+static enum vrrp_drop_reason check_endpoints(const struct vrrp_datagram *datagram,
+                                             const struct vrrp_params *params)
 {
-    const struct address group = vrrp_packet_multicast_group(params->family);
-    const bool is_to_multicast_group = address_is_same(&datagram->destination, &group);
+    const struct address multicast_group = vrrp_packet_multicast_group(params->family);
+    const bool is_to_multicast_group = address_is_same(&datagram->destination, &multicast_group);
 
     if (!is_to_multicast_group && !is_unicast_to_this_host(datagram, params))
-        return VRRP_DROP_DESTINATION;
+        return VRRP_DROP_BAD_DESTINATION;
     if (!is_valid_source(datagram, is_to_multicast_group))
-        return VRRP_DROP_SOURCE;
+        return VRRP_DROP_BAD_SOURCE;
     if (address_is_same(&datagram->source, &params->source))
         return VRRP_DROP_OWN_SOURCE;
     if (params->accept_any_source || is_known_sender(datagram, params))
         return VRRP_ACCEPTED;
     if (params->transport == VRRP_TRANSPORT_UNICAST ||
-        params->peer_count + params->foreign_count > 0)
-        return VRRP_DROP_FOREIGN_SOURCE;
-    return is_to_multicast_group ? VRRP_ACCEPTED : VRRP_DROP_DESTINATION;
+        params->peer_count + params->foreign_router_count > 0)
+        return VRRP_DROP_UNKNOWN_SOURCE;
+    return is_to_multicast_group ? VRRP_ACCEPTED : VRRP_DROP_BAD_DESTINATION;
 }
 
 static size_t address_size(uint8_t family)
@@ -230,13 +233,13 @@ static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *par
     for (size_t i = 0; i < count; i++) {
         const struct address address =
             address_from_bytes(params->family, bytes + HEADER_BYTES + i * bytes_per_address);
-        if (!is_listed(params->addresses + skip_count, count, &address))
+        if (!contains_address(params->addresses + skip_count, count, &address))
             return true;
     }
     return false;
 }
 
-static bool lacks_link_local(const uint8_t *bytes, const struct vrrp_params *params)
+static bool omits_link_local_address(const uint8_t *bytes, const struct vrrp_params *params)
 {
     return params->family == AF_INET6 && !addresses_differ(bytes, params, 1);
 }
@@ -258,26 +261,26 @@ static int64_t read_interval_ns(const uint8_t *bytes, const struct vrrp_params *
  * Checks the advert's version, length, checksum and interval. Afterwards all fields can be read
  * safely.
  */
-static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
-                                   const struct vrrp_params *params)
+static enum vrrp_drop_reason check_format(const struct vrrp_datagram *datagram,
+                                          const struct vrrp_params *params)
 {
     const size_t count = datagram->bytes[ADDRESS_COUNT_OFFSET];
 
     if (datagram->bytes[0] >> 4 != params->version)
         return VRRP_DROP_VERSION_MISMATCH;
     if (count == 0) /* RFC 9568 erratum 8299 requires at least one address. */
-        return VRRP_DROP_ADDRESS_COUNT;
+        return VRRP_DROP_NO_ADDRESSES;
     if (datagram->length_bytes !=
         HEADER_BYTES + count * address_size(params->family) + auth_data_bytes(params))
-        return VRRP_DROP_LENGTH;
+        return VRRP_DROP_BAD_LENGTH;
     if (detect_checksum_form(datagram) == VRRP_CHECKSUM_AUTO)
-        return VRRP_DROP_CHECKSUM;
+        return VRRP_DROP_BAD_CHECKSUM;
     /*
      * Reject an interval of 0 (RFC 9568 erratum 8301), because the Active_Down_Timer would keep
      * expiring immediately.
      */
     if (read_interval_ns(datagram->bytes, params) == 0)
-        return VRRP_DROP_INTERVAL;
+        return VRRP_DROP_ZERO_INTERVAL;
     return VRRP_ACCEPTED;
 }
 
@@ -286,8 +289,8 @@ static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
  * type 0 ignores the authentication data. The interval must equal ours, because a version 2 Backup
  * does not learn it.
  */
-static enum vrrp_drop check_version_2(const struct vrrp_datagram *datagram,
-                                      const struct vrrp_params *params)
+static enum vrrp_drop_reason check_version_2(const struct vrrp_datagram *datagram,
+                                             const struct vrrp_params *params)
 {
     const uint8_t *bytes = datagram->bytes;
     const uint8_t auth_type = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
@@ -301,12 +304,12 @@ static enum vrrp_drop check_version_2(const struct vrrp_datagram *datagram,
     if (read_interval_ns(bytes, params) != params->advert_interval_ns)
         return VRRP_DROP_INTERVAL_MISMATCH;
     if (bytes[2] != VRRP_PRIORITY_OWNER && addresses_differ(bytes, params, 0))
-        return VRRP_DROP_ADDRESSES;
+        return VRRP_DROP_ADDRESS_MISMATCH;
     return VRRP_ACCEPTED;
 }
 
-static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
-                                    const struct vrrp_params *params)
+static enum vrrp_drop_reason check_content(const struct vrrp_datagram *datagram,
+                                           const struct vrrp_params *params)
 {
     if (params->version == VERSION_2)
         return check_version_2(datagram, params);
@@ -318,8 +321,8 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
      * Active.
      */
     if (params->family == AF_INET6 && !address_is_link_local(&first_address) &&
-        !lacks_link_local(datagram->bytes, params))
-        return VRRP_DROP_LINK_LOCAL;
+        !omits_link_local_address(datagram->bytes, params))
+        return VRRP_DROP_MISSING_LINK_LOCAL;
     return VRRP_ACCEPTED;
 }
 
@@ -327,19 +330,20 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
  * Adverts from another address owner (priority 255) are accepted, even in version 2. The owner with
  * the greater address then stays Active (RFC 9568 erratum 8298), instead of both.
  */
-enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
-                                  const struct vrrp_params *params, struct vrrp_advert *ret_advert)
+enum vrrp_drop_reason vrrp_packet_decode(const struct vrrp_datagram *datagram,
+                                         const struct vrrp_params *params,
+                                         struct vrrp_advert *ret_advert)
 {
     const uint8_t *bytes = datagram->bytes;
-    enum vrrp_drop drop = check_format(datagram, params);
+    enum vrrp_drop_reason drop = check_format(datagram, params);
 
     /*
      * Count a version mismatch from an unknown sender as a foreign source, because it does not
      * indicate an error in our configuration.
      */
     if (drop == VRRP_DROP_VERSION_MISMATCH &&
-        check_endpoints(datagram, params) == VRRP_DROP_FOREIGN_SOURCE)
-        return VRRP_DROP_FOREIGN_SOURCE;
+        check_endpoints(datagram, params) == VRRP_DROP_UNKNOWN_SOURCE)
+        return VRRP_DROP_UNKNOWN_SOURCE;
     if (drop == VRRP_ACCEPTED)
         drop = check_endpoints(datagram, params);
     if (drop == VRRP_ACCEPTED)
@@ -353,12 +357,13 @@ enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
         .priority = bytes[2],
         .advert_interval_ns = read_interval_ns(bytes, params),
         .checksum = detect_checksum_form(datagram),
-        .sender_is_greater =
+        .has_greater_sender_address =
             memcmp(datagram->source.bytes, params->source.bytes, address_size(params->family)) > 0,
-        .sender_is_listed = is_known_sender(datagram, params),
+        .is_sender_configured = is_known_sender(datagram, params),
         .interval_differs = read_interval_ns(bytes, params) != params->advert_interval_ns,
-        .addresses_differ = addresses_differ(bytes, params, 0) && !lacks_link_local(bytes, params),
-        .lacks_link_local = lacks_link_local(bytes, params),
+        .addresses_differ =
+            addresses_differ(bytes, params, 0) && !omits_link_local_address(bytes, params),
+        .omits_link_local_address = omits_link_local_address(bytes, params),
     };
     return VRRP_ACCEPTED;
 }
@@ -386,7 +391,8 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
                           const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES])
 {
     const size_t bytes_per_address = address_size(params->family);
-    const size_t first_index = advert->lacks_link_local && params->address_count > 1 ? 1 : 0;
+    const size_t first_index =
+        advert->omits_link_local_address && params->address_count > 1 ? 1 : 0;
     size_t length_bytes = HEADER_BYTES;
     uint32_t sum = 0;
 
@@ -410,18 +416,18 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
 
 void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert)
 {
-    quirks->lacks_link_local = advert->lacks_link_local;
+    quirks->omits_link_local_address = advert->omits_link_local_address;
     if (advert->checksum != VRRP_CHECKSUM_RFC9568)
-        quirks->rfc9568_streak = 0;
-    else if (quirks->rfc9568_streak < RFC9568_STREAK_THRESHOLD)
-        quirks->rfc9568_streak++;
+        quirks->rfc9568_checksum_streak = 0;
+    else if (quirks->rfc9568_checksum_streak < RFC9568_CHECKSUM_STREAK_MIN)
+        quirks->rfc9568_checksum_streak++;
 }
 
-enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
-                                               enum vrrp_checksum configured_form)
+enum vrrp_checksum_mode vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
+                                                    enum vrrp_checksum_mode configured_form)
 {
     if (configured_form != VRRP_CHECKSUM_AUTO)
         return configured_form;
-    return quirks->rfc9568_streak >= RFC9568_STREAK_THRESHOLD ? VRRP_CHECKSUM_RFC9568
-                                                              : VRRP_CHECKSUM_RFC5798;
+    return quirks->rfc9568_checksum_streak >= RFC9568_CHECKSUM_STREAK_MIN ? VRRP_CHECKSUM_RFC9568
+                                                                          : VRRP_CHECKSUM_RFC5798;
 }

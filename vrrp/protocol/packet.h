@@ -21,7 +21,7 @@
 #define VRRP_PACKET_PROTOCOL 112
 #define VRRP_PACKET_TTL      255
 /* Size of the largest packet we send: the header and all addresses. */
-#define VRRP_PACKET_BYTES (8 + VRRP_PARAMS_ADDRESSES * ADDRESS_IPV6_BYTES)
+#define VRRP_PACKET_BYTES (8 + VRRP_PARAMS_ADDRESSES_MAX * ADDRESS_IPV6_BYTES)
 
 /* A packet without its IP header, and the parts of that header which the receive checks need. */
 struct vrrp_datagram {
@@ -42,23 +42,23 @@ struct vrrp_advert {
     uint8_t priority;           /* 0 means that the sender resigns. */
     int64_t advert_interval_ns; /* Max Advertise Interval field, converted to nanoseconds. */
     /* The sender's address is greater than ours (RFC 9568 section 6.4.3). */
-    bool sender_is_greater;
+    bool has_greater_sender_address;
     struct monotime received_at;
     /*
      * The sender is a cluster node or a configured non-regha router, so its advert interval is
      * trusted.
      */
-    bool sender_is_listed;
+    bool is_sender_configured;
     /*
      * The checksum form used. It is VRRP_CHECKSUM_RFC5798 for version 2 and IPv6, which have only
      * one form.
      */
-    enum vrrp_checksum checksum;
+    enum vrrp_checksum_mode checksum;
     /* The interval differs from ours; this is logged, but the advert is accepted. */
     bool interval_differs;
     bool addresses_differ;
     /* The advert lists our IPv6 addresses except for the first, link-local address. */
-    bool lacks_link_local;
+    bool omits_link_local_address;
 };
 
 /*
@@ -68,14 +68,15 @@ struct vrrp_advert {
 struct address vrrp_packet_multicast_group(uint8_t family);
 
 /* Strips the IPv4 header from a packet as read from a raw IPv4 socket. */
-enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length_bytes,
-                                             struct vrrp_datagram *ret_datagram);
+enum vrrp_drop_reason vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length_bytes,
+                                                    struct vrrp_datagram *ret_datagram);
 
 /*
  * Runs the receive checks that need no configuration, and extracts the VRID. The VRID and the
  * address family identify the virtual router.
  */
-enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *ret_vrid);
+enum vrrp_drop_reason vrrp_packet_check_header(const struct vrrp_datagram *datagram,
+                                               uint8_t *ret_vrid);
 
 /*
  * Runs the receive checks that depend on the virtual router's configuration; call
@@ -83,8 +84,9 @@ enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *r
  *
  * If no peers or non-regha routers are configured, a multicast advert is accepted from any source.
  */
-enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
-                                  const struct vrrp_params *params, struct vrrp_advert *ret_advert);
+enum vrrp_drop_reason vrrp_packet_decode(const struct vrrp_datagram *datagram,
+                                         const struct vrrp_params *params,
+                                         struct vrrp_advert *ret_advert);
 
 /* Encodes an advert from `params->source` into `bytes` and returns its length. */
 size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_advert *advert,
@@ -96,8 +98,8 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
  * - a keepalived without a link-local virtual address drops adverts that list one.
  */
 struct vrrp_peer_quirks {
-    uint8_t rfc9568_streak; /* Consecutive adverts received with the RFC 9568 checksum. */
-    bool lacks_link_local;
+    uint8_t rfc9568_checksum_streak; /* Consecutive adverts received with the RFC 9568 checksum. */
+    bool omits_link_local_address;
 };
 
 void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert);
@@ -106,7 +108,7 @@ void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrr
  * Returns the checksum form to send. With VRRP_CHECKSUM_AUTO that is the RFC 5798 form, unless
  * several consecutive adverts from peers used the RFC 9568 form.
  */
-enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
-                                               enum vrrp_checksum configured_form);
+enum vrrp_checksum_mode vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
+                                                    enum vrrp_checksum_mode configured_form);
 
 #endif

@@ -15,15 +15,15 @@
 #include "base/monotime.h"
 
 /* The timestamps in a heartbeat that reveal a stopped clock; all zero if not provided. */
-struct vrrp_stall_times {
-    int64_t clock_ns;    /* The sender's clock. */
-    int64_t returned_ns; /* Echo of an earlier `clock_ns` that the receiver sent. */
-    int64_t kept_ns;     /* Time since the sender received the echoed timestamp. */
+struct vrrp_stall_timestamps {
+    int64_t clock_ns;        /* The sender's clock. */
+    int64_t echoed_clock_ns; /* Echo of an earlier `clock_ns` that the receiver sent. */
+    int64_t echo_delay_ns;   /* Time since the sender received the echoed timestamp. */
     /* When the sender last received an advert before it became Active, on the receiver's clock. */
-    int64_t followed_ns;
+    int64_t last_advert_received_ns;
 };
 
-struct vrrp_stall_reading {
+struct vrrp_peer_clock_reading {
     /* ID of the process that sent the timestamp; another process may use a different clock. */
     uint64_t incarnation;
     int64_t clock_ns;
@@ -31,29 +31,31 @@ struct vrrp_stall_reading {
 };
 
 /* The latest timestamp from another node's clock, and the earlier one that is echoed next. */
-struct vrrp_stall {
-    struct vrrp_stall_reading latest_reading, reading_to_echo;
+struct vrrp_stall_detector {
+    struct vrrp_peer_clock_reading latest_reading, reading_to_echo;
 };
 
 /*
  * Records the sender's timestamp from an accepted heartbeat. `received_at`, here and in
  * vrrp_stall_lost_ns(), must be sampled after the heartbeat was read.
  */
-void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t sender_incarnation,
-                               int64_t clock_ns, struct monotime received_at);
+void vrrp_stall_record_peer_clock(struct vrrp_stall_detector *detector, uint64_t sender_incarnation,
+                                  int64_t clock_ns, struct monotime received_at);
 
 /*
  * Returns a lower bound on how long this machine's clock was stopped; 0 if the timestamps show no
  * stall.
  */
-int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime received_at);
+int64_t vrrp_stall_clock_stopped_ns(const struct vrrp_stall_timestamps *timestamps,
+                                    struct monotime received_at);
 
 /*
  * Returns the timestamps for a heartbeat to the process with the ID `receiver_incarnation`.
  * `last_advert_at` is when this node last received an advert before it became Active, or 0.
  */
-struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall,
-                                              uint64_t receiver_incarnation,
-                                              struct monotime last_advert_at, struct monotime now);
+struct vrrp_stall_timestamps vrrp_stall_build_timestamps(struct vrrp_stall_detector *detector,
+                                                         uint64_t receiver_incarnation,
+                                                         struct monotime last_advert_at,
+                                                         struct monotime now);
 
 #endif

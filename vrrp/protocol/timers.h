@@ -20,14 +20,14 @@
  * An unknown sender thus cannot delay a failover for minutes.
  */
 int64_t vrrp_timers_learned_interval_ns(uint8_t version, int64_t own_interval_ns,
-                                        int64_t advertised_ns, bool is_sender_listed);
+                                        int64_t advertised_ns, bool is_sender_configured);
 
 /*
  * Returns when the next advert is due after an unscheduled advert sent `now`. The time is rounded
  * down to one of four slots per interval, so that hundreds of routers need few wake-ups. Later
  * adverts are exactly one interval apart.
  */
-struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now);
+struct monotime vrrp_timers_next_advert_time(int64_t interval_ns, struct monotime now);
 
 /* Schedule of this node's most frequent adverts; `interval_ns` is 0 if it is not Active. */
 struct vrrp_advert_schedule {
@@ -42,8 +42,8 @@ struct vrrp_advert_schedule {
  * midway between every two adverts. Peers then expect a packet twice per advert interval and detect
  * a dead host sooner.
  */
-struct monotime vrrp_timers_next_frame(int64_t heartbeat_ns,
-                                       const struct vrrp_advert_schedule *advert_schedule,
-                                       struct monotime now);
+struct monotime vrrp_timers_next_heartbeat_time(int64_t heartbeat_ns,
+                                                const struct vrrp_advert_schedule *advert_schedule,
+                                                struct monotime now);
 
 #endif

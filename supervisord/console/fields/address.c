@@ -132,7 +132,7 @@ static const struct field address_fields[] = {
     {"conflict_source", NULL, FIELD_MEMBER(ADDRESS, vrrp_address_conflict, source),
      .get_container = get_address_conflict,
      .help = "Source of that host's neighbour advertisement; absent with ARP."},
-    {"conflict_seconds", NULL, FIELD_MEMBER(ELAPSED, vrrp_address_conflict, at_ns),
+    {"conflict_seconds", NULL, FIELD_MEMBER(ELAPSED, vrrp_address_conflict, detected_ns),
      .get_container = get_address_conflict,
      .help = "Time since that host was last seen with the address."},
     {"virtual_mac", "VIRTUAL MAC", FIELD_FROM_WRITER(STRING, fields_router_write_virtual_mac),

@@ -59,7 +59,7 @@ static enum keepalived_state get_keepalived_state(const struct world_router *rou
         return KEEPALIVED_MASTER;
     if (router->status.state == VRRP_BACKUP)
         return KEEPALIVED_BACKUP;
-    return router->status.candidate ? KEEPALIVED_FAULT : KEEPALIVED_INIT;
+    return router->status.may_be_active ? KEEPALIVED_FAULT : KEEPALIVED_INIT;
 }
 
 static void write_keepalived_state_samples(const struct metric *metric,
@@ -80,7 +80,7 @@ static int64_t count_transitions(const struct world_router *router, int from_sta
 {
     uint64_t sum = 0;
 
-    for (int reason = 0; reason < VRRP_REASONS; reason++)
+    for (int reason = 0; reason < VRRP_REASON_COUNT; reason++)
         sum += router->transition_counts[from_state][to_state][reason];
     return (int64_t)sum;
 }
@@ -95,14 +95,14 @@ FIELD_DEFINE_NUMBER_GETTER(count_transitions_from_active, world_router,
 #define DISCARDED_ADVERT_COUNT(reason) (int64_t) object->counters.discarded[VRRP_DROP_##reason]
 
 FIELD_DEFINE_NUMBER_GETTER(count_advert_length_errors, world_router,
-                           DISCARDED_ADVERT_COUNT(LENGTH) + DISCARDED_ADVERT_COUNT(TRUNCATED))
+                           DISCARDED_ADVERT_COUNT(BAD_LENGTH) + DISCARDED_ADVERT_COUNT(TRUNCATED))
 FIELD_DEFINE_NUMBER_GETTER(count_advert_interval_errors, world_router,
-                           DISCARDED_ADVERT_COUNT(INTERVAL) +
+                           DISCARDED_ADVERT_COUNT(ZERO_INTERVAL) +
                                DISCARDED_ADVERT_COUNT(INTERVAL_MISMATCH))
 FIELD_DEFINE_NUMBER_GETTER(count_address_list_errors, world_router,
-                           DISCARDED_ADVERT_COUNT(ADDRESS_COUNT) +
-                               DISCARDED_ADVERT_COUNT(LINK_LOCAL) +
-                               DISCARDED_ADVERT_COUNT(ADDRESSES))
+                           DISCARDED_ADVERT_COUNT(NO_ADDRESSES) +
+                               DISCARDED_ADVERT_COUNT(MISSING_LINK_LOCAL) +
+                               DISCARDED_ADVERT_COUNT(ADDRESS_MISMATCH))
 
 #define KEEPALIVED_COUNTER(metric_name) FIELD_COUNTER("keepalived_" metric_name "_total")
 
@@ -123,9 +123,9 @@ static const struct field router_fields[] = {
     {FIELD_FROM_GETTER(NUMBER, count_advert_interval_errors),
      KEEPALIVED_COUNTER("advertisements_interval_errors"),
      .help = "Adverts with a wrong interval."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_TTL]),
+    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_BAD_TTL]),
      KEEPALIVED_COUNTER("ip_ttl_errors"), .help = "Adverts with a TTL other than 255."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_TYPE]),
+    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_BAD_TYPE]),
      KEEPALIVED_COUNTER("invalid_type_received"), .help = "Packets that are no adverts."},
     {FIELD_FROM_GETTER(NUMBER, count_address_list_errors),
      KEEPALIVED_COUNTER("address_list_errors"), .help = "Adverts with wrong addresses."},

@@ -18,10 +18,11 @@ struct error_count_snapshot {
     bool is_out_of_memory;
 };
 
-FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop)
+FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop_reason)
 FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_reason)
 FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_cause_name, registry_exit_cause)
-FIELD_DEFINE_ENUM_NAME_FN(heartbeat_drop_reason_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
+FIELD_DEFINE_ENUM_NAME_FN(heartbeat_drop_reason_name, vrrp_message_heartbeat_drop_name,
+                          vrrp_heartbeat_drop)
 
 static void write_router_name(const struct field_context *ctx, FILE *out)
 {
@@ -42,7 +43,8 @@ static void write_empty_name(const struct field_context *ctx, FILE *out)
     (void)ctx, (void)out; /* Counters of this node itself are shown without an object name. */
 }
 
-static const struct field interface_fields[] = {{FIELD_MEMBER(STRING, vrrp_strays, interface)}};
+static const struct field interface_fields[] = {
+    {FIELD_MEMBER(STRING, vrrp_unmatched_counters, interface)}};
 static const struct field_table interface_table = {.fields = interface_fields,
                                                    .for_each_object = visit_interfaces};
 
@@ -57,15 +59,16 @@ static const struct error_source {
     {"router", &router_field_table, write_router_name,
      .counters = {{"discarded", FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_router,
                                                        counters.discarded, advert_drop_reason_name,
-                                                       VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)},
+                                                       VRRP_ACCEPTED + 1, VRRP_DROP_REASON_COUNT)},
                   {"adverts late", FIELD_MEMBER(NUMBER, world_router, counters.adverts_late)},
                   {"send errors", FIELD_MEMBER(NUMBER, world_router, counters.send_errors)},
                   {"addresses restored",
                    FIELD_MEMBER(NUMBER, world_router, kernel_status.restored_count)}}},
     {"interface", &interface_table,
-     .counters = {{"discarded", FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, vrrp_strays, discarded,
-                                                       advert_drop_reason_name, VRRP_ACCEPTED + 1,
-                                                       VRRP_DROP_REASONS)}}},
+     .counters = {{"discarded",
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, vrrp_unmatched_counters, discarded,
+                                          advert_drop_reason_name, VRRP_ACCEPTED + 1,
+                                          VRRP_DROP_REASON_COUNT)}}},
     {"probe", &probe_field_table,
      .counters = {{"failed",
                    FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failures, reason_name,
@@ -81,12 +84,13 @@ static const struct error_source {
     {"node", &node_field_table,
      .counters = {{"frames rejected",
                    FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_heartbeat_counts,
-                                          heartbeat_drop_reason_name, VRRP_FRAME_ACCEPTED + 1,
-                                          VRRP_FRAME_RECEIVER)},
+                                          heartbeat_drop_reason_name, VRRP_HEARTBEAT_ACCEPTED + 1,
+                                          VRRP_HEARTBEAT_WRONG_RECEIVER)},
                   {"frames rejected",
                    FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_heartbeat_counts,
-                                          heartbeat_drop_reason_name, VRRP_FRAME_INCARNATION + 1,
-                                          VRRP_FRAME_DROPS)}}},
+                                          heartbeat_drop_reason_name,
+                                          VRRP_HEARTBEAT_UNVERIFIED_SENDER + 1,
+                                          VRRP_HEARTBEAT_DROP_COUNT)}}},
     {"process", &process_field_table,
      .counters = {{"restarted", FIELD_MEMBER(NUMBER, world_process, restart_count)},
                   {"stalled", FIELD_MEMBER(NUMBER, world_process, state.stall_count)}}},

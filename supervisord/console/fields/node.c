@@ -47,11 +47,12 @@ static void write_rejected_heartbeat_samples(const struct metric *metric,
 {
     const struct world_node *node = ctx->object;
 
-    for (int drop_reason = VRRP_FRAME_ACCEPTED + 1; drop_reason < VRRP_FRAME_DROPS; drop_reason++)
-        if (node->is_local == (drop_reason == VRRP_FRAME_UNKNOWN_SENDER))
+    for (int drop_reason = VRRP_HEARTBEAT_ACCEPTED + 1; drop_reason < VRRP_HEARTBEAT_DROP_COUNT;
+         drop_reason++)
+        if (node->is_local == (drop_reason == VRRP_HEARTBEAT_UNKNOWN_SENDER))
             metric_write_integer_with_label(
                 metric, labels, "reason",
-                vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop_reason),
+                vrrp_message_heartbeat_drop_name((enum vrrp_heartbeat_drop)drop_reason),
                 node->rejected_heartbeat_counts[drop_reason]);
 }
 

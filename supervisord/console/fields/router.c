@@ -36,8 +36,8 @@ static void write_addresses(const struct field_context *ctx, FILE *out)
 }
 
 FIELD_DEFINE_ENUM_NAME_FN(state_name, vrrp_message_state_name, vrrp_state)
-FIELD_DEFINE_ENUM_NAME_FN(reason_name, vrrp_message_reason_name, vrrp_reason)
-FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop)
+FIELD_DEFINE_ENUM_NAME_FN(reason_name, vrrp_message_reason_name, vrrp_transition_reason)
+FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop_reason)
 FIELD_DEFINE_ENUM_NAME_FN(phase_name, handover_phase_name, handover_phase)
 
 static const char *hook_state_name(int state)
@@ -58,11 +58,12 @@ static void write_unmatched_packet_samples(const struct metric *metric,
                                            const struct field_context *ctx)
 {
     for (size_t i = 0; i < ctx->world->unmatched_packets_count; i++) {
-        const struct vrrp_strays *unmatched_packets = &ctx->world->unmatched_packets[i];
+        const struct vrrp_unmatched_counters *unmatched_packets = &ctx->world->unmatched_packets[i];
         struct metric_labels labels = {0};
 
         metric_add_label(&labels, "interface", unmatched_packets->interface);
-        for (int drop_reason = VRRP_ACCEPTED + 1; drop_reason < VRRP_DROP_REASONS; drop_reason++)
+        for (int drop_reason = VRRP_ACCEPTED + 1; drop_reason < VRRP_DROP_REASON_COUNT;
+             drop_reason++)
             metric_write_integer_with_label(metric, &labels, "reason",
                                             advert_drop_reason_name(drop_reason),
                                             unmatched_packets->discarded[drop_reason]);
@@ -79,16 +80,18 @@ static void write_transition_samples(const struct metric *metric, struct metric_
     const struct world_router *router = ctx->object;
     const uint64_t *counts = &router->transition_counts[0][0][0];
 
-    for (int i = 0; i < VRRP_STATES * VRRP_STATES * VRRP_REASONS; i++) {
+    for (int i = 0; i < VRRP_STATE_COUNT * VRRP_STATE_COUNT * VRRP_REASON_COUNT; i++) {
         struct metric_labels transition_labels;
 
         if (counts[i] == 0)
             continue;
         transition_labels = *labels;
-        metric_add_label(&transition_labels, "from", state_name(i / VRRP_REASONS / VRRP_STATES));
-        metric_add_label(&transition_labels, "to", state_name(i / VRRP_REASONS % VRRP_STATES));
+        metric_add_label(&transition_labels, "from",
+                         state_name(i / VRRP_REASON_COUNT / VRRP_STATE_COUNT));
+        metric_add_label(&transition_labels, "to",
+                         state_name(i / VRRP_REASON_COUNT % VRRP_STATE_COUNT));
         metric_write_integer_with_label(metric, &transition_labels, "reason",
-                                        reason_name(i % VRRP_REASONS), counts[i]);
+                                        reason_name(i % VRRP_REASON_COUNT), counts[i]);
     }
 }
 
@@ -158,15 +161,15 @@ static const struct field router_fields[] = {
     {"family", "FAMILY",
      FIELD_ENUM_MEMBER(world_router, settings.params.family, fields_router_family_name),
      .help = "ipv4 or ipv6; a virtual router of both is shown twice."},
-    {"state", "STATE", FIELD_STATE_MEMBER(world_router, status.state, state_name, VRRP_STATES),
+    {"state", "STATE", FIELD_STATE_MEMBER(world_router, status.state, state_name, VRRP_STATE_COUNT),
      .valid_if = IF_STATUS_REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
      .help = "State of the virtual router on this node."},
-    {"state_seconds", "FOR", ROUTER_MEMBER(ELAPSED, status.since_ns),
+    {"state_seconds", "FOR", ROUTER_MEMBER(ELAPSED, status.state_changed_ns),
      .valid_if = IF_STATUS_REPORTED, .help = "Time since the state last changed."},
     {"priority", "PRIORITY", ROUTER_MEMBER(NUMBER, status.priority), .valid_if = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_vrrp_priority"), .help = "Priority that the virtual router advertises."},
-    {"active", "ACTIVE", ROUTER_MEMBER(ADDRESS, status.active), .valid_if = IF_STATUS_REPORTED,
-     .help = "Address of the Active router that this node hears."},
+    {"active", "ACTIVE", ROUTER_MEMBER(ADDRESS, status.active_address),
+     .valid_if = IF_STATUS_REPORTED, .help = "Address of the Active router that this node hears."},
     {"left_active_seconds", "WAS ACTIVE", ROUTER_MEMBER(OPTIONAL_ELAPSED, left_active_at),
      FIELD_GAUGE("regha_vrrp_left_active_seconds"),
      .help = "Time since this node stopped being Active; absent if it is, or never was."},
@@ -175,10 +178,10 @@ static const struct field router_fields[] = {
     {"advert_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.advert_interval_ns),
      .valid_if = IF_STATUS_REPORTED,
      .help = "Time from one advert to the next, as the Active router has it."},
-    {"down_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.down_interval_ns),
+    {"down_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.active_down_interval_ns),
      .valid_if = IF_STATUS_REPORTED,
      .help = "Time without adverts after which this node takes over."},
-    {"orphaned", NULL, ROUTER_MEMBER(FLAG, status.orphaned), .valid_if = IF_STATUS_REPORTED,
+    {"orphaned", NULL, ROUTER_MEMBER(FLAG, status.is_reghad_lost), .valid_if = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_orphaned"),
      .help = "Whether regha-vrrp was without reghad for longer than orphan_grace."},
     {"gap", NULL, ROUTER_MEMBER(FLAG, status.is_missing_adverts), .valid_if = IF_STATUS_REPORTED,
@@ -200,7 +203,7 @@ static const struct field router_fields[] = {
      .help = "Adverts with priority 0 received."},
     {"packets_discarded", NULL,
      FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, world_router, counters.discarded, advert_drop_reason_name,
-                            VRRP_ACCEPTED + 1, VRRP_DROP_REASONS),
+                            VRRP_ACCEPTED + 1, VRRP_DROP_REASON_COUNT),
      .valid_if = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_packets_discarded_total", "interface, reason",
                    .add_labels = add_labels_with_interface,

@@ -55,7 +55,7 @@ static int64_t get_worst_case_takeover_ns(const struct settings *settings,
 
         max_skew_ns = MAX(node_skew_ns, max_skew_ns);
     }
-    return vrrp_params_down_timeout_ns(get_advert_interval_ns(router)) + max_skew_ns;
+    return vrrp_params_min_active_down_ns(get_advert_interval_ns(router)) + max_skew_ns;
 }
 
 static void add_router_timers(struct field_iterator *iterator, const struct settings *settings,
@@ -64,14 +64,14 @@ static void add_router_timers(struct field_iterator *iterator, const struct sett
     const struct vrrp_params *params = &router->settings.params;
     const int64_t skew_time_ns = get_skew_time_ns(router, params->priority);
     const int64_t timeout_without_skew_ns =
-        vrrp_params_down_timeout_ns(get_advert_interval_ns(router));
+        vrrp_params_min_active_down_ns(get_advert_interval_ns(router));
 
     add_timer_row(iterator, "advert", params->name, get_advert_interval_ns(router),
                   "from one advert to the next");
     add_timer_row(iterator, "skew", params->name, skew_time_ns,
                   "this node's wait after a resignation");
     add_timer_row(iterator, "down", params->name,
-                  router->has_vrrp_status ? router->status.down_interval_ns
+                  router->has_vrrp_status ? router->status.active_down_interval_ns
                                           : timeout_without_skew_ns + skew_time_ns,
                   "without adverts until this node takes over");
     if (params->guard_ns > 0)

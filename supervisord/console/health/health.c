@@ -229,7 +229,8 @@ static bool receives_adverts_from(const struct world *world, const struct world_
         const struct vrrp_status *status = &world->routers[i]->status;
 
         if (world->routers[i]->has_vrrp_status && status->state == VRRP_BACKUP &&
-            status->active.family != 0 && world_node_has_source_address(node, &status->active))
+            status->active_address.family != 0 &&
+            world_node_has_source_address(node, &status->active_address))
             return true;
     }
     return false;

@@ -67,7 +67,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
 {
     const struct vrrp_params *params = &router->settings.params;
     const struct monotime peer_active_since = world_node_active_since(node, params);
-    const struct monotime own_active_since = {router->status.since_ns};
+    const struct monotime own_active_since = {router->status.state_changed_ns};
     const struct monotime both_active_since = monotime_max(peer_active_since, own_active_since);
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[256];
 
@@ -106,8 +106,8 @@ static void check_address_conflicts(struct health_report *report, const struct w
         const bool conflict_persists = world_conflict_persists(router, own_address, report->now);
         char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES];
 
-        if (!conflict || !conflict->held ||
-            monotime_since((struct monotime){conflict->at_ns}, report->now) >
+        if (!conflict || !conflict->was_local_address ||
+            monotime_since((struct monotime){conflict->detected_ns}, report->now) >
                 CONFLICT_ISSUE_LIFETIME_NS)
             continue;
         health_report_add(
@@ -116,8 +116,9 @@ static void check_address_conflicts(struct health_report *report, const struct w
             "another host %s %s, too, which is held here%s, last seen %s ago",
             conflict_persists ? "has" : "had", address_format_host(own_address, address),
             conflict_persists ? ": clients reach it or this node by chance" : "",
-            display_format_duration(monotime_since((struct monotime){conflict->at_ns}, report->now),
-                                    duration_text));
+            display_format_duration(
+                monotime_since((struct monotime){conflict->detected_ns}, report->now),
+                duration_text));
     }
 }
 
@@ -168,18 +169,19 @@ static void check_fencing_guard(struct health_report *report, const struct world
 /* Rejected adverts that indicate a misconfiguration. With VRRPv2 they can cause split brain. */
 static const struct {
     /* VRRP_ACCEPTED marks `other_drop` as unused; its counter is always 0. */
-    enum vrrp_drop drop_reason, second_drop_reason;
+    enum vrrp_drop_reason drop_reason, second_drop_reason;
     const char *hint, *message; /* `message` completes "N adverts for VRID N ...". */
 } misconfiguration_drops[] = {
-    {VRRP_DROP_FOREIGN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
+    {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
      "came from no node and were ignored"},
     {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; switch loops",
      "came from this node's own address: another machine uses it, too, or a switch loops"},
-    {VRRP_DROP_CHECKSUM, VRRP_DROP_VERSION_MISMATCH, "reghactl show errors; version, checksum",
+    {VRRP_DROP_BAD_CHECKSUM, VRRP_DROP_VERSION_MISMATCH, "reghactl show errors; version, checksum",
      "had a wrong checksum or another version"},
     {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED, "reghactl show errors; legacy_password, auth_type",
      "had another password than this node, or only one of both has one"},
-    {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESSES, "reghactl show errors; advert_interval",
+    {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESS_MISMATCH,
+     "reghactl show errors; advert_interval",
      "had another interval or other addresses, which version 2 forbids"},
 };
 
@@ -277,18 +279,19 @@ void health_router_check(struct health_report *report, const struct world_router
     const char *link_issue = world_router_interface_issue(router, reason_buffer);
     const bool peer_is_active = is_active_on_peer(report, router);
     if (status->state == VRRP_INITIALIZE)
-        health_report_add(report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
-                          "virtual router %s takes no part in the election on %s %s%s%s%s", name,
-                          status->interface,
-                          health_report_format_since(status->since_ns, report->now, duration_text),
-                          peer_is_active ? "" : ", and no node holds its addresses",
-                          link_issue ? ": " : "", link_issue ? link_issue : "");
+        health_report_add(
+            report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
+            "virtual router %s takes no part in the election on %s %s%s%s%s", name,
+            status->interface,
+            health_report_format_since(status->state_changed_ns, report->now, duration_text),
+            peer_is_active ? "" : ", and no node holds its addresses", link_issue ? ": " : "",
+            link_issue ? link_issue : "");
     else if (status->is_missing_adverts)
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "virtual router %s hears no advert on %s, but others of its group do",
                           name, status->interface);
-    else if (status->state == VRRP_BACKUP && status->active.family == 0 &&
-             monotime_since((struct monotime){status->since_ns}, report->now) >
+    else if (status->state == VRRP_BACKUP && status->active_address.family == 0 &&
+             monotime_since((struct monotime){status->state_changed_ns}, report->now) >
                  HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
                           "virtual router %s is Backup here, and no Active is heard", name);
@@ -303,7 +306,7 @@ void health_router_check(struct health_report *report, const struct world_router
                 ? "virtual router %s should be Active on another node, but none takes over: %s"
                 : "virtual router %s may not become Active here: %s",
             name, router->ineligible_reason);
-    if (status->orphaned)
+    if (status->is_reghad_lost)
         health_report_add(
             report, HEALTH_DEGRADED, "journalctl -u reghad",
             "regha-vrrp had no reghad for too long and advertises virtual router %s with "

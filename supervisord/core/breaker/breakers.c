@@ -586,11 +586,11 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
         if (strcmp(display_status->node_name, state->name) != 0 ||
             settings->self_index == SETTINGS_NO_NODE)
             continue;
-        peer->host_reachability = state->silent && !state->leaving ? BREAKER_HOST_SILENT
-                                  : state->seen_ns != 0 || state->missed_ns != 0
-                                      ? BREAKER_HOST_REACHABLE
-                                      : BREAKER_HOST_UNKNOWN;
-        peer->heartbeat_missed_at.ns = state->leaving ? 0 : state->missed_ns;
+        peer->host_reachability =
+            state->is_presumed_down && !state->is_shutting_down             ? BREAKER_HOST_SILENT
+            : state->last_heartbeat_ns != 0 || state->overdue_since_ns != 0 ? BREAKER_HOST_REACHABLE
+                                                                            : BREAKER_HOST_UNKNOWN;
+        peer->heartbeat_missed_at.ns = state->is_shutting_down ? 0 : state->overdue_since_ns;
         if (peer->heartbeat_missed_at.ns != previous_missed_at.ns ||
             peer->host_reachability != previous_reachability)
             schedule_evaluation(breakers, now);

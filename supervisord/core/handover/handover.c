@@ -80,7 +80,7 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
     struct handover_inputs inputs = {
         .is_active = router->status.state == VRRP_ACTIVE,
         .is_other_node_active =
-            router->status.state == VRRP_BACKUP && router->status.active.family != 0,
+            router->status.state == VRRP_BACKUP && router->status.active_address.family != 0,
         .are_registries_stopped = are_local_registries_stopped(world, router),
         .are_local_registries_ready = are_local_registries_ready(world, router),
         .syn_hold = syn_hold_get_state(core, router),

@@ -30,7 +30,7 @@ static bool is_non_cluster_router_active(const struct world *world,
                                          const struct world_router *router)
 {
     for (size_t i = 0; i < world->router_count; i++) {
-        const struct address *source = &world->routers[i]->status.active;
+        const struct address *source = &world->routers[i]->status.active_address;
 
         if (world->routers[i]->group_leader == router && source->family != 0 &&
             !is_cluster_node_address(world, source))
@@ -70,7 +70,7 @@ static bool may_start_preemption_handover(const struct core *core,
            !operator_is_paused(&world->overrides, world->wall_ns) &&
            monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED ||
-            handover->phase_started_at.ns < router->status.since_ns ||
+            handover->phase_started_at.ns < router->status.state_changed_ns ||
             monotime_reached(failure_expiry, now));
 }
 

@@ -352,8 +352,8 @@ static bool is_node_active(const struct world_router *router, const struct world
     const struct vrrp_status *status = &router->status;
 
     return world_node_active_since(node, &router->settings.params).ns != 0 ||
-           (status->state != VRRP_ACTIVE && status->active.family != 0 &&
-            world_node_has_source_address(node, &status->active));
+           (status->state != VRRP_ACTIVE && status->active_address.family != 0 &&
+            world_node_has_source_address(node, &status->active_address));
 }
 
 static void gather_peers(const struct core *core, const struct world_router *router,
@@ -453,7 +453,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                               settings->nodes[settings->self_index].is_witness,
                 .is_interface_guessed = router->settings.is_interface_guessed,
                 .interface_missing = router->settings.interface_missing,
-                .receives_adverts = router->status.active.family != 0,
+                .receives_adverts = router->status.active_address.family != 0,
                 .gateway_health = gateway_probe ? gateway_probe->health : PROBE_UNKNOWN,
                 .mode = (enum role_operator_mode)overrides->mode,
                 .is_mode_forced = core->world.is_override_forced,
@@ -468,7 +468,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
     gather_peers(core, router, now, ret_gathered);
     /* This node is not isolated if it receives adverts from another Active node. */
     ret_gathered->inputs.are_all_peers_lost &=
-        router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
+        router->status.state == VRRP_ACTIVE || router->status.active_address.family == 0;
 }
 
 const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_inputs,

@@ -67,7 +67,7 @@ static bool has_same_readonly_mode_as_active(const struct world_lb_port *lb_port
             peer_status_registry(&node->status, lb_port->settings.registry);
 
         if (report && !node->is_local && world_node_has_recent_status(node, now) &&
-            world_node_has_source_address(node, &lb_port->router->status.active))
+            world_node_has_source_address(node, &lb_port->router->status.active_address))
             return lb_port->registry->status.readonly ==
                    ((report->flags & PEER_STATUS_REGISTRY_READONLY) != 0);
     }
@@ -164,7 +164,7 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
         monotime_since(node->report_received_at, now) < PEER_REPORT_EXPIRY_NS)
         return;
     node->report.address = (struct address){0};
-    node->path_state = VRRP_RING_UNTESTED;
+    node->path_state = VRRP_LB_PATH_UNTESTED;
 }
 
 /*
@@ -212,7 +212,7 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
         .is_local_daemon_starting =
             lb_port->startup_completed_at.ns == 0 ||
             monotime_since(lb_port->startup_completed_at, now) < PEER_REPORT_WAIT_NS,
-        .forwarding_path_state = is_self ? VRRP_RING_REACHABLE : node->path_state,
+        .forwarding_path_state = is_self ? VRRP_LB_PATH_WORKING : node->path_state,
     };
 
     return lb_evaluate_node(&inputs);
@@ -277,7 +277,7 @@ static void count_failovers(struct world_lb_port *lb_port)
 {
     const struct vrrp_status *status = &lb_port->router->status;
     const struct address *active_address =
-        status->state == VRRP_ACTIVE ? &status->source : &status->active;
+        status->state == VRRP_ACTIVE ? &status->source : &status->active_address;
     bool is_any_heartbeat_overdue = false;
 
     if (active_address->family == 0 || address_is_same(active_address, &lb_port->active_address))
@@ -331,7 +331,7 @@ _Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_SHARES_MAX &&
                    PEER_STATUS_LB_PORTS_MAX == KERNEL_SHARES_MAX,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
-_Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES_MAX, "and each address");
+_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == KERNEL_SHARE_ADDRESSES_MAX, "and each address");
 
 /* Creating and finding load-balanced ports. */
 
@@ -449,20 +449,20 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_
  * Records the results of regha-vrrp's test packets to each node. An untested path keeps its
  * previous result, because a restarted regha-vrrp needs time to repeat the tests.
  */
-void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_ring_state *state)
+void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_state *state)
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, state->id);
 
     if (!lb_port)
         return;
-    lb_port->orphan_reset_count = state->terminated_count;
+    lb_port->orphan_reset_count = state->orphan_reset_count;
     for (size_t i = 0; i < state->node_count; i++) {
         struct world_lb_node *node = find_node(lb_port, state->nodes[i].id);
 
-        if (!node || state->nodes[i].path == VRRP_RING_UNTESTED)
+        if (!node || state->nodes[i].path_state == VRRP_LB_PATH_UNTESTED)
             continue;
-        core->is_dirty |= node->path_state != state->nodes[i].path;
-        node->path_state = state->nodes[i].path;
+        core->is_dirty |= node->path_state != state->nodes[i].path_state;
+        node->path_state = state->nodes[i].path_state;
     }
 }
 

@@ -159,7 +159,7 @@ static void check_link_local(struct settings_check_state *check, const struct vr
             return;
         }
     }
-    if (router_family_count_addresses(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
+    if (router_family_count_addresses(params, AF_INET6) == VRRP_PARAMS_ADDRESSES_MAX)
         settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first, NULL);
 }
 
@@ -482,13 +482,13 @@ static void check_router_addresses(struct settings_check_state *check, size_t ro
         if (earlier_address)
             settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
     }
-    for (size_t i = 0; i < params->foreign_count; i++) {
+    for (size_t i = 0; i < params->foreign_router_count; i++) {
         const struct address *node_address =
-            find_node_address(check->settings, &params->foreign[i]);
-        check_host_address(check, &params->foreign[i]);
+            find_node_address(check->settings, &params->foreign_routers[i]);
+        check_host_address(check, &params->foreign_routers[i]);
         if (node_address)
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i],
-                                       node_address);
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS,
+                                       &params->foreign_routers[i], node_address);
     }
 }
 
@@ -537,7 +537,7 @@ static void check_router(struct settings_check_state *check, size_t router_index
         settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_STEP,
                                    &router->params.advert_interval_ns, NULL);
     if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&
-        router->params.foreign_count == 0)
+        router->params.foreign_router_count == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
     check_router_addresses(check, router_index);
     check_required_probes(check, router);

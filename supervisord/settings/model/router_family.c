@@ -97,7 +97,7 @@ static bool fill_source_and_peer_addresses(const struct settings *settings,
             find_address_in_network(node, params, own_entry->network_interface);
         if ((int)i == settings->self_index)
             continue;
-        if (entry && params->peer_count < VRRP_PARAMS_PEERS)
+        if (entry && params->peer_count < VRRP_PARAMS_PEERS_MAX)
             params->peers[params->peer_count++] = entry->address;
         are_all_known &= entry || node->is_witness;
     }
@@ -119,7 +119,7 @@ static void add_fallback_peers(const struct settings *settings, struct vrrp_para
         const struct address address =
             router_family_find_node_address(&settings->nodes[i], params->family, params->transport);
         if ((int)i != settings->self_index && address.family != 0 &&
-            params->peer_count < VRRP_PARAMS_PEERS)
+            params->peer_count < VRRP_PARAMS_PEERS_MAX)
             params->peers[params->peer_count++] = address;
     }
 }
@@ -137,9 +137,9 @@ static struct address make_virtual_link_local(uint8_t vrid)
 static void copy_addresses_of_family(const struct vrrp_params *configured_params,
                                      struct vrrp_params *params)
 {
-    params->address_count = params->foreign_count = 0;
+    params->address_count = params->foreign_router_count = 0;
     memset(params->addresses, 0, sizeof(params->addresses));
-    memset(params->foreign, 0, sizeof(params->foreign));
+    memset(params->foreign_routers, 0, sizeof(params->foreign_routers));
     for (size_t i = 0; i < configured_params->address_count; i++) {
         const struct address *address = &configured_params->addresses[i];
         if (address->family != params->family)
@@ -147,12 +147,13 @@ static void copy_addresses_of_family(const struct vrrp_params *configured_params
         if (params->address_count == 0 && params->family == AF_INET6 &&
             !address_is_link_local(address))
             params->addresses[params->address_count++] = make_virtual_link_local(params->vrid);
-        if (params->address_count < VRRP_PARAMS_ADDRESSES)
+        if (params->address_count < VRRP_PARAMS_ADDRESSES_MAX)
             params->addresses[params->address_count++] = *address;
     }
-    for (size_t i = 0; i < configured_params->foreign_count; i++)
-        if (configured_params->foreign[i].family == params->family)
-            params->foreign[params->foreign_count++] = configured_params->foreign[i];
+    for (size_t i = 0; i < configured_params->foreign_router_count; i++)
+        if (configured_params->foreign_routers[i].family == params->family)
+            params->foreign_routers[params->foreign_router_count++] =
+                configured_params->foreign_routers[i];
 }
 
 bool router_family_peers_are_known(const struct settings *settings,

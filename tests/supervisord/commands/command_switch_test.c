@@ -147,7 +147,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     handover->phase_started_at = fixture->now;
     expect(NULL, COMMAND_PENDING, ""); /* The successor must confirm the takeover. */
     fixture->routers[0].status.state = VRRP_BACKUP;
-    fixture->routers[0].status.active = n4->settings.address;
+    fixture->routers[0].status.active_address = n4->settings.address;
     n4->status.registry_count = 1;
     n4->status.registries[0].name_hash = peer_status_hash_name("registry");
     expect(NULL, COMMAND_PENDING, "");
@@ -194,7 +194,7 @@ static void switchover_is_forwarded_to_active_node(void **unused)
     (void)unused;
     reset_fixture();
     fixture->routers[0].status.state = VRRP_BACKUP;
-    fixture->routers[0].status.active = fixture->peers[3].settings.address;
+    fixture->routers[0].status.active_address = fixture->peers[3].settings.address;
     expect("switchover registry to n1", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.last_request.node, 3);
     assert_int_equal(core_fixture.last_request.uid, 1000);
@@ -205,7 +205,7 @@ static void switchover_is_forwarded_to_active_node(void **unused)
     call.is_from_other_node = true;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "not held here any more");
     call.is_from_other_node = false;
-    fixture->routers[0].status.active = (struct address){0};
+    fixture->routers[0].status.active_address = (struct address){0};
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "no node is known to hold");
     assert_int_equal(core_fixture.requests_sent, 1);

@@ -546,11 +546,11 @@ static void test_reports_blocked_heartbeats(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     /* n1 is Active, this node is Backup. */
-    assert_true(world_node_has_source_address(&fixture.peers[0], &status->active));
+    assert_true(world_node_has_source_address(&fixture.peers[0], &status->active_address));
     fixture.peers[0].is_reachable = false;
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone: UDP 9652 does not pass, "
                     "or it has no cluster key");
-    status->active.family = 0;
+    status->active_address.family = 0;
     status->state = VRRP_ACTIVE;
     fixture.peers[0].last_seen_at.ns = 0;
     expect_issue(1, "node n1 (10.0.0.11) is silent since reghad started; look at: the network, "
@@ -626,9 +626,9 @@ static void test_reports_split_brain(void **state)
         fixture.now.ns - NS_PER_S; /* A handover may be in progress. */
     expect_issue(0, NULL);
     other->active_routers[0].active_since.ns = 1;
-    router->status.since_ns = fixture.now.ns - NS_PER_S;
+    router->status.state_changed_ns = fixture.now.ns - NS_PER_S;
     expect_issue(0, NULL);
-    router->status.since_ns = 1;
+    router->status.state_changed_ns = 1;
     router->status.state = VRRP_BACKUP;
     expect_issue(0, NULL);
 }
@@ -644,20 +644,20 @@ static void test_reports_address_conflict(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     conflict->last_report =
-        (struct vrrp_address_conflict){.held = true,
+        (struct vrrp_address_conflict){.was_local_address = true,
                                        .address = fixture.routers[0].kernel_status.addresses[0],
                                        .count = 1,
-                                       .at_ns = fixture.now.ns - 5 * NS_PER_S};
+                                       .detected_ns = fixture.now.ns - 5 * NS_PER_S};
     expect_issue(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
     conflict->previously_seen_ns = fixture.now.ns - 300 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
     conflict->previously_seen_ns = fixture.now.ns - 16 * NS_PER_S;
     expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
     /* This node did not hold the address when the conflict was seen. */
-    conflict->last_report.held = false;
+    conflict->last_report.was_local_address = false;
     expect_issue(0, NULL);
-    conflict->last_report.held = true;
-    conflict->last_report.at_ns -= 20 * NS_PER_S;
+    conflict->last_report.was_local_address = true;
+    conflict->last_report.detected_ns -= 20 * NS_PER_S;
     conflict->previously_seen_ns -= 20 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
 }

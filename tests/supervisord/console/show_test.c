@@ -183,7 +183,7 @@ static void test_errors_count_from_baseline(void **state)
     text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
     assert_string_equal(text, "no errors\n");
     free(text);
-    fixture.routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] += 4;
+    fixture.routers[0].counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] += 4;
     fixture.probes.states[1].failures[PROBE_REASON_BAD_STATUS] = 2;
     text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
     assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"

@@ -137,7 +137,7 @@ static void ignores_failure_from_earlier_active_period(void **state)
 
     router->handover =
         (struct handover){.phase = HANDOVER_FAILED, .phase_started_at = context->fixture.now};
-    router->status.since_ns = context->fixture.now.ns + 1;
+    router->status.state_changed_ns = context->fixture.now.ns + 1;
     assert_false(hands_over_at(context, 1));
     assert_true(hands_over_at(context, 1 + DELAY_NS));
 }
@@ -184,17 +184,17 @@ static void preempts_by_election_if_no_handover_applies(void **state)
     /* No registry follows this router. */
     assert_true(core_preempt_uses_vrrp_election(&context->core, &context->fixture.routers[1]));
     router->status.state = VRRP_BACKUP;
-    router->status.active = context->fixture.peers[0].settings.address;
+    router->status.active_address = context->fixture.peers[0].settings.address;
     assert_false(core_preempt_uses_vrrp_election(&context->core, router));
-    router->status.active.bytes[3] = 200;
+    router->status.active_address.bytes[3] = 200;
     assert_true(core_preempt_uses_vrrp_election(&context->core, router));
     /* An ineligible node gets no handover, but it may be the better of two. */
     router->is_eligible = false;
-    router->status.active = context->fixture.peers[0].settings.address;
+    router->status.active_address = context->fixture.peers[0].settings.address;
     assert_true(core_preempt_uses_vrrp_election(&context->core, router));
     router->is_eligible = true;
     /* No advert received yet; the Active router may be one of our nodes. */
-    router->status.active = (struct address){0};
+    router->status.active_address = (struct address){0};
     assert_false(core_preempt_uses_vrrp_election(&context->core, router));
 }
 

@@ -260,7 +260,7 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.peers[0].is_active);
     assert_true(got.inputs.peers[0].is_out_of_service);
-    status->active = other->settings.address;
+    status->active_address = other->settings.address;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.peers[0].is_active);
     assert_false(got.inputs.peers[0].is_out_of_service);

@@ -79,14 +79,14 @@ static struct fixture *fixture_new(int self, char digest)
 static void deliver_heartbeat(struct fixture *from, struct fixture *to, bool reachable)
 {
     struct vrrp_cluster_goal goal;
-    struct vrrp_peer_state state = {.reachable = reachable, .seen_ns = now.ns};
+    struct vrrp_peer_state state = {.is_reachable = reachable, .last_heartbeat_ns = now.ns};
 
     assert_true(peers_build_heartbeat_goal(&from->core, &goal, now));
-    snprintf(state.name, sizeof(state.name), "%s", goal.nodes[goal.self].name);
+    snprintf(state.name, sizeof(state.name), "%s", goal.nodes[goal.self_index].name);
     state.router_count = 1;
     state.routers[0] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 150};
-    state.blob_bytes = goal.blob_bytes;
-    memcpy(state.blob, goal.blob, sizeof(state.blob));
+    state.status_blob_bytes = goal.status_blob_bytes;
+    memcpy(state.status_blob, goal.status_blob, sizeof(state.status_blob));
     peers_handle_peer_state(&to->core, &state, now);
     peers_check_config_drift(&to->core, now);
 }
@@ -136,7 +136,7 @@ static void tracks_since_when_peer_is_active(void **unused)
     struct fixture *n2 = fixture_new(1, 'a');
     const struct vrrp_params *params = &n2->router.settings.params;
     struct vrrp_peer_state state = {.name = "n1",
-                                    .reachable = true,
+                                    .is_reachable = true,
                                     .router_count = 1,
                                     .routers = {{51, AF_INET, VRRP_ACTIVE, 9}}};
 
@@ -144,10 +144,10 @@ static void tracks_since_when_peer_is_active(void **unused)
     peers_handle_peer_state(&n2->core, &state, now);
     peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, now.ns);
-    state.reachable = false;
+    state.is_reachable = false;
     peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
-    state.reachable = true;
+    state.is_reachable = true;
     state.routers[0].state = VRRP_BACKUP;
     peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
@@ -165,13 +165,14 @@ static void tracks_since_when_peer_is_active(void **unused)
 static void records_time_of_key_mismatch(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
-    struct vrrp_peer_state state = {.name = "n1", .rejected = {[VRRP_FRAME_AUTHENTICATION] = 7}};
+    struct vrrp_peer_state state = {.name = "n1",
+                                    .rejected_heartbeats = {[VRRP_HEARTBEAT_AUTH_FAILED] = 7}};
 
     (void)unused;
     peers_handle_peer_state(&n2->core, &state, now);
     peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].wrong_cluster_key_at.ns, now.ns);
-    state.rejected[VRRP_FRAME_AUTHENTICATION]++;
+    state.rejected_heartbeats[VRRP_HEARTBEAT_AUTH_FAILED]++;
     peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].wrong_cluster_key_at.ns, later.ns);
     free(n2);
@@ -224,9 +225,13 @@ static void undecodable_status_keeps_peer_reachable(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
     const struct vrrp_peer_state states[] = {
-        {.name = "n1", .reachable = true, .seen_ns = 1},
-        {.name = "n1", .reachable = true, .seen_ns = 2, .blob_bytes = 4, .blob = {48, 1, 0, 0}},
-        {.name = "nobody", .reachable = true, .seen_ns = 3},
+        {.name = "n1", .is_reachable = true, .last_heartbeat_ns = 1},
+        {.name = "n1",
+         .is_reachable = true,
+         .last_heartbeat_ns = 2,
+         .status_blob_bytes = 4,
+         .status_blob = {48, 1, 0, 0}},
+        {.name = "nobody", .is_reachable = true, .last_heartbeat_ns = 3},
     };
 
     (void)unused;
@@ -261,7 +266,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     const struct peer_status *status = &n2->nodes[0].status;
     assert_int_equal(status->mode, OPERATOR_MODE_DRAINED);
     assert_int_equal(status->routers[51].flags, 0); /* The router has no link yet. */
-    n1->router.has_vrrp_status = n1->router.status.kernel_ready = true;
+    n1->router.has_vrrp_status = n1->router.status.is_regha_net_connected = true;
     n1->router.status.state = VRRP_BACKUP;
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(status->routers[51].flags, PEER_STATUS_MAY_BECOME_ACTIVE);
@@ -292,7 +297,8 @@ static struct max_config *max_config_new(struct fixture *fixture)
     for (size_t i = 0; i < 2 * SETTINGS_ROUTERS_MAX; i++) {
         struct world_router *router = &max_config->routers[i];
 
-        router->is_eligible = router->has_vrrp_status = router->status.kernel_ready = true;
+        router->is_eligible = router->has_vrrp_status = router->status.is_regha_net_connected =
+            true;
         router->status.state = VRRP_BACKUP;
         router->settings.params.vrid = (uint8_t)(i / 2 + 1);
         router->settings.params.family = i % 2 ? AF_INET6 : AF_INET;
@@ -386,7 +392,7 @@ static void advert_sources_are_learned_from_peers(void **unused)
     assert_true(address_is_same(&params.peers[0], &n1->router.status.source));
     params = unknown;
     /* The list is full, so filtering would drop the peer's adverts. */
-    params.peer_count = VRRP_PARAMS_PEERS;
+    params.peer_count = VRRP_PARAMS_PEERS_MAX;
     advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
     deliver_heartbeat(n1, n2, false);
@@ -417,7 +423,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     struct fixture *n2 = fixture_new(1, 'a');
     struct core *core = &n2->core;
     struct peer_status status = {.sequence_number = 1, .probe_count = 1};
-    struct vrrp_peer_state state = {.name = "n1", .reachable = true, .seen_ns = 1};
+    struct vrrp_peer_state state = {.name = "n1", .is_reachable = true, .last_heartbeat_ns = 1};
     struct probe_params params[2] = {
         {.type = PROBE_TYPE_MINIO, .name = "store"},
         {.type = PROBE_TYPE_TCP, .storage_probe_name = "store", .name = "read"}};
@@ -438,7 +444,8 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     assert_int_equal(loop_run(core->loop), 0);
     status.probes[0] = (struct peer_status_probe){peer_status_hash_name("store"), PROBE_UP, 0,
                                                   PEER_STATUS_AGE_NEVER, 0};
-    state.blob_bytes = (uint16_t)peer_status_encode(&status, state.blob, sizeof(state.blob));
+    state.status_blob_bytes =
+        (uint16_t)peer_status_encode(&status, state.status_blob, sizeof(state.status_blob));
     peers_handle_peer_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].probe_ok_on_peer_since[0].ns, 0);
     probe_set_free(core->world.probes);
@@ -458,11 +465,11 @@ static void age_only_updates_are_rate_limited(void **unused)
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
     assert_memory_equal(&goal, &first, sizeof(goal));
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
-    assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
+    assert_memory_not_equal(goal.status_blob, first.status_blob, sizeof(goal.status_blob));
     first = goal;
     n1->core.world.overrides.mode = OPERATOR_MODE_MAINTENANCE;
     assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
-    assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
+    assert_memory_not_equal(goal.status_blob, first.status_blob, sizeof(goal.status_blob));
     free(n1);
 }
 

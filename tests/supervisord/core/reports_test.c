@@ -82,9 +82,9 @@ static struct vrrp_transition became_active(int64_t at_ns, int64_t last_advert_n
     return (struct vrrp_transition){
         .name = "registry",
         .family = AF_INET,
-        .from = VRRP_BACKUP,
-        .to = VRRP_ACTIVE,
-        .reason = VRRP_REASON_TIMEOUT,
+        .from_state = VRRP_BACKUP,
+        .to_state = VRRP_ACTIVE,
+        .reason = VRRP_REASON_ACTIVE_TIMED_OUT,
         .at_ns = at_ns,
         .last_advert_ns = last_advert_ns,
     };
@@ -102,7 +102,8 @@ static void resent_transition_counts_once(void **test_state)
     report_from_vrrp(fixture, &vrrp_message_transition, &second);
     report_from_vrrp(fixture, &vrrp_message_transition, &first);
     assert_int_equal(
-        fixture->router.transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT], 2);
+        fixture->router.transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_ACTIVE_TIMED_OUT],
+        2);
     assert_int_equal(fixture->core.world.event_count, 2);
     assert_string_equal(last_event(fixture)->to_state, "active");
     assert_string_equal(last_event(fixture)->text, "timeout");
@@ -115,7 +116,7 @@ static void ignores_unknown_or_invalid_transition(void **test_state)
     struct vrrp_transition broken = became_active(5 * S, 0);
 
     foreign.family = AF_INET6;
-    broken.to = VRRP_STATES;
+    broken.to_state = VRRP_STATE_COUNT;
     report_from_vrrp(fixture, &vrrp_message_transition, &foreign);
     report_from_vrrp(fixture, &vrrp_message_transition, &broken);
     assert_int_equal(fixture->core.world.event_count, 0);
@@ -387,11 +388,11 @@ static void address_conflict_events_are_rate_limited(void **test_state)
         .name = "registry",
         .interface = "eth0",
         .family = AF_INET,
-        .held = true,
+        .was_local_address = true,
         .address = {AF_INET, 32, {10, 0, 0, 100}},
         .mac = {2, 0, 0, 0, 0, 7},
         .count = 1,
-        .at_ns = NS_PER_S,
+        .detected_ns = NS_PER_S,
     };
 
     report_conflict(fixture, &conflict);
@@ -399,14 +400,14 @@ static void address_conflict_events_are_rate_limited(void **test_state)
     assert_non_null(strstr(last_event(fixture)->text, "02:00:00:00:00:07 on eth0"));
     report_conflict(fixture, &conflict); /* Resent after a reconnect. */
     conflict.count = 2;
-    conflict.at_ns += 10 * NS_PER_S;
+    conflict.detected_ns += 10 * NS_PER_S;
     report_conflict(fixture, &conflict);
     assert_int_equal(fixture->core.world.event_count, 1);
     report_conflict(fixture, &conflict);
     assert_int_equal(world_find_conflicting_host(&fixture->router, &conflict.address)->count, 2);
     assert_int_equal(fixture->core.world.routers[0]->conflicts[0].previously_seen_ns, NS_PER_S);
     conflict.mac[5] = 8;
-    conflict.at_ns += 10 * NS_PER_S;
+    conflict.detected_ns += 10 * NS_PER_S;
     report_conflict(fixture, &conflict);
     assert_int_equal(fixture->core.world.event_count, 2);
 }

@@ -629,7 +629,8 @@ static void degraded_priorities_keep_node_order(void **unused)
         inputs.higher_priority_count = better_nodes;
         const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
         assert_true(better_nodes < 3 ? verdict.priority < last : verdict.priority <= last);
-        assert_in_range(verdict.priority, VRRP_PRIORITY_ORPHANED + 1, VRRP_PRIORITY_DEGRADED_MAX);
+        assert_in_range(verdict.priority, VRRP_PRIORITY_WITHOUT_REGHAD + 1,
+                        VRRP_PRIORITY_DEGRADED_MAX);
         last = verdict.priority;
     }
 }

@@ -99,8 +99,8 @@ static void test_both_families_are_two_elections(void **state)
     assert_address(&router.params.source, "10.0.0.11");
     assert_int_equal(router.params.peer_count, 1);
     assert_address(&router.params.peers[0], "10.0.0.12");
-    assert_int_equal(router.params.foreign_count, 1);
-    assert_address(&router.params.foreign[0], "10.0.0.1");
+    assert_int_equal(router.params.foreign_router_count, 1);
+    assert_address(&router.params.foreign_routers[0], "10.0.0.1");
 
     assert_true(router_family_extract(parsed.settings, configured, AF_INET6, &router));
     assert_string_equal(router.params.name, "vip");
@@ -114,8 +114,8 @@ static void test_both_families_are_two_elections(void **state)
     assert_address(&router.params.source, "fe80::11");
     assert_int_equal(router.params.peer_count, 1);
     assert_address(&router.params.peers[0], "fe80::12");
-    assert_int_equal(router.params.foreign_count, 1);
-    assert_address(&router.params.foreign[0], "fe80::1");
+    assert_int_equal(router.params.foreign_router_count, 1);
+    assert_address(&router.params.foreign_routers[0], "fe80::1");
     free_parsed(&parsed);
 }
 

@@ -81,8 +81,8 @@ static void init_valid_settings(struct fixture *fixture)
         params->advert_interval_ns = NS_PER_CENTISECOND;
         params->address_count = 1;
         params->addresses[0] = ipv4((uint8_t)(100 + i));
-        params->foreign_count = 1;
-        params->foreign[0] = ipv4(1);
+        params->foreign_router_count = 1;
+        params->foreign_routers[0] = ipv4(1);
     }
     fixture->routers[0].required_probe_count = 1;
     memcpy(fixture->routers[0].required_probes[0], "live", sizeof("live"));
@@ -155,7 +155,7 @@ PRIORITIES(twice)
 
 static void foreign_router_is_node(struct fixture *fixture)
 {
-    fixture->routers[1].params.foreign[0] = ipv4(12);
+    fixture->routers[1].params.foreign_routers[0] = ipv4(12);
 }
 
 static struct address ipv6(uint8_t first, uint8_t second, uint8_t last)
@@ -213,8 +213,8 @@ static void link_local_last(struct fixture *fixture)
 static void no_slot_for_link_local(struct fixture *fixture)
 {
     link_local_last(fixture);
-    fixture->routers[0].params.address_count = VRRP_PARAMS_ADDRESSES;
-    for (uint8_t i = 0; i < VRRP_PARAMS_ADDRESSES; i++)
+    fixture->routers[0].params.address_count = VRRP_PARAMS_ADDRESSES_MAX;
+    for (uint8_t i = 0; i < VRRP_PARAMS_ADDRESSES_MAX; i++)
         fixture->routers[0].params.addresses[i] = ipv6(0xfd, 0, (uint8_t)(i + 1));
 }
 
@@ -339,7 +339,7 @@ static void unicast_without_peers(struct fixture *fixture)
 {
     fixture->settings.node_count = 1;
     fixture->routers[1].params.transport = VRRP_TRANSPORT_UNICAST;
-    fixture->routers[1].params.foreign_count = 0;
+    fixture->routers[1].params.foreign_router_count = 0;
 }
 
 static void only_witnesses(struct fixture *fixture)

@@ -8,15 +8,15 @@
  * addresses, the router retries after a minute. The delay doubles after each further failure,
  * because each attempt takes the addresses away from the node that is serving them.
  */
-#ifndef VRRP_PROTOCOL_NO_ADDRESS_H
-#define VRRP_PROTOCOL_NO_ADDRESS_H
+#ifndef VRRP_PROTOCOL_ADDRESS_FAILURE_H
+#define VRRP_PROTOCOL_ADDRESS_FAILURE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/monotime.h"
 
-struct vrrp_no_address {
+struct vrrp_address_failure {
     /* Consecutive checks that found none of the virtual addresses while Active. */
     unsigned failed_check_count;
     bool has_failed; /* No address could be added, and the retry is not due yet. */
@@ -30,16 +30,17 @@ struct vrrp_no_address {
 
 enum vrrp_address_presence {
     /* The addresses are not needed, because the router is not Active or is about to resign. */
-    VRRP_PRESENCE_NOT_NEEDED,
-    VRRP_PRESENCE_NONE,
-    VRRP_PRESENCE_SOME, /* At least one address is present. */
+    VRRP_ADDRESSES_NOT_NEEDED,
+    VRRP_ADDRESSES_ALL_MISSING,
+    VRRP_ADDRESSES_SOME_PRESENT, /* At least one address is present. */
 };
 
 /*
  * Records whether the virtual addresses are present, and updates `has_failed`. Call once a second.
  * `active_priority` is the priority of the other Active router, if any.
  */
-void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
-                            bool kernel_ready, uint8_t active_priority, struct monotime now);
+void vrrp_address_failure_update(struct vrrp_address_failure *state,
+                                 enum vrrp_address_presence presence, bool is_regha_net_ready,
+                                 uint8_t active_priority, struct monotime now);
 
 #endif

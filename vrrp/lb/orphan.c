@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/share/orphan.h"
+#include "vrrp/lb/orphan.h"
 
 #include "base/fnv.h"
 
@@ -7,7 +7,7 @@
  * A client that is downloading sends at most this much data per segment: a keepalive, or HTTP/2
  * window updates in TLS.
  */
-#define RECEIVER_DATA_BYTES_MAX 64
+#define DOWNLOADING_CLIENT_DATA_BYTES_MAX 64
 /*
  * TCP window in our FIN. It is nonzero so that a client with more data sends it and then gets a
  * reset.
@@ -28,27 +28,28 @@ static uint32_t hash_endpoint(uint32_t hash, const struct address *address, uint
     return fnv32_add(hash, port_bytes, sizeof(port_bytes));
 }
 
-enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
-                                                 const struct segment *segment,
-                                                 struct segment *ret_reply)
+enum vrrp_orphan_reply_action
+vrrp_orphan_build_reply(struct vrrp_orphan_connection_table *orphan_table,
+                        const struct segment *segment, struct segment *ret_reply)
 {
     const uint32_t hash =
         hash_endpoint(hash_endpoint(FNV32_INIT, &segment->from, segment->from_port), &segment->to,
                       segment->to_port);
-    struct vrrp_orphan *entry = &orphans->entries[(hash ^ hash >> 16) % VRRP_ORPHAN_TABLE_SIZE];
+    struct vrrp_orphan_connection *entry =
+        &orphan_table->entries[(hash ^ hash >> 16) % VRRP_ORPHAN_TABLE_SIZE];
     const bool is_known = entry->hash == hash, is_client_closing = segment->flags & TCP_SEGMENT_FIN;
     const bool is_fin_acked = is_known && segment->ack_number == entry->sequence + 1;
-    const bool should_send_fin =
-        !is_fin_acked && !is_client_closing && segment->data_bytes <= RECEIVER_DATA_BYTES_MAX;
+    const bool should_send_fin = !is_fin_acked && !is_client_closing &&
+                                 segment->data_bytes <= DOWNLOADING_CLIENT_DATA_BYTES_MAX;
 
     if ((segment->flags & (TCP_SEGMENT_SYN | TCP_SEGMENT_RST | TCP_SEGMENT_ACK)) != TCP_SEGMENT_ACK)
-        return VRRP_ORPHAN_IGNORE;
+        return VRRP_ORPHAN_IGNORE_SEGMENT;
     entry->unacked_fins = should_send_fin && entry->unacked_fins < UNACKED_FINS_MAX
                               ? (uint8_t)(entry->unacked_fins + 1)
                               : 0;
     if (should_send_fin ? entry->unacked_fins == 0
                         : is_fin_acked && !is_client_closing && segment->data_bytes == 0)
-        return VRRP_ORPHAN_IGNORE;
+        return VRRP_ORPHAN_IGNORE_SEGMENT;
     *ret_reply = (struct segment){
         .from = segment->to,
         .to = segment->from,
@@ -63,6 +64,7 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
         ret_reply->window = FIN_WINDOW_BYTES;
     }
     if (!is_fin_acked)
-        *entry = (struct vrrp_orphan){hash, ret_reply->sequence, entry->unacked_fins};
-    return is_known || is_client_closing ? VRRP_ORPHAN_REPLY_REPEATED : VRRP_ORPHAN_REPLY_NEW;
+        *entry = (struct vrrp_orphan_connection){hash, ret_reply->sequence, entry->unacked_fins};
+    return is_known || is_client_closing ? VRRP_ORPHAN_SEND_REPEATED_REPLY
+                                         : VRRP_ORPHAN_SEND_FIRST_REPLY;
 }

@@ -18,34 +18,34 @@
  *
  * The sockets are open only while a port is load-balanced.
  */
-#ifndef VRRP_SHARE_RING_H
-#define VRRP_SHARE_RING_H
+#ifndef VRRP_LB_FORWARDING_RING_H
+#define VRRP_LB_FORWARDING_RING_H
 
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/net/raw_sockets.h"
+#include "vrrp/lb/orphan.h"
 #include "vrrp/message.h"
 #include "vrrp/peers/peers.h"
-#include "vrrp/share/orphan.h"
 
-struct vrrp_ring_port {
+struct vrrp_forwarding_ring_port {
     struct kernel_share_goal goal;
     /* The state reported to reghad; its nodes are in the same order as in `goal`. */
-    struct vrrp_ring_state state;
+    struct vrrp_lb_state state;
     /* Consecutive test packets without a reply, per node. */
-    unsigned unanswered_tests[KERNEL_SHARE_NODES_MAX];
+    unsigned unanswered_path_tests[KERNEL_SHARE_NODES_MAX];
 };
 
-struct vrrp_ring {
+struct vrrp_forwarding_ring {
     /* The caller sets `loop`, `peers`, `on_report` and `owner` before vrrp_ring_init(). */
     struct loop *loop;
     const struct vrrp_peers *peers;
-    void (*on_report)(void *owner, const struct vrrp_ring_state *state);
+    void (*on_report)(void *owner, const struct vrrp_lb_state *state);
     void *owner;
 
     size_t port_count;
-    struct vrrp_ring_port ports[KERNEL_SHARES_MAX];
-    struct vrrp_orphans orphans;
+    struct vrrp_forwarding_ring_port ports[KERNEL_SHARES_MAX];
+    struct vrrp_orphan_connection_table orphan_connections;
     struct raw_sockets raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */
     struct loop_timer tick_timer;
@@ -53,14 +53,14 @@ struct vrrp_ring {
     struct log_limit failure_log_limit, orphan_log_limit;
 };
 
-void vrrp_ring_init(struct vrrp_ring *ring);
-void vrrp_ring_fini(struct vrrp_ring *ring);
+void vrrp_forwarding_ring_init(struct vrrp_forwarding_ring *ring);
+void vrrp_forwarding_ring_fini(struct vrrp_forwarding_ring *ring);
 
 /*
  * Applies the desired state of all load-balanced ports. Ports and nodes that are still configured
  * keep their state.
  */
-void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
-                         struct monotime now);
+void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
+                                    const struct kernel_share_goals *goals, struct monotime now);
 
 #endif

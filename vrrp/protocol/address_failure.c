@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/protocol/no_address.h"
+#include "vrrp/protocol/address_failure.h"
 
 #include "vrrp/params.h"
 
@@ -15,7 +15,7 @@
  * Whether this node may try again to become Active. If no healthy router is Active, an attempt
  * interrupts no service, so only the initial delay applies.
  */
-static bool is_retry_due(const struct vrrp_no_address *state, uint8_t active_priority,
+static bool is_retry_due(const struct vrrp_address_failure *state, uint8_t active_priority,
                          struct monotime now)
 {
     const int64_t elapsed_ns = monotime_since(state->failed_at, now);
@@ -24,11 +24,12 @@ static bool is_retry_due(const struct vrrp_no_address *state, uint8_t active_pri
            (elapsed_ns >= RETRY_DELAY_MIN_NS && active_priority <= VRRP_PRIORITY_DEGRADED_MAX);
 }
 
-static void record_failure(struct vrrp_no_address *state, bool kernel_ready, struct monotime now)
+static void record_failure(struct vrrp_address_failure *state, bool is_regha_net_ready,
+                           struct monotime now)
 {
     state->has_failed = true;
     state->failed_at = now;
-    if (kernel_ready && state->retry_delay_ns < RETRY_DELAY_MAX_NS)
+    if (is_regha_net_ready && state->retry_delay_ns < RETRY_DELAY_MAX_NS)
         state->retry_delay_ns =
             state->retry_delay_ns > 0 ? 2 * state->retry_delay_ns : RETRY_DELAY_MIN_NS;
 }
@@ -37,14 +38,16 @@ static void record_failure(struct vrrp_no_address *state, bool kernel_ready, str
  * Checks are counted instead of time, so a stall counts as one check and the state machine can
  * react to it first. A node that has at least one of the addresses stays Active.
  */
-void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
-                            bool kernel_ready, uint8_t active_priority, struct monotime now)
+void vrrp_address_failure_update(struct vrrp_address_failure *state,
+                                 enum vrrp_address_presence presence, bool is_regha_net_ready,
+                                 uint8_t active_priority, struct monotime now)
 {
-    state->failed_check_count = presence == VRRP_PRESENCE_NONE ? state->failed_check_count + 1 : 0;
-    if (presence == VRRP_PRESENCE_SOME)
+    state->failed_check_count =
+        presence == VRRP_ADDRESSES_ALL_MISSING ? state->failed_check_count + 1 : 0;
+    if (presence == VRRP_ADDRESSES_SOME_PRESENT)
         state->retry_delay_ns = 0;
     if (state->has_failed)
         state->has_failed = !is_retry_due(state, active_priority, now);
     else if (state->failed_check_count >= FAILED_CHECKS_MAX)
-        record_failure(state, kernel_ready, now);
+        record_failure(state, is_regha_net_ready, now);
 }

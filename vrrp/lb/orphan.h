@@ -8,8 +8,8 @@
  * states the length of a response, so no client treats a truncated response as complete. Source:
  * RFC 9293 section 3.10.7.
  */
-#ifndef VRRP_SHARE_ORPHAN_H
-#define VRRP_SHARE_ORPHAN_H
+#ifndef VRRP_LB_ORPHAN_H
+#define VRRP_LB_ORPHAN_H
 
 #include "base/net/tcp_segment.h"
 
@@ -19,8 +19,8 @@
  * Hash table of recently terminated connections. Evicting an entry is harmless: the connection is
  * only terminated and counted again.
  */
-struct vrrp_orphans {
-    struct vrrp_orphan {
+struct vrrp_orphan_connection_table {
+    struct vrrp_orphan_connection {
         uint32_t hash;     /* Hash of the connection's addresses and ports. */
         uint32_t sequence; /* Sequence number of the FIN or RST that was sent. */
         /*
@@ -31,15 +31,15 @@ struct vrrp_orphans {
     } entries[VRRP_ORPHAN_TABLE_SIZE];
 };
 
-enum vrrp_orphan_verdict {
-    VRRP_ORPHAN_IGNORE,
-    VRRP_ORPHAN_REPLY_NEW, /* Send the reply; it terminates a connection not seen before. */
+enum vrrp_orphan_reply_action {
+    VRRP_ORPHAN_IGNORE_SEGMENT,
+    VRRP_ORPHAN_SEND_FIRST_REPLY, /* Send the reply; it terminates a connection not seen before. */
     /* Send the reply; the connection has already been terminated by this node or by the client. */
-    VRRP_ORPHAN_REPLY_REPEATED,
+    VRRP_ORPHAN_SEND_REPEATED_REPLY,
 };
 
-enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
-                                                 const struct segment *segment,
-                                                 struct segment *ret_reply);
+enum vrrp_orphan_reply_action
+vrrp_orphan_build_reply(struct vrrp_orphan_connection_table *orphan_table,
+                        const struct segment *segment, struct segment *ret_reply);
 
 #endif

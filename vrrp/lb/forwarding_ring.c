@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/share/ring.h"
+#include "vrrp/lb/forwarding_ring.h"
 
 #include <errno.h>
 #include <linux/filter.h>
@@ -9,10 +9,10 @@
 
 #include "base/macro.h"
 
-#define TICK_INTERVAL_NS      (100 * NS_PER_MS)
-#define REPORT_INTERVAL_TICKS 10
-#define PATH_LATE_TICKS       5
-#define PATH_BROKEN_TICKS     50
+#define TICK_INTERVAL_NS                   (100 * NS_PER_MS)
+#define REPORT_INTERVAL_TICKS              10
+#define PATH_LATE_AFTER_UNANSWERED_TESTS   5
+#define PATH_BROKEN_AFTER_UNANSWERED_TESTS 50
 /*
  * A node that has stopped replying is tested only every this many ticks, because packets to a dead
  * host wait for ARP and fill the socket buffer.
@@ -21,9 +21,9 @@
 /* Maximum packets per read, so that a flood cannot starve the timers. */
 #define PACKETS_PER_READ_MAX 32
 /* The loopback interface has this index in every network namespace. */
-#define LOOPBACK_IFINDEX     1
-#define MEMBERSHIP_SETTLE_NS (2 * NS_PER_S)
-#define LOG_INTERVAL_NS      (60 * NS_PER_S)
+#define LOOPBACK_IFINDEX          1
+#define MEMBERSHIP_SETTLE_TIME_NS (2 * NS_PER_S)
+#define LOG_INTERVAL_NS           (60 * NS_PER_S)
 
 static struct address get_test_source_address(uint8_t family)
 {
@@ -34,19 +34,21 @@ static struct address get_test_source_address(uint8_t family)
     return address;
 }
 
-static void set_path_state(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index,
-                           enum vrrp_ring_path path)
+static void set_path_state(struct vrrp_forwarding_ring *ring,
+                           struct vrrp_forwarding_ring_port *port, size_t node_index,
+                           enum vrrp_lb_path_state path)
 {
-    if (port->state.nodes[node_index].path == path)
+    if (port->state.nodes[node_index].path_state == path)
         return;
-    port->state.nodes[node_index].path = (uint8_t)path;
+    port->state.nodes[node_index].path_state = (uint8_t)path;
     ring->on_report(ring->owner, &port->state);
 }
 
 /* Marks the node that reflected this test packet as reachable. */
 
-static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *port,
-                              const struct segment *reply)
+static void handle_path_test_reply(struct vrrp_forwarding_ring *ring,
+                                   struct vrrp_forwarding_ring_port *port,
+                                   const struct segment *reply)
 {
     const struct kernel_share_goal *goal = &port->goal;
 
@@ -54,30 +56,31 @@ static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *por
         if (reply->sequence != goal->nodes[goal->self_index].id ||
             reply->ack_number != goal->nodes[i].id)
             continue;
-        port->unanswered_tests[i] = 0;
-        set_path_state(ring, port, i, VRRP_RING_REACHABLE);
+        port->unanswered_path_tests[i] = 0;
+        set_path_state(ring, port, i, VRRP_LB_PATH_WORKING);
     }
 }
 
-static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port,
-                             const struct segment *segment, struct monotime now)
+static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
+                                        struct vrrp_forwarding_ring_port *port,
+                                        const struct segment *segment, struct monotime now)
 {
-    char client[ADDRESS_TEXT_BYTES];
+    char client_text[ADDRESS_TEXT_BYTES];
     struct segment reply;
     uint64_t suppressed_count;
-    const enum vrrp_orphan_verdict verdict =
-        vrrp_orphan_build_reply(&ring->orphans, segment, &reply);
+    const enum vrrp_orphan_reply_action action =
+        vrrp_orphan_build_reply(&ring->orphan_connections, segment, &reply);
 
     /* A send error is ignored, because the client's next segment triggers another reply. */
-    if (verdict != VRRP_ORPHAN_IGNORE)
+    if (action != VRRP_ORPHAN_IGNORE_SEGMENT)
         (void)raw_sockets_send(&ring->raw_sockets, &reply, &reply.to);
-    if (verdict != VRRP_ORPHAN_REPLY_NEW)
+    if (action != VRRP_ORPHAN_SEND_FIRST_REPLY)
         return;
-    port->state.terminated_count++;
+    port->state.orphan_reset_count++;
     if (log_limit_allows(&ring->orphan_log_limit, NS_PER_S, now, &suppressed_count))
         log_info(
             "a connection that no node has is ended", "client=%s port=%u by=%s suppressed=%llu",
-            address_format_host(&segment->from, client), segment->to_port,
+            address_format_host(&segment->from, client_text), segment->to_port,
             reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed_count);
 }
 
@@ -93,19 +96,19 @@ static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime
 {
     for (size_t i = 0; i < vrrp_peers_count(peers); i++) {
         const struct vrrp_peers_node *node = &peers->nodes[i];
-        const struct monotime last_advert_at = node->peer.liveness.last_advert;
+        const struct monotime last_advert_at = node->peer.liveness.last_advert_at;
 
-        if (node->reported_liveness.reachable || node->peer.leaving
-                ? monotime_since(node->reachability_changed_at, now) < MEMBERSHIP_SETTLE_NS
+        if (node->reported_liveness.is_reachable || node->peer.is_shutting_down
+                ? monotime_since(node->reachability_changed_at, now) < MEMBERSHIP_SETTLE_TIME_NS
                 : node->reachability_changed_at.ns != 0 &&
                       last_advert_at.ns > node->reachability_changed_at.ns &&
-                      monotime_since(last_advert_at, now) < MEMBERSHIP_SETTLE_NS)
+                      monotime_since(last_advert_at, now) < MEMBERSHIP_SETTLE_TIME_NS)
             return false;
     }
     return true;
 }
 
-static void handle_segment(struct vrrp_ring *ring, const struct segment *segment,
+static void handle_segment(struct vrrp_forwarding_ring *ring, const struct segment *segment,
                            struct monotime now)
 {
     const struct address test_source_address = get_test_source_address(segment->from.family);
@@ -114,9 +117,9 @@ static void handle_segment(struct vrrp_ring *ring, const struct segment *segment
         if (!kernel_share_goal_matches(&ring->ports[i].goal, &segment->to, segment->to_port))
             continue;
         if (address_is_same(&segment->from, &test_source_address))
-            handle_test_reply(ring, &ring->ports[i], segment);
+            handle_path_test_reply(ring, &ring->ports[i], segment);
         else if (is_membership_stable(ring->peers, now))
-            terminate_orphan(ring, &ring->ports[i], segment, now);
+            terminate_orphan_connection(ring, &ring->ports[i], segment, now);
     }
 }
 
@@ -144,21 +147,21 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
  */
 static int open_capture_socket(void)
 {
-    struct sock_filter program[] = {
+    struct sock_filter bpf_program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_CAPTURED, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, TCP_SEGMENT_PARSED_BYTES_MAX),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
-    const struct sock_fprog filter = {ARRAY_SIZE(program), program};
+    const struct sock_fprog filter = {ARRAY_SIZE(bpf_program), bpf_program};
     const struct sockaddr_ll loopback_address = {
         .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL), .sll_ifindex = LOOPBACK_IFINDEX};
-    const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1;
+    const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), enable = 1;
 
     if (fd < 0)
         return -errno;
     if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0 &&
-        setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) == 0 &&
+        setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &enable, sizeof(enable)) == 0 &&
         bind(fd, (const struct sockaddr *)&loopback_address, sizeof(loopback_address)) == 0)
         return fd;
     const int r = -errno;
@@ -166,7 +169,7 @@ static int open_capture_socket(void)
     return r;
 }
 
-static void close_sockets(struct vrrp_ring *ring)
+static void close_sockets(struct vrrp_forwarding_ring *ring)
 {
     if (ring->io.fd < 0)
         return;
@@ -176,7 +179,7 @@ static void close_sockets(struct vrrp_ring *ring)
     raw_sockets_close(&ring->raw_sockets);
 }
 
-static void open_sockets(struct vrrp_ring *ring, struct monotime now)
+static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
 {
     int result = open_capture_socket();
     uint64_t suppressed_count;
@@ -196,7 +199,8 @@ static void open_sockets(struct vrrp_ring *ring, struct monotime now)
 
 /* Sends one test packet to a node, and updates the state of the path to that node. */
 
-static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index)
+static void send_path_test(struct vrrp_forwarding_ring *ring,
+                           struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
     const struct kernel_share_goal *goal = &port->goal;
     const struct segment test_packet = {
@@ -213,11 +217,13 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
         .flags =
             TCP_SEGMENT_RST, /* A host without the load-balancing rules does not reply to a RST. */
     };
-    const bool is_broken = port->unanswered_tests[node_index] >= PATH_BROKEN_TICKS;
+    const bool is_path_broken =
+        port->unanswered_path_tests[node_index] >= PATH_BROKEN_AFTER_UNANSWERED_TESTS;
 
-    if (port->unanswered_tests[node_index] >= PATH_LATE_TICKS)
-        set_path_state(ring, port, node_index, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
-    if (is_broken && ring->tick_count % BROKEN_PATH_TEST_INTERVAL_TICKS != 0)
+    if (port->unanswered_path_tests[node_index] >= PATH_LATE_AFTER_UNANSWERED_TESTS)
+        set_path_state(ring, port, node_index,
+                       is_path_broken ? VRRP_LB_PATH_BROKEN : VRRP_LB_PATH_REPLY_OVERDUE);
+    if (is_path_broken && ring->tick_count % BROKEN_PATH_TEST_INTERVAL_TICKS != 0)
         return;
     /*
      * A test that fails on a full local socket buffer does not count as unanswered. A test that a
@@ -225,23 +231,23 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
      */
     const int r =
         raw_sockets_send(&ring->raw_sockets, &test_packet, &goal->nodes[node_index].address);
-    port->unanswered_tests[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
+    port->unanswered_path_tests[node_index] += !is_path_broken && r != -EAGAIN && r != -ENOBUFS;
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
-    struct vrrp_ring *ring = timer->owner;
+    struct vrrp_forwarding_ring *ring = timer->owner;
 
     (void)loop_timer_set(ring->loop, timer, monotime_add(now, TICK_INTERVAL_NS));
     if (ring->io.fd < 0)
         open_sockets(ring, now);
     ring->tick_count++;
     for (size_t port_index = 0; port_index < ring->port_count && ring->io.fd >= 0; port_index++) {
-        struct vrrp_ring_port *port = &ring->ports[port_index];
+        struct vrrp_forwarding_ring_port *port = &ring->ports[port_index];
 
         for (size_t i = 0; i < port->goal.node_count; i++)
             if (port->goal.nodes[i].address.family != 0 && !port->goal.is_provisional)
-                test_node(ring, port, i);
+                send_path_test(ring, port, i);
         if (ring->tick_count % REPORT_INTERVAL_TICKS == 0)
             ring->on_report(ring->owner, &port->state);
     }
@@ -252,42 +258,43 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
  * are unchanged.
  */
 
-static void copy_node_state(const struct vrrp_ring_port *previous_port, struct vrrp_ring_port *port,
-                            size_t node_index)
+static void copy_node_state(const struct vrrp_forwarding_ring_port *previous_port,
+                            struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
     for (size_t i = 0; i < previous_port->goal.node_count; i++) {
         if (previous_port->goal.nodes[i].id != port->goal.nodes[node_index].id ||
             !address_is_same(&previous_port->goal.nodes[i].address,
                              &port->goal.nodes[node_index].address))
             continue;
-        port->state.nodes[node_index].path = previous_port->state.nodes[i].path;
-        port->unanswered_tests[node_index] = previous_port->unanswered_tests[i];
+        port->state.nodes[node_index].path_state = previous_port->state.nodes[i].path_state;
+        port->unanswered_path_tests[node_index] = previous_port->unanswered_path_tests[i];
     }
 }
 
-static void build_port_state(const struct vrrp_ring *ring, const struct kernel_share_goal *goal,
-                             struct vrrp_ring_port *port)
+static void build_port_state(const struct vrrp_forwarding_ring *ring,
+                             const struct kernel_share_goal *goal,
+                             struct vrrp_forwarding_ring_port *port)
 {
-    *port = (struct vrrp_ring_port){.goal = *goal,
-                                    .state = {.id = goal->id, .node_count = goal->node_count}};
+    *port = (struct vrrp_forwarding_ring_port){
+        .goal = *goal, .state = {.id = goal->id, .node_count = goal->node_count}};
     for (size_t i = 0; i < goal->node_count; i++)
         port->state.nodes[i].id = goal->nodes[i].id;
     for (size_t port_index = 0; port_index < ring->port_count; port_index++) {
         if (ring->ports[port_index].goal.id != goal->id)
             continue;
-        port->state.terminated_count = ring->ports[port_index].state.terminated_count;
+        port->state.orphan_reset_count = ring->ports[port_index].state.orphan_reset_count;
         for (size_t i = 0; i < goal->node_count; i++)
             copy_node_state(&ring->ports[port_index], port, i);
     }
 }
 
-void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
-                         struct monotime now)
+void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
+                                    const struct kernel_share_goals *goals, struct monotime now)
 {
-    struct vrrp_ring_port ports[KERNEL_SHARES_MAX];
+    struct vrrp_forwarding_ring_port ports[KERNEL_SHARES_MAX];
 
     if (goals->count == 0)
-        vrrp_ring_fini(ring);
+        vrrp_forwarding_ring_fini(ring);
     else if (ring->port_count == 0)
         (void)loop_timer_set(ring->loop, &ring->tick_timer, now);
     for (size_t i = 0; i < goals->count; i++)
@@ -299,14 +306,14 @@ void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals
     ring->port_count = goals->count;
 }
 
-void vrrp_ring_init(struct vrrp_ring *ring)
+void vrrp_forwarding_ring_init(struct vrrp_forwarding_ring *ring)
 {
     ring->io = (struct loop_io){
         .name = "shared ports", .fd = -1, .handler = handle_readable, .owner = ring};
     loop_timer_init(&ring->tick_timer, "test packets", handle_tick, ring);
 }
 
-void vrrp_ring_fini(struct vrrp_ring *ring)
+void vrrp_forwarding_ring_fini(struct vrrp_forwarding_ring *ring)
 {
     loop_timer_cancel(ring->loop, &ring->tick_timer);
     close_sockets(ring);
