@@ -135,12 +135,12 @@ static void handle_goals(void *owner, struct channel_peer *peer,
     struct vrrp_goal_server *goals = owner;
     const struct vrrp_goal *router_goals[ROUTER_GOALS_MAX] = {NULL};
     const struct vrrp_cluster_goal *cluster = NULL;
-    struct kernel_share_goals lb_goals;
+    struct kernel_lb_goals lb_goals;
     size_t count = 0;
 
     if (goals->is_stopping)
         return;
-    if (kernel_message_extract_shares(goal_set, &lb_goals)) {
+    if (kernel_message_extract_lb_goals(goal_set, &lb_goals)) {
         vrrp_forwarding_ring_set_goals(&goals->lb_ring, &lb_goals, now);
         return;
     }
@@ -190,7 +190,7 @@ int vrrp_goals_open(struct vrrp_goal_server *goals,
                     const struct vrrp_goal_socket_params *socket_params, struct err *err)
 {
     static const struct wire_layout *const layouts[] = {&vrrp_message_goal, &vrrp_message_cluster,
-                                                        &kernel_message_share_goal, NULL};
+                                                        &kernel_message_lb_goal, NULL};
     struct loop *loop = goals->routers->shared.loop;
     const struct channel_server_params params = {
         .path = socket_params->path,

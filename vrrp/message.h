@@ -43,7 +43,7 @@ struct vrrp_lb_state {
     /* Connections that no node owned and that regha-vrrp has terminated since it started. */
     uint32_t orphan_reset_count;
     uint8_t node_count;
-    struct vrrp_lb_node_path nodes[KERNEL_SHARE_NODES_MAX];
+    struct vrrp_lb_node_path nodes[KERNEL_LB_NODES_MAX];
 };
 
 /* States and counters of virtual routers and peer nodes. */

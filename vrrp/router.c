@@ -65,7 +65,7 @@ static bool is_self_fencing_active(const struct vrrp_router *router)
     const struct kernel_status *status =
         vrrp_net_cache_find_status(&router->shared->view, &router->params);
 
-    return router->kernel_goal.guard_ns > 0 && (!status || status->guarded);
+    return router->kernel_goal.guard_ns > 0 && (!status || status->has_self_fencing);
 }
 
 static void handle_send_error(void *owner, int error)
@@ -446,7 +446,7 @@ enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *route
 
     if (!link)
         return VRRP_ROUTER_LINK_UNKNOWN;
-    if (link->ifindex == 0 || !link->up)
+    if (link->ifindex == 0 || !link->is_up)
         return VRRP_ROUTER_LINK_DOWN;
     const enum vrrp_router_readiness readiness = find_send_interface(router, link, &iface);
     if (readiness != VRRP_ROUTER_READY)
@@ -480,7 +480,7 @@ bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime no
         vrrp_net_cache_find_status(&router->shared->view, &router->params);
     int64_t max_advert_age_ns = vrrp_params_min_active_down_ns(router->params.advert_interval_ns);
 
-    if ((!status || status->guarded) && router->params.guard_ns > 0 &&
+    if ((!status || status->has_self_fencing) && router->params.guard_ns > 0 &&
         router->params.guard_ns < max_advert_age_ns)
         max_advert_age_ns = router->params.guard_ns;
     return (!status || vrrp_net_cache_has_all_addresses(&router->shared->view, &router->params)) &&

@@ -166,8 +166,8 @@ static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
 {
     if (!sender->can_set_mark || params->guard_ns == 0 || priority == 0)
         return 0;
-    return KERNEL_GUARD_MARK | (params->family == AF_INET6 ? KERNEL_GUARD_MARK_IPV6 : 0U) |
-           params->vrid;
+    return KERNEL_ADVERT_MARK_BASE |
+           (params->family == AF_INET6 ? KERNEL_ADVERT_MARK_IPV6_BIT : 0U) | params->vrid;
 }
 
 static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, size_t socket_index)
@@ -197,7 +197,7 @@ static void queue_fencing_keepalive(const struct vrrp_sender *sender,
     if (mark == 0)
         return;
     struct vrrp_outbox_packet *packet = new_packet(sender, 0);
-    packet->mark = mark | KERNEL_GUARD_MARK_PULSE;
+    packet->mark = mark | KERNEL_ADVERT_MARK_KEEPALIVE_BIT;
     packet->length_bytes = sizeof(bytes);
     memcpy(packet->bytes, bytes, sizeof(bytes));
 }

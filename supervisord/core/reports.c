@@ -37,10 +37,14 @@ const struct wire_layout *const reports_vrrp_message_layouts[] = {
     NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
-    &process_stats_layout,        &kernel_message_status,
-    &kernel_message_link,         &kernel_message_breaker_status,
-    &kernel_message_hold_status,  &kernel_message_macs,
-    &kernel_message_share_status, NULL,
+    &process_stats_layout,
+    &kernel_message_status,
+    &kernel_message_link,
+    &kernel_message_breaker_status,
+    &kernel_message_syn_hold_status,
+    &kernel_message_macs,
+    &kernel_message_lb_status,
+    NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
     &process_stats_layout,
@@ -245,10 +249,10 @@ static void log_address_status_change(struct world *world,
     if (status->restored_count > previous_status->restored_count)
         journal_add(world, now, &entry, "an address was removed by somebody else on %s and is back",
                     status->interface);
-    if (previous_status->guarded && !status->guarded && status->should_own)
+    if (previous_status->has_self_fencing && !status->has_self_fencing && status->should_own)
         journal_add(world, now, &entry, "the addresses on %s are not guarded any more",
                     status->interface);
-    if (status->guard_rebuild_count > previous_status->guard_rebuild_count)
+    if (status->fencing_rebuild_count > previous_status->fencing_rebuild_count)
         journal_add(world, now, &entry,
                     "somebody removed the rules of the guard on %s, and they are back",
                     status->interface);
@@ -287,9 +291,9 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
         handle_address_status(&core->world, message->value, now);
     else if (message->layout == &kernel_message_breaker_status)
         breakers_handle_kernel_status(core, message->value);
-    else if (message->layout == &kernel_message_hold_status)
+    else if (message->layout == &kernel_message_syn_hold_status)
         syn_hold_handle_status(core, message->value);
-    else if (message->layout == &kernel_message_share_status)
+    else if (message->layout == &kernel_message_lb_status)
         lb_ports_handle_kernel_status(core, message->value, now);
     else if (message->layout == &kernel_message_link)
         handle_link_status(&core->world, message->value);

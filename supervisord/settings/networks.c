@@ -52,7 +52,7 @@ static bool is_regha_macvlan(const char *name)
 {
     unsigned family, vrid, parent_ifindex;
 
-    return sscanf(name, KERNEL_DEVICE_NAME_FORMAT, &family, &vrid, &parent_ifindex) == 3;
+    return sscanf(name, KERNEL_MACVLAN_NAME_FORMAT, &family, &vrid, &parent_ifindex) == 3;
 }
 
 /* Strips an address label: "eth0:1" becomes "eth0". */

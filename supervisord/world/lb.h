@@ -39,7 +39,7 @@ struct world_lb_port {
      * during startup.
      */
     struct monotime startup_completed_at;
-    struct kernel_share_status status; /* As reported by regha-net. */
+    struct kernel_lb_status status; /* As reported by regha-net. */
     /* Number of connections that regha-vrrp has reset because no node owned them. */
     uint32_t orphan_reset_count;
     struct address active_address; /* Address of the last known Active router. */
@@ -50,7 +50,7 @@ struct world_lb_port {
         is_finishing_connections; /* This node accepts no new connections but still has some to finish. */
     size_t node_count;
     struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the settings. */
-    struct kernel_share_goal last_goal;
+    struct kernel_lb_goal last_goal;
 };
 
 #endif

@@ -22,7 +22,7 @@ const char *world_router_interface_issue(const struct world_router *router,
         return NULL;
     if (link->ifindex == 0)
         snprintf(text, REASON_TEXT_BYTES, "there is no interface %s", link->interface);
-    else if (!link->up)
+    else if (!link->is_up)
         snprintf(text, REASON_TEXT_BYTES, "%s is down or has no carrier", link->interface);
     else if (params->source.family != 0 && router->status.source.family == 0)
         snprintf(text, REASON_TEXT_BYTES, "%s does not have %s, which adverts come from",

@@ -37,8 +37,8 @@ static const struct wire_layout *const layouts[] = {
     &registry_message_status_layout,
     &kernel_message_breaker_goal,
     &kernel_message_breaker_status,
-    &kernel_message_hold_goal,
-    &kernel_message_hold_status,
+    &kernel_message_syn_hold_goal,
+    &kernel_message_syn_hold_status,
     &registry_message_hook_goal_layout,
     &registry_message_hook_status_layout,
     &registry_message_exec_probe_goal_layout,
@@ -50,8 +50,8 @@ static const struct wire_layout *const layouts[] = {
     &vrrp_message_peer,
     &vrrp_message_address_conflict,
     &registry_message_bundle_layout,
-    &kernel_message_share_goal,
-    &kernel_message_share_status,
+    &kernel_message_lb_goal,
+    &kernel_message_lb_status,
     &vrrp_message_lb_state,
 };
 

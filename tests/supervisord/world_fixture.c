@@ -133,13 +133,14 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->kernel_status.device_index = 2;
     router->kernel_status.vrid = vrid;
     router->kernel_status.family = AF_INET;
-    router->kernel_status.should_own = router->kernel_status.present[0] = state == VRRP_ACTIVE;
+    router->kernel_status.should_own = router->kernel_status.is_address_present[0] =
+        state == VRRP_ACTIVE;
     router->kernel_status.address_count = 1;
     router->kernel_status.addresses[0] = parse_address(vip);
-    router->kernel_status.settled = router->kernel_status.guarded = true;
+    router->kernel_status.is_converged = router->kernel_status.has_self_fencing = true;
     router->settings.params.guard_ns = 300 * NS_PER_MS;
     router->settings.params.advert_interval_ns = 100 * NS_PER_MS;
-    router->kernel_status.changed_ns = AGO(192).ns;
+    router->kernel_status.converged_ns = AGO(192).ns;
 }
 
 static void init_routers(struct world_fixture *fixture)
@@ -153,7 +154,7 @@ static void init_routers(struct world_fixture *fixture)
     SET_TEXT(active->settings.params.group, "edge");
     active->settings.required_probe_count = 1;
     SET_TEXT(active->settings.required_probes[0], "registry-read");
-    active->kernel_status.announcements = 8;
+    active->kernel_status.announcement_count = 8;
     active->kernel_status.restored_count = 1;
     histogram_add(&active->failover_durations, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
@@ -289,7 +290,7 @@ static void init_share(struct world_fixture *fixture)
 
     share->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
     share->router = &fixture->routers[0];
-    share->status.state = KERNEL_SHARE_INSTALLED;
+    share->status.state = KERNEL_LB_INSTALLED;
     for (size_t i = 0; i < fixture->world.node_count; i++) {
         fixture->peers[i].settings.lb_weight = 10;
         share->nodes[share->node_count++] = (struct world_lb_node){
@@ -325,7 +326,7 @@ static void init_breakers(struct world_fixture *fixture)
         peer->host_reachability = BREAKER_HOST_REACHABLE;
         peer->last_reply_at = AGO(0.4);
         peer->has_kernel_status = true;
-        peer->kernel_status.sockets = i < 2 ? 6 : 0;
+        peer->kernel_status.socket_count = i < 2 ? 6 : 0;
         peer->has_seen_connection = i < 2;
     }
     view->open_breaker_count = 1;
@@ -336,7 +337,7 @@ static void init_breakers(struct world_fixture *fixture)
     view->peers[1].unanswered_since = AGO(74);
     view->peers[1].last_reply_at = AGO(75);
     view->peers[1].open_counts[BREAKER_REASON_HOST_SILENT] = 1;
-    view->peers[1].kernel_status.sockets = 0;
+    view->peers[1].kernel_status.socket_count = 0;
     view->peers[1].kernel_status.destroyed_sockets = 6;
 }
 
@@ -450,10 +451,10 @@ void world_fixture_init_down(struct world_fixture *fixture)
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++)
         world->processes[kind].is_connected = false;
     world->processes[WORLD_PROCESS_NET].connection_changed_at = (struct monotime){0};
-    fixture->routers[0].kernel_status.settled = fixture->routers[0].kernel_status.present[0] =
-        false;
+    fixture->routers[0].kernel_status.is_converged =
+        fixture->routers[0].kernel_status.is_address_present[0] = false;
     fixture->routers[0].kernel_status.error = 1; /* EPERM */
-    fixture->routers[0].kernel_status.guarded = false;
+    fixture->routers[0].kernel_status.has_self_fencing = false;
     fixture->routers[0].is_eligible = false;
     fixture->routers[0].eligibility_cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
@@ -462,8 +463,8 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].counters.discarded[VRRP_DROP_OWN_SOURCE] = 5;
     fixture->routers[0].counters.discarded[VRRP_DROP_BAD_CHECKSUM] = 6;
     fixture->routers[1].status.active_address.family = 0;
-    fixture->routers[1].kernel_status.settled = false;
-    fixture->routers[1].kernel_status.present[0] = true;
+    fixture->routers[1].kernel_status.is_converged = false;
+    fixture->routers[1].kernel_status.is_address_present[0] = true;
     fixture->registries[0].status.state = REGISTRY_BACKOFF;
     SET_TEXT(fixture->registries[0].status.config_read_error, "permission denied");
     SET_TEXT(fixture->registries[0].config_error, "line 3: no mapping");

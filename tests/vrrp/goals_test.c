@@ -441,7 +441,7 @@ static void test_resigns_after_addresses_are_released(void **state)
             .vrid = 1,
             .family = AF_INET,
             .should_own = rows[i].hold,
-            .settled = rows[i].settled,
+            .is_converged = rows[i].settled,
         };
 
         router->goal.may_be_active = router->group->election.fsm.conditions.is_candidate = false;

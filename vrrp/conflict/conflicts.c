@@ -95,9 +95,9 @@ static struct vrrp_conflict_address_location get_ownership(const struct vrrp_rou
                                                        .is_on_this_node = true};
     if (!ownership.is_on_this_node)
         return ownership;
-    ownership.is_detection_enabled = status && status->should_own && status->settled;
-    if (ownership.is_detection_enabled && status->changed_ns > ownership.changed_at.ns)
-        ownership.changed_at.ns = status->changed_ns;
+    ownership.is_detection_enabled = status && status->should_own && status->is_converged;
+    if (ownership.is_detection_enabled && status->converged_ns > ownership.changed_at.ns)
+        ownership.changed_at.ns = status->converged_ns;
     return ownership;
 }
 
@@ -199,7 +199,7 @@ static void reannounce_address(struct vrrp_router *router, const struct address 
 {
     for (size_t i = 0; i < router->kernel_goal.address_count; i++)
         if (address_is_same(&router->kernel_goal.addresses[i], address))
-            router->kernel_goal.defend_serials[i]++;
+            router->kernel_goal.reannounce_serials[i]++;
     router->is_kernel_goal_dirty = true;
 }
 
@@ -213,7 +213,7 @@ static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_route
     const struct kernel_link *link =
         vrrp_net_cache_find_link(&router->shared->view, router->params.interface);
 
-    if (link && link->up)
+    if (link && link->is_up)
         vrrp_arp_socket_send_probe(&conflicts->socket, link->ifindex, link->mac, address);
     conflicts->remaining_probe_budget--;
 }

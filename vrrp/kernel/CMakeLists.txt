@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha-net: the kernel's side. message.c is also linked by regha-vrrp and reghad.
-regha_pure(vrrp/kernel address/frame address/observed address/pace address/reconcile)
+regha_pure(vrrp/kernel address/announce_frame address/observed address/announce_rate
+  address/reconcile)
 target_link_libraries(vrrp_kernel_pure PUBLIC supervisord_base_pure)
 add_library(kernel_message STATIC message.c)
 target_link_libraries(kernel_message PUBLIC base)
 
-add_library(kernel STATIC address/request.c addresses.c address/announce.c breaker/breaker.c
-  breaker/rules.c clients/challenge.c vmac/device.c goals.c guard/guard.c clients/hold.c
+add_library(kernel STATIC address/requester.c addresses.c address/announce.c breaker/breaker.c
+  breaker/rules.c clients/challenge_ack.c vmac/device.c goals.c guard/guard.c clients/syn_hold.c
   address/link.c vmac/macvlan.c netlink/netlink.c netlink/nft.c netlink/nft_elements.c
-  netlink/nft_query.c address/observe.c address/route.c guard/rules.c share/share.c share/rules.c
-  share/table.c netlink/sockets.c clients/stale_clients.c address/state.c vmac/saved_sysctls.c
-  netlink/text.c address/desired.c)
+  netlink/nft_query.c address/observer.c address/route.c guard/rules.c lb/lb.c lb/rules.c
+  lb/table.c netlink/sockets.c clients/stale_clients.c address/state.c vmac/saved_sysctls.c
+  netlink/string_builder.c address/desired.c)
 target_link_libraries(kernel PUBLIC kernel_message vrrp_kernel_pure base PRIVATE PkgConfig::NL PkgConfig::NFTABLES)
 
 regha_program(regha-net main.c)

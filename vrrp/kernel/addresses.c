@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/os/process.h"
 #include "vrrp/kernel/address/announce.h"
-#include "vrrp/kernel/address/request.h"
+#include "vrrp/kernel/address/requester.h"
 #include "vrrp/kernel/address/state.h"
 #include "vrrp/kernel/clients/stale_clients.h"
 #include "vrrp/kernel/guard/guard.h"
@@ -26,10 +26,10 @@
 #define UNTAGGED_LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
 
 static struct kernel_status build_status(const struct kernel_state *state,
-                                         struct kernel_desired_goal *goal, struct monotime now)
+                                         struct kernel_desired_router *goal, struct monotime now)
 {
     struct kernel_status status;
-    bool settled = true;
+    bool is_converged = true;
 
     /* Clear the padding too, because the status is compared with memcmp(). */
     memset(&status, 0, sizeof(status));
@@ -42,25 +42,27 @@ static struct kernel_status build_status(const struct kernel_state *state,
     memcpy(status.addresses, goal->goal.addresses, sizeof(status.addresses));
     for (size_t i = 0; i < goal->goal.address_count; i++) {
         const struct kernel_desired_address *desired_address =
-            &state->desired.addresses[goal->first_address + i];
+            &state->desired.addresses[goal->first_address_index + i];
 
-        status.present[i] = kernel_reconcile_is_present(&state->reconcile, desired_address);
-        settled &= kernel_reconcile_is_settled(&state->reconcile, desired_address);
+        status.is_address_present[i] =
+            kernel_reconcile_is_address_present(&state->reconciler, desired_address);
+        is_converged &= kernel_reconcile_is_in_desired_state(&state->reconciler, desired_address);
         if (status.error == 0)
             status.error = desired_address->error;
     }
-    if (settled && (!goal->settled || goal->last_sent.should_own != status.should_own))
-        goal->settled_at = now;
-    goal->settled = settled;
-    status.settled = settled;
-    status.announcements = goal->announcements;
+    if (is_converged &&
+        (!goal->is_converged || goal->last_sent_status.should_own != status.should_own))
+        goal->converged_at = now;
+    goal->is_converged = is_converged;
+    status.is_converged = is_converged;
+    status.announcement_count = goal->announcement_count;
     status.restored_count = goal->restored_count;
-    status.removed_strays = goal->removed_strays;
-    status.guarded = goal->guarded;
-    status.guard_rebuild_count = goal->guard_rebuild_count;
-    status.changed_ns = goal->settled_at.ns;
+    status.removed_leftover_count = goal->removed_leftover_count;
+    status.has_self_fencing = goal->has_self_fencing;
+    status.fencing_rebuild_count = goal->fencing_rebuild_count;
+    status.converged_ns = goal->converged_at.ns;
     const struct kernel_link_entry *device =
-        kernel_link_by_index(&state->links, goal->device_ifindex);
+        kernel_link_find_by_index(&state->links, goal->device_ifindex);
     if (device != NULL) {
         memcpy(status.device, device->link.name, sizeof(status.device));
         status.device_index = device->link.ifindex;
@@ -71,8 +73,8 @@ static struct kernel_status build_status(const struct kernel_state *state,
 static void log_status(const struct kernel_status *status,
                        const struct kernel_status *previous_status)
 {
-    if (status->settled &&
-        (!previous_status->settled || previous_status->should_own != status->should_own))
+    if (status->is_converged &&
+        (!previous_status->is_converged || previous_status->should_own != status->should_own))
         log_info(status->should_own ? "the addresses are held" : "the addresses are not here",
                  "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
                  status->interface, status->address_count);
@@ -82,42 +84,42 @@ static void log_status(const struct kernel_status *status,
                 status->interface, status->should_own, strerror(status->error));
 }
 
-static void send_status(const struct kernel_report *report, const struct kernel_state *state,
-                        struct kernel_desired_goal *goal, bool include_counters,
-                        struct monotime now)
+static void send_status(const struct kernel_status_reporter *report,
+                        const struct kernel_state *state, struct kernel_desired_router *goal,
+                        bool include_counters, struct monotime now)
 {
     const struct kernel_status status = build_status(state, goal, now);
     struct kernel_status status_to_compare = status;
 
     if (!include_counters)
-        status_to_compare.announcements = goal->last_sent.announcements;
-    if (goal->is_sent &&
-        memcmp(&status_to_compare, &goal->last_sent, sizeof(status_to_compare)) == 0)
+        status_to_compare.announcement_count = goal->last_sent_status.announcement_count;
+    if (goal->is_status_sent &&
+        memcmp(&status_to_compare, &goal->last_sent_status, sizeof(status_to_compare)) == 0)
         return;
-    log_status(&status, &goal->last_sent);
-    goal->last_sent = status;
-    goal->is_sent = true;
-    report->listener.send(report->listener.owner, &kernel_message_status, &status);
+    log_status(&status, &goal->last_sent_status);
+    goal->last_sent_status = status;
+    goal->is_status_sent = true;
+    report->sink.send(report->sink.owner, &kernel_message_status, &status);
 }
 
-static void send_link(const struct kernel_report *report, const struct kernel_state *state,
+static void send_link(const struct kernel_status_reporter *report, const struct kernel_state *state,
                       struct kernel_desired_interface *interface)
 {
     const struct kernel_link link =
-        kernel_link_describe(&state->links, interface->name, &state->reconcile);
+        kernel_link_build_status(&state->links, interface->name, &state->reconciler);
     char text[ADDRESS_TEXT_BYTES];
 
-    if (interface->is_sent && memcmp(&link, &interface->last_sent, sizeof(link)) == 0)
+    if (interface->is_status_sent && memcmp(&link, &interface->last_sent_status, sizeof(link)) == 0)
         return;
     log_info("an interface has changed" LOG_ID("an interface is as follows"),
-             "interface=%s index=%u up=%d address=%s", link.interface, link.ifindex, link.up,
+             "interface=%s index=%u up=%d address=%s", link.interface, link.ifindex, link.is_up,
              link.ipv4.family != 0 ? address_format(&link.ipv4, text) : "none");
-    interface->last_sent = link;
-    interface->is_sent = true;
-    report->listener.send(report->listener.owner, &kernel_message_link, &link);
+    interface->last_sent_status = link;
+    interface->is_status_sent = true;
+    report->sink.send(report->sink.owner, &kernel_message_link, &link);
 }
 
-static void send_macs(struct kernel_report *report, const struct kernel_links *links)
+static void send_macs(struct kernel_status_reporter *report, const struct kernel_links *links)
 {
     struct kernel_macs macs = {0};
 
@@ -125,15 +127,15 @@ static void send_macs(struct kernel_report *report, const struct kernel_links *l
         memcpy(macs.addresses + macs.used_bytes, links->entries[i].link.mac, KERNEL_MAC_BYTES);
         macs.used_bytes += KERNEL_MAC_BYTES;
     }
-    report->macs = macs;
-    report->listener.send(report->listener.owner, &kernel_message_macs, &macs);
+    report->last_sent_macs = macs;
+    report->sink.send(report->sink.owner, &kernel_message_macs, &macs);
 }
 
 /*
  * Sends each status that changed. A change of only the announcement count is sent only if
  * `include_counters` is set.
  */
-static void send_changed_statuses(struct kernel_report *report, struct kernel_state *state,
+static void send_changed_statuses(struct kernel_status_reporter *report, struct kernel_state *state,
                                   bool include_counters, struct monotime now)
 {
     if (state->links.change_count != report->links_change_count)
@@ -146,72 +148,82 @@ static void send_changed_statuses(struct kernel_report *report, struct kernel_st
 }
 
 /* Sends the most recent status of every interface and virtual router to `listener`. */
-static void send_snapshot(const struct kernel_report *report, const struct kernel_state *state,
-                          const struct kernel_listener *listener)
+static void send_snapshot(const struct kernel_status_reporter *report,
+                          const struct kernel_state *state,
+                          const struct kernel_status_sink *listener)
 {
-    listener->send(listener->owner, &kernel_message_macs, &report->macs);
+    listener->send(listener->owner, &kernel_message_macs, &report->last_sent_macs);
     for (size_t i = 0; i < state->desired.interface_count; i++)
         listener->send(listener->owner, &kernel_message_link,
-                       &state->desired.interfaces[i].last_sent);
+                       &state->desired.interfaces[i].last_sent_status);
     for (size_t i = 0; i < state->desired.goal_count; i++)
-        listener->send(listener->owner, &kernel_message_status, &state->desired.goals[i].last_sent);
+        listener->send(listener->owner, &kernel_message_status,
+                       &state->desired.goals[i].last_sent_status);
 }
 
 /* Logs that an address was added repeatedly and still lacks the tag that marks it as regha's. */
-static void log_untagged_address(struct kernel_report *report, const struct kernel_change *change,
-                                 struct monotime now)
+static void log_untagged_address(struct kernel_status_reporter *report,
+                                 const struct kernel_address_change *change, struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
-    struct utsname kernel;
-    uint64_t suppressed;
+    struct utsname system_info;
+    uint64_t suppressed_count;
 
-    if (uname(&kernel) < 0 ||
-        !log_limit_allows(&report->untagged_log, UNTAGGED_LOG_INTERVAL_NS, now, &suppressed))
+    if (uname(&system_info) < 0 ||
+        !log_limit_allows(&report->untagged_log_limit, UNTAGGED_LOG_INTERVAL_NS, now,
+                          &suppressed_count))
         return;
     log_err("an address does not keep the mark of regha: another program sets it, too, or this "
             "kernel is too old" LOG_ID("this kernel is too old to hold virtual addresses"),
             "address=%s release=%s needs=4.18", address_format(&change->address, text),
-            kernel.release);
+            system_info.release);
 }
 
 /*
  * Logs an address change that failed, restored an address or removed a leftover one. `error` is 0
  * or an errno.
  */
-static void log_address_change(struct kernel_report *report, const struct kernel_change *change,
-                               enum kernel_outcome outcome, int error, struct monotime now)
+static void log_address_change(struct kernel_status_reporter *report,
+                               const struct kernel_address_change *change,
+                               enum kernel_address_change_result outcome, int error,
+                               struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     (void)address_format(&change->address, text);
-    if (outcome == KERNEL_OUTCOME_FAILED &&
-        log_limit_allows(&report->failure_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
+    if (outcome == KERNEL_ADDRESS_RESULT_FAILED &&
+        log_limit_allows(&report->failure_log_limit, REPORT_LOG_INTERVAL_NS, now,
+                         &suppressed_count))
         log_err("the kernel refused to change an address",
                 "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
                 change->kind == KERNEL_CHANGE_REMOVE ? "remove" : "add", strerror(error),
-                (unsigned long long)suppressed);
-    if (outcome == KERNEL_OUTCOME_RESTORED &&
-        log_limit_allows(&report->restored_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
+                (unsigned long long)suppressed_count);
+    if (outcome == KERNEL_ADDRESS_RESULT_RESTORED &&
+        log_limit_allows(&report->restored_log_limit, REPORT_LOG_INTERVAL_NS, now,
+                         &suppressed_count))
         log_warning("another program removed an address that is held here, it is restored" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
                     "address=%s index=%u suppressed=%llu", text, change->ifindex,
-                    (unsigned long long)suppressed);
-    if (outcome == KERNEL_OUTCOME_REMOVED_STRAY &&
-        log_limit_allows(&report->stray_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
+                    (unsigned long long)suppressed_count);
+    if (outcome == KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER &&
+        log_limit_allows(&report->leftover_log_limit, REPORT_LOG_INTERVAL_NS, now,
+                         &suppressed_count))
         log_info("a leftover address was removed", "address=%s index=%u suppressed=%llu", text,
-                 change->ifindex, (unsigned long long)suppressed);
+                 change->ifindex, (unsigned long long)suppressed_count);
 }
 
 /* Logs that a netlink request could not be sent. */
-static void log_send_error(struct kernel_report *report, int error, struct monotime now)
+static void log_send_error(struct kernel_status_reporter *report, int error, struct monotime now)
 {
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    if (log_limit_allows(&report->send_error_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&report->send_error_log_limit, REPORT_LOG_INTERVAL_NS, now,
+                         &suppressed_count))
         log_err("a request to the kernel cannot be sent, trying again" LOG_ID(
                     "the kernel cannot be asked, trying again"),
-                "error=\"%s\" suppressed=%llu", strerror(error), (unsigned long long)suppressed);
+                "error=\"%s\" suppressed=%llu", strerror(error),
+                (unsigned long long)suppressed_count);
 }
 
 /*
@@ -223,93 +235,97 @@ static void log_send_error(struct kernel_report *report, int error, struct monot
  * Maximum number of address changes per callback. Further changes follow after other descriptors
  * were served.
  */
-#define CHANGES_MAX 1024
+#define CHANGES_PER_PASS_MAX 1024
 /* Minimum time between two rounds of address lifetime renewals. */
-#define RENEW_MIN_NS     (KERNEL_RECONCILE_RENEW_NS / 2)
-#define REPLY_TIMEOUT_NS (100 * NS_PER_MS)
-#define REPLY_POLL_NS    (20 * NS_PER_MS)
-#define LOG_INTERVAL_NS  NS_PER_S
+#define RENEWAL_INTERVAL_MIN_NS (KERNEL_ADDRESS_RENEW_INTERVAL_NS / 2)
+#define REPLY_TIMEOUT_NS        (100 * NS_PER_MS)
+#define REPLY_POLL_INTERVAL_NS  (20 * NS_PER_MS)
+#define LOG_INTERVAL_NS         NS_PER_S
 
 struct kernel_addresses {
     struct loop *loop;
-    struct kernel_observe *observe;
-    struct kernel_address_request *requester;
-    struct kernel_announce announcer;
+    struct kernel_observer *observer;
+    struct kernel_address_requester *requester;
+    struct kernel_announcer announcer;
     struct kernel_guard *guard;
-    struct kernel_macvlan *macvlan;
+    struct kernel_macvlan_manager *macvlan;
     struct kernel_stale_clients *stale_clients;
-    struct kernel_report report;
+    struct kernel_status_reporter reporter;
     struct kernel_state state;
-    struct loop_timer work_timer;
+    struct loop_timer reconcile_timer;
     struct loop_timer announce_timer;
     uint32_t dump_generation; /* Generation number of the last full netlink dump. */
     bool is_dumping;          /* A dump is being read. */
     bool links_changed;
-    bool has_backlog; /* More address changes are pending than fit in one callback. */
-    bool is_released; /* Shutting down; events are ignored. */
-    bool dirty;       /* Something changed that may need to be reported to reghad and regha-vrrp. */
+    bool has_backlog;  /* More address changes are pending than fit in one callback. */
+    bool is_shut_down; /* Shutting down; events are ignored. */
+    bool
+        has_unreported_changes; /* Something changed that may need to be reported to reghad and regha-vrrp. */
     /* Time since which netlink replies have been outstanding; 0 if none are. */
-    struct monotime requested_at;
+    struct monotime awaiting_replies_since;
     struct monotime now; /* Time of the current callback. */
     struct log_limit memory_log_limit;
 };
 
-static void run_pass(struct kernel_addresses *addresses, struct monotime now);
+static void run_reconcile_pass(struct kernel_addresses *addresses, struct monotime now);
 
 /* Handling of link and address events from the kernel. */
 
 /* Whether the event adds or changes an address. A lifetime renewal does not count as a change. */
-static bool has_entry_changed(const struct kernel_observed_entry *known_entry,
-                              const struct kernel_observed_entry *event)
+static bool has_entry_changed(const struct kernel_observed_address *known_entry,
+                              const struct kernel_observed_address *event)
 {
-    return known_entry == NULL || known_entry->tagged != event->tagged ||
-           known_entry->usable != event->usable || known_entry->scope != event->scope;
+    return known_entry == NULL || known_entry->has_regha_tag != event->has_regha_tag ||
+           known_entry->is_usable_source != event->is_usable_source ||
+           known_entry->scope != event->scope;
 }
 
 /*
  * Records an address from a netlink event or dump. A dump does not show when the address was last
  * renewed, so the time of its last event is kept.
  */
-static void handle_address(void *owner, const struct kernel_observed_entry *event, bool is_removed)
+static void handle_address_event(void *owner, const struct kernel_observed_address *event,
+                                 bool is_removed)
 {
     struct kernel_addresses *addresses = owner;
-    struct kernel_observed_entry entry = *event;
-    const struct kernel_observed_entry *known_entry =
+    struct kernel_observed_address entry = *event;
+    const struct kernel_observed_address *known_entry =
         kernel_observed_find(&addresses->state.observed, event->ifindex, &event->address);
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     /* Ignore another program's copy of the address, which regha's address is about to replace. */
-    if (known_entry != NULL && known_entry->is_placeholder && !event->tagged)
+    if (known_entry != NULL && known_entry->is_placeholder_route && !event->has_regha_tag)
         return;
     const bool has_changed = is_removed || has_entry_changed(known_entry, event);
-    addresses->dirty |= has_changed;
-    addresses->state.links.change_count += has_changed && !event->tagged;
+    addresses->has_unreported_changes |= has_changed;
+    addresses->state.links.change_count += has_changed && !event->has_regha_tag;
     if (is_removed) {
         kernel_observed_remove(&addresses->state.observed, event->ifindex, &event->address);
         return;
     }
-    if (event->address.family == AF_INET && !event->tagged)
+    if (event->address.family == AF_INET && !event->has_regha_tag)
         kernel_link_mark_has_ipv4(&addresses->state.links, event->ifindex);
     entry.dump_generation = addresses->dump_generation;
     if (addresses->is_dumping) {
         entry.last_event_at =
             known_entry != NULL ? known_entry->last_event_at : (struct monotime){0};
-        entry.valid_s = known_entry != NULL ? known_entry->valid_s : event->valid_s;
+        entry.valid_lifetime_s =
+            known_entry != NULL ? known_entry->valid_lifetime_s : event->valid_lifetime_s;
     }
     if (!kernel_state_reserve_address(&addresses->state) &&
         log_limit_allows(&addresses->memory_log_limit, LOG_INTERVAL_NS, addresses->now,
-                         &suppressed))
+                         &suppressed_count))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
                 addresses->state.observed.count);
     (void)kernel_observed_upsert(&addresses->state.observed,
                                  &entry); /* A failure was logged above. */
 }
 
-static void handle_link(void *owner, const struct kernel_observe_link *link, bool is_removed)
+static void handle_link_event(void *owner, const struct kernel_link_info *link, bool is_removed)
 {
     struct kernel_addresses *addresses = owner;
 
-    addresses->dirty = true;
+    addresses->has_unreported_changes = true;
     addresses->links_changed = true;
     if (is_removed) {
         kernel_link_remove(&addresses->state.links, link->ifindex);
@@ -321,21 +337,21 @@ static void handle_link(void *owner, const struct kernel_observe_link *link, boo
     if (needs_announce < 0)
         log_err("no memory for another interface, it is not seen", "interface=%s", link->name);
     if (needs_announce > 0)
-        kernel_announce_link(&addresses->state, link->name, addresses->now);
+        kernel_announce_restart_on_interface(&addresses->state, link->name, addresses->now);
 }
 
-static void handle_forwarding(void *owner, uint32_t ifindex, bool is_forwarding)
+static void handle_forwarding_event(void *owner, uint32_t ifindex, bool is_forwarding)
 {
     const struct kernel_addresses *addresses = owner;
     const struct kernel_link_entry *known_entry =
-        kernel_link_by_index(&addresses->state.links, ifindex);
-    struct kernel_observe_link link;
+        kernel_link_find_by_index(&addresses->state.links, ifindex);
+    struct kernel_link_info link;
 
-    if (known_entry == NULL || known_entry->link.is_router == is_forwarding)
+    if (known_entry == NULL || known_entry->link.is_ipv6_router == is_forwarding)
         return;
     link = known_entry->link;
-    link.is_router = is_forwarding;
-    handle_link(owner, &link, false);
+    link.is_ipv6_router = is_forwarding;
+    handle_link_event(owner, &link, false);
 }
 
 static void handle_dump_begin(void *owner)
@@ -350,25 +366,25 @@ static void handle_dump_end(void *owner)
 {
     struct kernel_addresses *addresses = owner;
 
-    kernel_observed_sweep(&addresses->state.observed, addresses->dump_generation);
-    kernel_link_sweep(&addresses->state.links, addresses->dump_generation);
+    kernel_observed_remove_missing(&addresses->state.observed, addresses->dump_generation);
+    kernel_link_remove_missing(&addresses->state.links, addresses->dump_generation);
     addresses->is_dumping = false;
     addresses->links_changed = true;
-    addresses->dirty = true;
+    addresses->has_unreported_changes = true;
 }
 
-static void handle_drained(void *owner, struct monotime now)
+static void handle_netlink_drained(void *owner, struct monotime now)
 {
-    run_pass(owner, now);
+    run_reconcile_pass(owner, now);
 }
 
 static void read_events(void *owner)
 {
     struct kernel_addresses *addresses = owner;
 
-    (void)kernel_observe_drain(addresses->observe, addresses->now);
+    (void)kernel_observer_read_events(addresses->observer, addresses->now);
     if (addresses->links_changed) {
-        kernel_desired_find_devices(&addresses->state.desired, &addresses->state.links);
+        kernel_desired_resolve_devices(&addresses->state.desired, &addresses->state.links);
         kernel_macvlan_mark_outdated(addresses->macvlan);
     }
     addresses->links_changed = false;
@@ -382,8 +398,9 @@ static void send_announcements(struct kernel_addresses *addresses)
 {
     const struct monotime next =
         addresses->has_backlog
-            ? kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now)
-            : kernel_announce_all(&addresses->announcer, &addresses->state, addresses->now);
+            ? kernel_announce_send_initial(&addresses->announcer, &addresses->state, addresses->now)
+            : kernel_announce_send_all_due(&addresses->announcer, &addresses->state,
+                                           addresses->now);
 
     /* On -ENOMEM, the next event sends the announcements. */
     (void)loop_timer_set(addresses->loop, &addresses->announce_timer, next);
@@ -399,59 +416,61 @@ static void handle_announce_timer(struct loop_timer *timer, struct monotime now)
 
 /* Applying address changes. */
 
-static void handle_reply(void *owner, const struct kernel_change *change, int error,
-                         struct monotime now)
+static void handle_netlink_reply(void *owner, const struct kernel_address_change *change, int error,
+                                 struct monotime now)
 {
     struct kernel_addresses *addresses = owner;
     /* Ignore an allocation failure here; it is logged when the address event arrives. */
     (void)kernel_state_reserve_address(&addresses->state);
-    const enum kernel_outcome outcome =
-        kernel_reconcile_handle_reply(&addresses->state.reconcile, change, error, now);
+    const enum kernel_address_change_result outcome =
+        kernel_reconcile_handle_reply(&addresses->state.reconciler, change, error, now);
 
-    if (outcome == KERNEL_OUTCOME_RENEWED)
+    if (outcome == KERNEL_ADDRESS_RESULT_RENEWED)
         return;
-    addresses->dirty = true;
-    log_address_change(&addresses->report, change, outcome, error, now);
-    if (outcome != KERNEL_OUTCOME_FAILED)
-        kernel_stale_clients_record_move(addresses->stale_clients, &change->address,
-                                         change->kind != KERNEL_CHANGE_REMOVE, now);
+    addresses->has_unreported_changes = true;
+    log_address_change(&addresses->reporter, change, outcome, error, now);
+    if (outcome != KERNEL_ADDRESS_RESULT_FAILED)
+        kernel_stale_clients_record_address_move(addresses->stale_clients, &change->address,
+                                                 change->kind != KERNEL_CHANGE_REMOVE, now);
     if (change->desired_index == KERNEL_RECONCILE_NO_INDEX)
         return;
-    struct kernel_desired_goal *goal =
+    struct kernel_desired_router *goal =
         &addresses->state.desired
              .goals[addresses->state.desired.goal_indexes[change->desired_index]];
     const struct kernel_desired_address *desired_address =
         &addresses->state.desired.addresses[change->desired_index];
-    if (outcome == KERNEL_OUTCOME_RESTORED &&
-        desired_address->add_count == KERNEL_RECONCILE_ADDS_PER_S &&
-        !kernel_reconcile_is_settled(&addresses->state.reconcile, desired_address) &&
-        kernel_reconcile_is_present(&addresses->state.reconcile, desired_address))
-        log_untagged_address(&addresses->report, change, now);
-    goal->restored_count += outcome == KERNEL_OUTCOME_RESTORED;
-    goal->removed_strays += outcome == KERNEL_OUTCOME_REMOVED_STRAY;
-    if (outcome == KERNEL_OUTCOME_ADDED || outcome == KERNEL_OUTCOME_RESTORED)
-        kernel_pace_start(&addresses->state.desired.schedules[change->desired_index],
-                          goal->goal.announce_repeat, goal->goal.announce_refresh_ns, now);
+    if (outcome == KERNEL_ADDRESS_RESULT_RESTORED &&
+        desired_address->adds_in_window == KERNEL_ADDRESS_ADDS_PER_S_MAX &&
+        !kernel_reconcile_is_in_desired_state(&addresses->state.reconciler, desired_address) &&
+        kernel_reconcile_is_address_present(&addresses->state.reconciler, desired_address))
+        log_untagged_address(&addresses->reporter, change, now);
+    goal->restored_count += outcome == KERNEL_ADDRESS_RESULT_RESTORED;
+    goal->removed_leftover_count += outcome == KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER;
+    if (outcome == KERNEL_ADDRESS_RESULT_ADDED || outcome == KERNEL_ADDRESS_RESULT_RESTORED)
+        kernel_announce_rate_start_schedule(
+            &addresses->state.desired.announce_schedules[change->desired_index],
+            goal->goal.announce_repeat_count, goal->goal.announce_refresh_ns, now);
 }
 
 /*
  * Sends the address changes to the kernel in batches, and announces each batch as soon as it is
  * applied. Returns whether all changes were sent.
  */
-static bool apply_changes(struct kernel_addresses *addresses, const struct kernel_change *changes,
-                          size_t count)
+static bool apply_changes(struct kernel_addresses *addresses,
+                          const struct kernel_address_change *changes, size_t count)
 {
     for (size_t i = 0; i < count;) {
-        const int sent_count = kernel_address_request_send(addresses->requester, changes + i,
-                                                           count - i, addresses->now);
+        const int sent_count = kernel_address_requester_send(addresses->requester, changes + i,
+                                                             count - i, addresses->now);
 
         if (sent_count < 0) {
-            log_send_error(&addresses->report, -sent_count, addresses->now);
+            log_send_error(&addresses->reporter, -sent_count, addresses->now);
             return false;
         }
         i += (size_t)sent_count;
         read_events(addresses);
-        (void)kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now);
+        (void)kernel_announce_send_initial(&addresses->announcer, &addresses->state,
+                                           addresses->now);
     }
     return true;
 }
@@ -460,22 +479,22 @@ static bool apply_changes(struct kernel_addresses *addresses, const struct kerne
  * Returns true if no netlink replies are outstanding. After a timeout the replies count as lost:
  * the function reads all addresses from the kernel again and returns true.
  */
-static bool check_replies(struct kernel_addresses *addresses)
+static bool check_netlink_replies(struct kernel_addresses *addresses)
 {
-    if (kernel_address_request_outstanding(addresses->requester) == 0) {
-        addresses->requested_at = (struct monotime){0};
+    if (kernel_address_requester_pending_count(addresses->requester) == 0) {
+        addresses->awaiting_replies_since = (struct monotime){0};
         return true;
     }
-    if (addresses->requested_at.ns == 0)
-        addresses->requested_at = addresses->now;
-    if (monotime_since(addresses->requested_at, addresses->now) < REPLY_TIMEOUT_NS)
+    if (addresses->awaiting_replies_since.ns == 0)
+        addresses->awaiting_replies_since = addresses->now;
+    if (monotime_since(addresses->awaiting_replies_since, addresses->now) < REPLY_TIMEOUT_NS)
         return false;
     log_warning("answers of the kernel were lost, all addresses are read again" LOG_ID(
                     "the kernel's answers were lost, everything is read again"),
-                "outstanding=%zu", kernel_address_request_outstanding(addresses->requester));
-    kernel_address_request_forget(addresses->requester);
-    kernel_observe_resync(addresses->observe, addresses->now);
-    addresses->requested_at = (struct monotime){0};
+                "outstanding=%zu", kernel_address_requester_pending_count(addresses->requester));
+    kernel_address_requester_discard_pending(addresses->requester);
+    kernel_observer_resync(addresses->observer, addresses->now);
+    addresses->awaiting_replies_since = (struct monotime){0};
     return true;
 }
 
@@ -483,20 +502,21 @@ static bool check_replies(struct kernel_addresses *addresses)
  * Applies the address changes that are needed to reach the desired state. Returns when to run
  * again.
  */
-static struct monotime converge(struct kernel_addresses *addresses)
+static struct monotime converge_addresses(struct kernel_addresses *addresses)
 {
-    struct kernel_change changes[CHANGES_MAX];
+    struct kernel_address_change changes[CHANGES_PER_PASS_MAX];
     struct monotime next = MONOTIME_NEVER;
-    addresses->state.reconcile.is_unchanged = !addresses->dirty;
-    const size_t count = kernel_reconcile_diff(&addresses->state.reconcile, addresses->now, changes,
-                                               CHANGES_MAX, &next);
+    addresses->state.reconciler.had_only_renewals = !addresses->has_unreported_changes;
+    const size_t count = kernel_reconcile_diff(&addresses->state.reconciler, addresses->now,
+                                               changes, CHANGES_PER_PASS_MAX, &next);
 
     addresses->has_backlog = false;
-    if (count > 0 && (!apply_changes(addresses, changes, count) || !check_replies(addresses)))
-        return monotime_add(addresses->now, REPLY_POLL_NS);
-    addresses->has_backlog = count == CHANGES_MAX;
-    if (count > 0 && !addresses->has_backlog && !addresses->dirty)
-        return monotime_min(next, monotime_add(addresses->now, RENEW_MIN_NS));
+    if (count > 0 &&
+        (!apply_changes(addresses, changes, count) || !check_netlink_replies(addresses)))
+        return monotime_add(addresses->now, REPLY_POLL_INTERVAL_NS);
+    addresses->has_backlog = count == CHANGES_PER_PASS_MAX;
+    if (count > 0 && !addresses->has_backlog && !addresses->has_unreported_changes)
+        return monotime_min(next, monotime_add(addresses->now, RENEWAL_INTERVAL_MIN_NS));
     return count > 0 ? addresses->now : next;
 }
 
@@ -504,105 +524,110 @@ static struct monotime converge(struct kernel_addresses *addresses)
  * Updates the self-fencing rules. Returns true if any address gained or lost their protection,
  * which changes the address's lifetime.
  */
-static bool update_guard(struct kernel_addresses *addresses)
+static bool update_self_fencing(struct kernel_addresses *addresses)
 {
-    bool changed = false;
+    bool has_changed = false;
 
-    kernel_guard_update(addresses->guard, addresses->now);
+    kernel_guard_update_table(addresses->guard, addresses->now);
     for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {
-        struct kernel_desired_goal *goal = &addresses->state.desired.goals[i];
-        const bool guarded = kernel_guard_protects(addresses->guard, &goal->goal);
+        struct kernel_desired_router *goal = &addresses->state.desired.goals[i];
+        const bool is_protected = kernel_guard_protects_router(addresses->guard, &goal->goal);
 
-        changed |= goal->guarded != guarded;
-        goal->guarded = guarded;
-        goal->guard_rebuild_count = guarded ? kernel_guard_rebuild_count(addresses->guard) : 0;
+        has_changed |= goal->has_self_fencing != is_protected;
+        goal->has_self_fencing = is_protected;
+        goal->fencing_rebuild_count =
+            is_protected ? kernel_guard_rebuild_count(addresses->guard) : 0;
         for (size_t j = 0; j < goal->goal.address_count; j++)
-            addresses->state.desired.addresses[goal->first_address + j].guarded = guarded;
+            addresses->state.desired.addresses[goal->first_address_index + j].has_self_fencing =
+                is_protected;
     }
-    addresses->dirty |= changed;
-    return changed;
+    addresses->has_unreported_changes |= has_changed;
+    return has_changed;
 }
 
-static void handle_guard_changed(void *owner, struct monotime now)
+static void handle_self_fencing_change(void *owner, struct monotime now)
 {
     struct kernel_addresses *addresses = owner;
 
-    addresses->dirty = true;
-    run_pass(addresses, now);
+    addresses->has_unreported_changes = true;
+    run_reconcile_pass(addresses, now);
 }
 
 /*
  * Brings addresses, announcements and self-fencing rules up to date. It runs after every event;
  * addresses.h lists the steps.
  */
-static void run_pass(struct kernel_addresses *addresses, struct monotime now)
+static void run_reconcile_pass(struct kernel_addresses *addresses, struct monotime now)
 {
     const bool had_backlog = addresses->has_backlog;
 
-    if (addresses->is_released)
+    if (addresses->is_shut_down)
         return;
     addresses->now = now;
     read_events(addresses);
     struct monotime next = kernel_macvlan_reconcile(addresses->macvlan, now);
-    next = monotime_min(next, check_replies(addresses) ? converge(addresses)
-                                                       : monotime_add(now, REPLY_POLL_NS));
-    if (addresses->dirty || had_backlog ||
+    next = monotime_min(next, check_netlink_replies(addresses)
+                                  ? converge_addresses(addresses)
+                                  : monotime_add(now, REPLY_POLL_INTERVAL_NS));
+    if (addresses->has_unreported_changes || had_backlog ||
         monotime_reached(addresses->announce_timer.deadline, now))
         send_announcements(addresses);
-    if (update_guard(addresses))
+    if (update_self_fencing(addresses))
         next = now;
-    if (addresses->dirty)
-        send_changed_statuses(&addresses->report, &addresses->state, false, now);
-    addresses->state.reconcile.is_converged &= !addresses->dirty;
-    addresses->dirty = false;
+    if (addresses->has_unreported_changes)
+        send_changed_statuses(&addresses->reporter, &addresses->state, false, now);
+    addresses->state.reconciler.is_converged &= !addresses->has_unreported_changes;
+    addresses->has_unreported_changes = false;
     /* If the timer cannot be set (-ENOMEM), the next event calls this function again. */
-    (void)loop_timer_set(addresses->loop, &addresses->work_timer, next);
+    (void)loop_timer_set(addresses->loop, &addresses->reconcile_timer, next);
 }
 
-static void handle_work_timer(struct loop_timer *timer, struct monotime now)
+static void handle_reconcile_timer(struct loop_timer *timer, struct monotime now)
 {
-    run_pass(timer->owner, now);
+    run_reconcile_pass(timer->owner, now);
 }
 
 /* Setup and public functions. */
 
 static int open_submodules(struct kernel_addresses *addresses, struct monotime now, struct err *err)
 {
-    const struct kernel_address_request_params request_params = {
-        .owner = addresses, .on_reply = handle_reply, .on_all_replied = handle_drained};
-    const struct kernel_observe_params observe = {
+    const struct kernel_address_requester_params request_params = {.owner = addresses,
+                                                                   .on_reply = handle_netlink_reply,
+                                                                   .on_all_replied =
+                                                                       handle_netlink_drained};
+    const struct kernel_observer_params observer_params = {
         .owner = addresses,
-        .on_link = handle_link,
-        .on_address = handle_address,
-        .on_forwarding = handle_forwarding,
+        .on_link = handle_link_event,
+        .on_address = handle_address_event,
+        .on_forwarding_change = handle_forwarding_event,
         .on_dump_begin = handle_dump_begin,
         .on_dump_end = handle_dump_end,
-        .on_drained = handle_drained,
+        .on_all_events_read = handle_netlink_drained,
     };
     const struct kernel_guard_params guard_params = {
-        .state = &addresses->state, .owner = addresses, .on_change = handle_guard_changed};
-    const struct kernel_macvlan_params macvlan = {.state = &addresses->state,
-                                                  .path = SAVED_SYSCTLS_PATH,
-                                                  .owner = addresses,
-                                                  .read_events = read_events};
+        .state = &addresses->state, .owner = addresses, .on_change = handle_self_fencing_change};
+    const struct kernel_macvlan_params macvlan_params = {.state = &addresses->state,
+                                                         .saved_sysctls_path = SAVED_SYSCTLS_PATH,
+                                                         .owner = addresses,
+                                                         .read_events = read_events};
     int r = kernel_announce_open(&addresses->announcer, err);
 
     if (r == 0)
-        r = kernel_address_request_open(addresses->loop, &request_params, &addresses->requester,
-                                        err);
+        r = kernel_address_requester_open(addresses->loop, &request_params, &addresses->requester,
+                                          err);
     if (r == 0)
         r = kernel_guard_open(addresses->loop, &guard_params, &addresses->guard, err);
     if (r == 0)
-        r = kernel_macvlan_open(&macvlan, &addresses->macvlan, err);
+        r = kernel_macvlan_open(&macvlan_params, &addresses->macvlan, err);
     if (r == 0)
-        r = kernel_stale_clients_open(addresses->loop, &addresses->state.shared_ports,
+        r = kernel_stale_clients_open(addresses->loop, &addresses->state.lb_ports,
                                       &addresses->stale_clients, err);
     if (r == 0)
-        r = kernel_observe_open(addresses->loop, &observe, now, &addresses->observe, err);
+        r = kernel_observer_open(addresses->loop, &observer_params, now, &addresses->observer, err);
     return r;
 }
 
-int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listener,
+int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *listener,
                          struct monotime now, struct kernel_addresses **ret_addresses,
                          struct err *err)
 {
@@ -610,20 +635,21 @@ int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listen
 
     if (addresses == NULL)
         return err_set(err, ENOMEM, "no memory to hold addresses");
-    addresses->report.listener = *listener;
+    addresses->reporter.sink = *listener;
     addresses->loop = loop;
     addresses->announcer.fd = -1;
     addresses->now = now;
-    addresses->state.reconcile.observed = &addresses->state.observed;
-    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
-    loop_timer_init(&addresses->work_timer, "addresses", handle_work_timer, addresses);
+    addresses->state.reconciler.observed = &addresses->state.observed;
+    addresses->state.reconciler.keepalive_deadline =
+        monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
+    loop_timer_init(&addresses->reconcile_timer, "addresses", handle_reconcile_timer, addresses);
     loop_timer_init(&addresses->announce_timer, "announcements", handle_announce_timer, addresses);
     const int r = open_submodules(addresses, now, err);
     if (r < 0) {
         kernel_addresses_free(addresses);
         return r;
     }
-    run_pass(addresses, now);
+    run_reconcile_pass(addresses, now);
     *ret_addresses = addresses;
     return 0;
 }
@@ -632,13 +658,13 @@ void kernel_addresses_free(struct kernel_addresses *addresses)
 {
     if (addresses == NULL)
         return;
-    loop_timer_cancel(addresses->loop, &addresses->work_timer);
+    loop_timer_cancel(addresses->loop, &addresses->reconcile_timer);
     loop_timer_cancel(addresses->loop, &addresses->announce_timer);
-    kernel_observe_close(addresses->observe);
+    kernel_observer_close(addresses->observer);
     kernel_guard_close(addresses->guard);
     kernel_macvlan_close(addresses->macvlan);
     kernel_stale_clients_close(addresses->stale_clients);
-    kernel_address_request_close(addresses->requester);
+    kernel_address_requester_close(addresses->requester);
     kernel_announce_close(&addresses->announcer);
     kernel_desired_fini(&addresses->state.desired);
     kernel_link_fini(&addresses->state.links);
@@ -646,13 +672,13 @@ void kernel_addresses_free(struct kernel_addresses *addresses)
     free(addresses);
 }
 
-struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses)
+struct kernel_state *kernel_addresses_get_state(struct kernel_addresses *addresses)
 {
     return &addresses->state;
 }
 
 int kernel_addresses_set_goals(struct kernel_addresses *addresses,
-                               const struct kernel_desired_set *set, struct monotime now,
+                               const struct kernel_desired_update *set, struct monotime now,
                                struct err *err)
 {
     const int r = kernel_desired_apply(&addresses->state.desired, set, err);
@@ -663,88 +689,93 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
      * Discard outstanding netlink requests, because their replies would refer to the previous
      * desired state. Their effects still arrive as kernel events.
      */
-    kernel_address_request_forget(addresses->requester);
-    addresses->requested_at = (struct monotime){0};
+    kernel_address_requester_discard_pending(addresses->requester);
+    addresses->awaiting_replies_since = (struct monotime){0};
     addresses->now = now;
-    addresses->state.reconcile.desired_addresses = addresses->state.desired.addresses;
-    addresses->state.reconcile.desired_count = addresses->state.desired.address_count;
-    addresses->state.reconcile.has_all_goals |= !set->is_partial;
-    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
-    addresses->dirty = true;
+    addresses->state.reconciler.desired_addresses = addresses->state.desired.addresses;
+    addresses->state.reconciler.desired_count = addresses->state.desired.address_count;
+    addresses->state.reconciler.has_all_goals |= !set->is_partial;
+    addresses->state.reconciler.keepalive_deadline =
+        monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
+    addresses->has_unreported_changes = true;
     kernel_macvlan_mark_outdated(addresses->macvlan);
-    kernel_desired_find_devices(&addresses->state.desired, &addresses->state.links);
+    kernel_desired_resolve_devices(&addresses->state.desired, &addresses->state.links);
     kernel_announce_restart_requested(&addresses->state, now);
     /*
      * Defer the work to the end of the loop iteration, because virtual routers that fail over
      * together arrive as many separate updates.
      */
-    if (loop_timer_set(addresses->loop, &addresses->work_timer, now) < 0)
-        run_pass(addresses, now);
+    if (loop_timer_set(addresses->loop, &addresses->reconcile_timer, now) < 0)
+        run_reconcile_pass(addresses, now);
     return 0;
 }
 
-void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monotime now)
+void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struct monotime now)
 {
-    const bool was_orphaned = monotime_reached(addresses->state.reconcile.orphaned_at, now);
+    const bool was_keepalive_overdue =
+        monotime_reached(addresses->state.reconciler.keepalive_deadline, now);
 
-    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
-    if (was_orphaned)
-        run_pass(addresses, now);
+    addresses->state.reconciler.keepalive_deadline =
+        monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
+    if (was_keepalive_overdue)
+        run_reconcile_pass(addresses, now);
 }
 
 void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now)
 {
-    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
-    run_pass(addresses, now);
+    addresses->state.reconciler.keepalive_deadline =
+        monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
+    run_reconcile_pass(addresses, now);
 }
 
 void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
-                                    const struct kernel_listener *listener)
+                                    const struct kernel_status_sink *listener)
 {
-    send_snapshot(&addresses->report, &addresses->state, listener);
+    send_snapshot(&addresses->reporter, &addresses->state, listener);
 }
 
 void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now)
 {
-    send_changed_statuses(&addresses->report, &addresses->state, true, now);
+    send_changed_statuses(&addresses->reporter, &addresses->state, true, now);
 }
 
 size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now)
 {
-    struct kernel_change changes[CHANGES_MAX];
+    struct kernel_address_change changes[CHANGES_PER_PASS_MAX];
     struct monotime next;
     size_t count;
 
-    kernel_address_request_forget(addresses->requester);
+    kernel_address_requester_discard_pending(addresses->requester);
     addresses->now = now;
     for (size_t i = 0; i < addresses->state.desired.address_count; i++)
         addresses->state.desired.addresses[i].should_own = false;
-    addresses->state.reconcile.has_all_goals = true; /* Also remove leftover addresses. */
-    addresses->state.reconcile.orphaned_at = MONOTIME_NEVER;
+    addresses->state.reconciler.has_all_goals = true; /* Also remove leftover addresses. */
+    addresses->state.reconciler.keepalive_deadline = MONOTIME_NEVER;
     do {
-        count =
-            kernel_reconcile_diff(&addresses->state.reconcile, now, changes, CHANGES_MAX, &next);
+        count = kernel_reconcile_diff(&addresses->state.reconciler, now, changes,
+                                      CHANGES_PER_PASS_MAX, &next);
         if (!apply_changes(addresses, changes, count))
             break;
     } while (count > 0);
-    kernel_macvlan_release(addresses->macvlan);
-    kernel_guard_remove(addresses->guard);
-    addresses->is_released = true;
-    return kernel_observed_count_tagged(&addresses->state.observed);
+    kernel_macvlan_remove_all(addresses->macvlan);
+    kernel_guard_remove_table(addresses->guard);
+    addresses->is_shut_down = true;
+    return kernel_observed_count_added_by_regha(&addresses->state.observed);
 }
 
 struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_addresses *addresses,
                                                          struct monotime now)
 {
-    struct kernel_addresses_summary summary = {
+    struct kernel_addresses_summary totals = {
         .router_count = addresses->state.desired.goal_count,
-        .address_count = kernel_observed_count_tagged(&addresses->state.observed),
-        .is_vrrp_silent = monotime_reached(addresses->state.reconcile.orphaned_at, now),
+        .address_count = kernel_observed_count_added_by_regha(&addresses->state.observed),
+        .is_keepalive_overdue =
+            monotime_reached(addresses->state.reconciler.keepalive_deadline, now),
     };
 
     for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {
-        summary.active_router_count += addresses->state.desired.goals[i].goal.should_own;
-        summary.unsettled_router_count += !addresses->state.desired.goals[i].settled;
+        totals.active_router_count += addresses->state.desired.goals[i].goal.should_own;
+        totals.unconverged_router_count += !addresses->state.desired.goals[i].is_converged;
     }
-    return summary;
+    return totals;
 }

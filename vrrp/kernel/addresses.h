@@ -31,49 +31,50 @@
 #include "vrrp/kernel/address/state.h"
 
 /* Callback that delivers regha-net's status messages to one client or to all clients. */
-struct kernel_listener {
+struct kernel_status_sink {
     void *owner;
     void (*send)(void *owner, const struct wire_layout *layout, const void *state);
 };
 
-struct kernel_report {
-    struct kernel_listener listener;
+struct kernel_status_reporter {
+    struct kernel_status_sink sink;
     /* The MAC address list that was last sent, and the link table's change count at that time. */
-    struct kernel_macs macs;
+    struct kernel_macs last_sent_macs;
     uint32_t links_change_count;
-    struct log_limit failure_log, restored_log, stray_log, send_error_log, untagged_log;
+    struct log_limit failure_log_limit, restored_log_limit, leftover_log_limit,
+        send_error_log_limit, untagged_log_limit;
 };
 
 struct kernel_addresses;
 
 /* Summary for the status line that systemctl shows. */
 struct kernel_addresses_summary {
-    bool is_vrrp_silent; /* Keepalives from regha-vrrp have stopped. */
+    bool is_keepalive_overdue; /* Keepalives from regha-vrrp have stopped. */
     size_t router_count;
     /* Number of virtual routers whose addresses this host should have. */
     size_t active_router_count;
     size_t address_count; /* Number of virtual IP addresses that are present on this host. */
-    size_t unsettled_router_count;
+    size_t unconverged_router_count;
 };
 
-int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listener,
+int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *listener,
                          struct monotime now, struct kernel_addresses **ret_addresses,
                          struct err *err);
 /* Frees memory only; the addresses and rules stay in the kernel. */
 void kernel_addresses_free(struct kernel_addresses *addresses);
 
-struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses);
+struct kernel_state *kernel_addresses_get_state(struct kernel_addresses *addresses);
 
 /* Applies a new desired state from regha-vrrp and schedules the resulting address changes. */
 int kernel_addresses_set_goals(struct kernel_addresses *addresses,
-                               const struct kernel_desired_set *set, struct monotime now,
+                               const struct kernel_desired_update *set, struct monotime now,
                                struct err *err);
 
 /*
  * Records a keepalive from regha-vrrp. After 3 s without one, addresses are no longer renewed; see
  * address/reconcile.h.
  */
-void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monotime now);
+void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struct monotime now);
 
 /* Call when regha-vrrp has disconnected. */
 void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now);
@@ -83,7 +84,7 @@ void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, stru
  * connected client.
  */
 void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
-                                    const struct kernel_listener *listener);
+                                    const struct kernel_status_sink *listener);
 
 /* Reports changed counters. Call it once a second. */
 void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now);

@@ -16,21 +16,21 @@
 #include "base/loop.h"
 #include "base/os/systemd_notify.h"
 
-struct kernel_goals;
+struct kernel_goal_server;
 
 struct kernel_goals_params {
     const char *socket_path;
-    uid_t vrrp_user;
-    uid_t reghad_user;
+    uid_t vrrp_uid;
+    uid_t reghad_uid;
     gid_t group;
     struct systemd_notifier *service;
 };
 
 int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *params,
-                      struct monotime now, struct kernel_goals **ret_goals, struct err *err);
+                      struct monotime now, struct kernel_goal_server **ret_goals, struct err *err);
 
 /* Removes the addresses and rules for an orderly shutdown. */
-void kernel_goals_stop(struct kernel_goals *goals, struct monotime now);
-void kernel_goals_close(struct kernel_goals *goals); /* Accepts NULL. */
+void kernel_goals_stop(struct kernel_goal_server *goals, struct monotime now);
+void kernel_goals_close(struct kernel_goal_server *goals); /* Accepts NULL. */
 
 #endif

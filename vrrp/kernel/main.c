@@ -27,16 +27,16 @@
 /*
  * A callback that runs longer than this, usually waiting for a kernel lock, is counted as a stall.
  */
-#define STALL_NS (20 * NS_PER_MS)
+#define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 /*
  * High priority, for moving thousands of addresses at once, but below that of regha-vrrp (-15),
  * which sends the adverts.
  */
-#define NICE (-10)
+#define NICE_VALUE (-10)
 
 struct program {
     struct loop *loop;
-    struct kernel_goals *goals;
+    struct kernel_goal_server *goal_server;
     struct systemd_notifier service;
 };
 
@@ -47,19 +47,19 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     log_info("stopping, the addresses are removed" LOG_ID("stopping, the addresses go"),
              "signal=%d", signal);
     systemd_notify_stopping(&program->service);
-    kernel_goals_stop(program->goals, now);
+    kernel_goals_stop(program->goal_server, now);
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
 /* Users are looked up before privileges are dropped; no file is read afterwards. */
-static int find_users(struct kernel_goals_params *params, struct err *err)
+static int lookup_users(struct kernel_goals_params *params, struct err *err)
 {
     gid_t group;
     uid_t user;
-    int r = confine_lookup_user(PROCESS_VRRP_USER, &params->vrrp_user, &group, err);
+    int r = confine_lookup_user(PROCESS_VRRP_USER, &params->vrrp_uid, &group, err);
 
     if (r == 0)
-        r = confine_lookup_user(PROCESS_REGHAD_USER, &params->reghad_user, &params->group, err);
+        r = confine_lookup_user(PROCESS_REGHAD_USER, &params->reghad_uid, &params->group, err);
     if (r == 0)
         r = confine_lookup_user(PROCESS_NET_USER, &user, &group, err);
     return r;
@@ -69,37 +69,37 @@ static int find_users(struct kernel_goals_params *params, struct err *err)
  * Drops all capabilities except CAP_NET_ADMIN. With `may_open_raw`, CAP_NET_RAW is kept too, for
  * opening the raw sockets at startup.
  */
-static int drop_privileges(bool may_open_raw, struct err *err)
+static int drop_privileges(bool keep_cap_net_raw, struct err *err)
 {
     const struct confine_params params = {
         .user = PROCESS_NET_USER,
         .capabilities = {CAP_NET_ADMIN, CAP_NET_RAW},
-        .capability_count = may_open_raw ? 2 : 1,
+        .capability_count = keep_cap_net_raw ? 2 : 1,
         .group = PROCESS_SOCKET_GROUP,
     };
 
     return confine_self(&params, err);
 }
 
-static int start(struct program *program, struct err *err)
+static int start_program(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
     struct kernel_goals_params params = {
         .socket_path = PROCESS_NET_SOCKET,
         .service = &program->service,
     };
-    int r = find_users(&params, err);
+    int r = lookup_users(&params, err);
 
-    process_raise_priority(NICE);
+    process_raise_priority(NICE_VALUE);
     process_exit_on_signal(SIGUSR2);
     if (r == 0)
         r = drop_privileges(true, err);
     if (r == 0)
-        r = loop_new(STALL_NS, &program->loop, err);
+        r = loop_new(LOOP_STALL_THRESHOLD_NS, &program->loop, err);
     if (r < 0)
         return r;
     systemd_notify_init(&program->service, program->loop);
-    r = kernel_goals_open(program->loop, &params, monotime_now(), &program->goals, err);
+    r = kernel_goals_open(program->loop, &params, monotime_now(), &program->goal_server, err);
     if (r == 0)
         r = drop_privileges(false, err);
     if (r < 0)
@@ -120,7 +120,7 @@ int main(int argc, char **argv)
     if (status != 0)
         return status == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : OPTIONS_USAGE_ERROR;
     log_open("regha-net", level);
-    if (start(&program, &err) < 0) {
+    if (start_program(&program, &err) < 0) {
         log_err("regha-net cannot start", "reason=\"%s\"", err.text);
         status = EXIT_FAILURE;
     } else {
@@ -128,7 +128,7 @@ int main(int argc, char **argv)
         log_info("regha-net is ready", "version=%s", REGHA_VERSION);
         status = loop_run(program.loop);
     }
-    kernel_goals_close(program.goals);
+    kernel_goals_close(program.goal_server);
     if (program.loop != NULL)
         loop_free(program.loop);
     return status;

@@ -3,9 +3,9 @@
 
 #include "base/ipc/channel.h"
 
-#define ADDRESS(owner, name)                                                                       \
-    WIRE_BOUNDED_INT(owner, name.family, AF_INET6),                                                \
-        WIRE_BOUNDED_INT(owner, name.prefix_bits, 128), WIRE_BYTES(owner, name.bytes)
+#define ADDRESS_FIELDS(struct_tag, name)                                                           \
+    WIRE_BOUNDED_INT(struct_tag, name.family, AF_INET6),                                           \
+        WIRE_BOUNDED_INT(struct_tag, name.prefix_bits, 128), WIRE_BYTES(struct_tag, name.bytes)
 
 /* One element of an array of booleans. */
 static const struct wire_field bool_fields[] = {
@@ -20,11 +20,11 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOUNDED_INT(kernel_goal, family, AF_INET6),
     WIRE_BOOL(kernel_goal, should_own),
     WIRE_ARRAY(kernel_goal, addresses, address_count, wire_address_fields),
-    WIRE_INT(kernel_goal, announce_repeat),
+    WIRE_INT(kernel_goal, announce_repeat_count),
     WIRE_BOUNDED_INT(kernel_goal, announce_refresh_ns, INT64_MAX),
     WIRE_INT(kernel_goal, announce_serial),
     WIRE_BOUNDED_INT(kernel_goal, guard_ns, INT64_MAX),
-    WIRE_BYTES(kernel_goal, defend_serials),
+    WIRE_BYTES(kernel_goal, reannounce_serials),
     WIRE_BOOL(kernel_goal, virtual_mac),
     WIRE_END,
 };
@@ -37,15 +37,15 @@ static const struct wire_field status_fields[] = {
     WIRE_BOUNDED_INT(kernel_status, family, AF_INET6),
     WIRE_BOOL(kernel_status, should_own),
     WIRE_ARRAY(kernel_status, addresses, address_count, wire_address_fields),
-    WIRE_ARRAY(kernel_status, present, address_count, bool_fields),
-    WIRE_BOOL(kernel_status, settled),
+    WIRE_ARRAY(kernel_status, is_address_present, address_count, bool_fields),
+    WIRE_BOOL(kernel_status, is_converged),
     WIRE_INT(kernel_status, error),
-    WIRE_INT(kernel_status, announcements),
+    WIRE_INT(kernel_status, announcement_count),
     WIRE_INT(kernel_status, restored_count),
-    WIRE_INT(kernel_status, removed_strays),
-    WIRE_BOOL(kernel_status, guarded),
-    WIRE_INT(kernel_status, guard_rebuild_count),
-    WIRE_BOUNDED_INT(kernel_status, changed_ns, INT64_MAX),
+    WIRE_INT(kernel_status, removed_leftover_count),
+    WIRE_BOOL(kernel_status, has_self_fencing),
+    WIRE_INT(kernel_status, fencing_rebuild_count),
+    WIRE_BOUNDED_INT(kernel_status, converged_ns, INT64_MAX),
     WIRE_TEXT(kernel_status, device),
     WIRE_INT(kernel_status, device_index),
     WIRE_END,
@@ -53,9 +53,9 @@ static const struct wire_field status_fields[] = {
 
 static const struct wire_field link_fields[] = {
     WIRE_TEXT(kernel_link, interface), WIRE_INT(kernel_link, ifindex),
-    WIRE_BOOL(kernel_link, up),        WIRE_BYTES(kernel_link, mac),
-    WIRE_INT(kernel_link, mtu),        ADDRESS(kernel_link, ipv4),
-    ADDRESS(kernel_link, ipv6),        WIRE_END,
+    WIRE_BOOL(kernel_link, is_up),     WIRE_BYTES(kernel_link, mac),
+    WIRE_INT(kernel_link, mtu),        ADDRESS_FIELDS(kernel_link, ipv4),
+    ADDRESS_FIELDS(kernel_link, ipv6), WIRE_END,
 };
 
 static const struct wire_field macs_fields[] = {
@@ -64,9 +64,9 @@ static const struct wire_field macs_fields[] = {
 };
 
 static const struct wire_field breaker_peer_fields[] = {
-    ADDRESS(kernel_breaker_peer, address),
+    ADDRESS_FIELDS(kernel_breaker_peer, address),
     WIRE_INT(kernel_breaker_peer, port),
-    WIRE_BOOL(kernel_breaker_peer, open),
+    WIRE_BOOL(kernel_breaker_peer, is_breaker_open),
     WIRE_END,
 };
 
@@ -76,70 +76,73 @@ static const struct wire_field breaker_goal_fields[] = {
 };
 
 static const struct wire_field breaker_peer_status_fields[] = {
-    ADDRESS(kernel_breaker_peer_status, address),
+    ADDRESS_FIELDS(kernel_breaker_peer_status, address),
     WIRE_INT(kernel_breaker_peer_status, port),
-    WIRE_BOOL(kernel_breaker_peer_status, open),
-    WIRE_INT(kernel_breaker_peer_status, sockets),
+    WIRE_BOOL(kernel_breaker_peer_status, is_breaker_open),
+    WIRE_INT(kernel_breaker_peer_status, socket_count),
     WIRE_BOOL(kernel_breaker_peer_status, has_forwarded_traffic),
     WIRE_INT(kernel_breaker_peer_status, destroyed_sockets),
     WIRE_END,
 };
 
 static const struct wire_field breaker_status_fields[] = {
-    WIRE_BOOL(kernel_breaker_status, supported),
+    WIRE_BOOL(kernel_breaker_status, is_supported),
     WIRE_INT(kernel_breaker_status, error),
     WIRE_ARRAY(kernel_breaker_status, peers, peer_count, breaker_peer_status_fields),
     WIRE_END,
 };
 
-static const struct wire_field hold_endpoint_fields[] = {
-    ADDRESS(kernel_hold_endpoint, address),
-    WIRE_INT(kernel_hold_endpoint, port),
+static const struct wire_field syn_hold_endpoint_fields[] = {
+    ADDRESS_FIELDS(kernel_syn_hold_endpoint, address),
+    WIRE_INT(kernel_syn_hold_endpoint, port),
     WIRE_END,
 };
 
-static const struct wire_field hold_goal_fields[] = {
-    WIRE_INT(kernel_hold_goal, serial),
-    WIRE_ARRAY(kernel_hold_goal, endpoints, endpoint_count, hold_endpoint_fields),
+static const struct wire_field syn_hold_goal_fields[] = {
+    WIRE_INT(kernel_syn_hold_goal, serial),
+    WIRE_ARRAY(kernel_syn_hold_goal, endpoints, endpoint_count, syn_hold_endpoint_fields),
     WIRE_END,
 };
 
-static const struct wire_field hold_status_fields[] = {
-    WIRE_INT(kernel_hold_status, serial),
-    WIRE_BOOL(kernel_hold_status, is_installed),
-    WIRE_INT(kernel_hold_status, error),
-    WIRE_INT(kernel_hold_status, unacked_connections),
+static const struct wire_field syn_hold_status_fields[] = {
+    WIRE_INT(kernel_syn_hold_status, serial),
+    WIRE_BOOL(kernel_syn_hold_status, is_installed),
+    WIRE_INT(kernel_syn_hold_status, error),
+    WIRE_INT(kernel_syn_hold_status, unacked_connections),
     WIRE_END,
 };
 
-static const struct wire_field share_node_fields[] = {
-    WIRE_INT(kernel_share_node, id),          ADDRESS(kernel_share_node, address),
-    WIRE_INT(kernel_share_node, weight),      WIRE_BOOL(kernel_share_node, in_ring),
-    WIRE_BOOL(kernel_share_node, is_serving), WIRE_END,
-};
-
-static const struct wire_field share_goal_fields[] = {
-    WIRE_INT(kernel_share_goal, id),
-    WIRE_TEXT(kernel_share_goal, interface),
-    WIRE_INT(kernel_share_goal, port),
-    WIRE_ARRAY(kernel_share_goal, addresses, address_count, wire_address_fields),
-    WIRE_BOOL(kernel_share_goal, is_provisional),
-    WIRE_BOOL(kernel_share_goal, is_draining),
-    WIRE_INT(kernel_share_goal, failover_count),
-    WIRE_INT(kernel_share_goal, self_index),
-    WIRE_ARRAY(kernel_share_goal, nodes, node_count, share_node_fields),
+static const struct wire_field lb_node_fields[] = {
+    WIRE_INT(kernel_lb_node, id),
+    ADDRESS_FIELDS(kernel_lb_node, address),
+    WIRE_INT(kernel_lb_node, weight),
+    WIRE_BOOL(kernel_lb_node, is_in_forwarding_ring),
+    WIRE_BOOL(kernel_lb_node, accepts_new_connections),
     WIRE_END,
 };
 
-static const struct wire_field share_status_fields[] = {
-    WIRE_INT(kernel_share_status, id),
-    WIRE_BOUNDED_INT(kernel_share_status, state, KERNEL_SHARE_STATE_COUNT - 1),
-    ADDRESS(kernel_share_status, address),
-    WIRE_INT(kernel_share_status, unacked_connections),
-    WIRE_INT(kernel_share_status, unanswered_syns),
-    WIRE_INT(kernel_share_status, counters.connections),
-    WIRE_INT(kernel_share_status, counters.sent_bytes),
-    WIRE_INT(kernel_share_status, counters.received_bytes),
+static const struct wire_field lb_goal_fields[] = {
+    WIRE_INT(kernel_lb_goal, id),
+    WIRE_TEXT(kernel_lb_goal, interface),
+    WIRE_INT(kernel_lb_goal, port),
+    WIRE_ARRAY(kernel_lb_goal, addresses, address_count, wire_address_fields),
+    WIRE_BOOL(kernel_lb_goal, is_node_list_incomplete),
+    WIRE_BOOL(kernel_lb_goal, is_draining),
+    WIRE_INT(kernel_lb_goal, failover_count),
+    WIRE_INT(kernel_lb_goal, self_index),
+    WIRE_ARRAY(kernel_lb_goal, nodes, node_count, lb_node_fields),
+    WIRE_END,
+};
+
+static const struct wire_field lb_status_fields[] = {
+    WIRE_INT(kernel_lb_status, id),
+    WIRE_BOUNDED_INT(kernel_lb_status, state, KERNEL_LB_STATE_COUNT - 1),
+    ADDRESS_FIELDS(kernel_lb_status, address),
+    WIRE_INT(kernel_lb_status, unacked_connections),
+    WIRE_INT(kernel_lb_status, unanswered_syns),
+    WIRE_INT(kernel_lb_status, counters.connections),
+    WIRE_INT(kernel_lb_status, counters.sent_bytes),
+    WIRE_INT(kernel_lb_status, counters.received_bytes),
     WIRE_END,
 };
 
@@ -163,20 +166,22 @@ const struct wire_layout kernel_message_breaker_status = {
     KERNEL_MESSAGE_BREAKER_STATUS, 1, sizeof(struct kernel_breaker_status), breaker_status_fields,
     "kernel_breaker_status",
 };
-const struct wire_layout kernel_message_hold_goal = {
-    KERNEL_MESSAGE_HOLD_GOAL, 1, sizeof(struct kernel_hold_goal), hold_goal_fields,
+const struct wire_layout kernel_message_syn_hold_goal = {
+    KERNEL_MESSAGE_SYN_HOLD_GOAL, 1, sizeof(struct kernel_syn_hold_goal), syn_hold_goal_fields,
     "kernel_hold_goal",
 };
-const struct wire_layout kernel_message_hold_status = {
-    KERNEL_MESSAGE_HOLD_STATUS, 1, sizeof(struct kernel_hold_status), hold_status_fields,
+const struct wire_layout kernel_message_syn_hold_status = {
+    KERNEL_MESSAGE_SYN_HOLD_STATUS,
+    1,
+    sizeof(struct kernel_syn_hold_status),
+    syn_hold_status_fields,
     "kernel_hold_status",
 };
-const struct wire_layout kernel_message_share_goal = {
-    KERNEL_MESSAGE_SHARE_GOAL, 1, sizeof(struct kernel_share_goal), share_goal_fields,
-    "kernel_share_goal",
+const struct wire_layout kernel_message_lb_goal = {
+    KERNEL_MESSAGE_LB_GOAL, 1, sizeof(struct kernel_lb_goal), lb_goal_fields, "kernel_share_goal",
 };
-const struct wire_layout kernel_message_share_status = {
-    KERNEL_MESSAGE_SHARE_STATUS, 1, sizeof(struct kernel_share_status), share_status_fields,
+const struct wire_layout kernel_message_lb_status = {
+    KERNEL_MESSAGE_LB_STATUS, 1, sizeof(struct kernel_lb_status), lb_status_fields,
     "kernel_share_status",
 };
 
@@ -184,7 +189,7 @@ const struct wire_layout kernel_message_share_status = {
  * Whether the message has a port and addresses, a valid index for this node, and consistent node
  * entries.
  */
-static bool is_share_valid(const struct kernel_share_goal *goal)
+static bool is_lb_goal_valid(const struct kernel_lb_goal *goal)
 {
     const uint8_t family = goal->addresses[0].family;
     bool is_valid = goal->port != 0 && goal->address_count > 0 &&
@@ -192,29 +197,31 @@ static bool is_share_valid(const struct kernel_share_goal *goal)
                     (family == AF_INET || family == AF_INET6);
 
     for (size_t i = 0; i < goal->node_count; i++) {
-        const struct kernel_share_node *node = &goal->nodes[i];
+        const struct kernel_lb_node *node = &goal->nodes[i];
 
-        is_valid &= !node->is_serving || (node->in_ring && node->weight > 0);
-        is_valid &= node->address.family == family ||
-                    (node->address.family == 0 && (i == goal->self_index || !node->in_ring));
+        is_valid &=
+            !node->accepts_new_connections || (node->is_in_forwarding_ring && node->weight > 0);
+        is_valid &=
+            node->address.family == family ||
+            (node->address.family == 0 && (i == goal->self_index || !node->is_in_forwarding_ring));
     }
     return is_valid;
 }
 
-bool kernel_message_extract_shares(const struct channel_goals *set,
-                                   struct kernel_share_goals *ret_goals)
+bool kernel_message_extract_lb_goals(const struct channel_goals *set,
+                                     struct kernel_lb_goals *ret_goals)
 {
-    bool has_share_goal = false;
+    bool has_lb_goal = false;
 
     ret_goals->count = 0;
     for (size_t i = 0; i < set->count; i++) {
-        if (set->messages[i].layout != &kernel_message_share_goal)
+        if (set->messages[i].layout != &kernel_message_lb_goal)
             continue;
-        has_share_goal = true;
-        if (ret_goals->count < KERNEL_SHARES_MAX && is_share_valid(set->messages[i].value))
+        has_lb_goal = true;
+        if (ret_goals->count < KERNEL_LB_PORTS_MAX && is_lb_goal_valid(set->messages[i].value))
             ret_goals->items[ret_goals->count++] = set->messages[i].value;
     }
-    return has_share_goal;
+    return has_lb_goal;
 }
 
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES])

@@ -28,22 +28,22 @@
  */
 
 /* Maximum number of load-balanced ports; each address family counts separately. */
-#define KERNEL_SHARES_MAX          8
-#define KERNEL_SHARE_NODES_MAX     32
-#define KERNEL_SHARE_ADDRESSES_MAX 20
+#define KERNEL_LB_PORTS_MAX     8
+#define KERNEL_LB_NODES_MAX     32
+#define KERNEL_LB_ADDRESSES_MAX 20
 
 /*
  * Firewall mark of packets that the load-balancing rules copy to the loopback device, where
  * regha-vrrp reads them.
  */
-#define KERNEL_SHARE_MARK_CAPTURED 0x72000400
+#define KERNEL_LB_MARK_CAPTURED 0x72000400
 /*
  * Firewall mark of packets for a virtual IP address that are delivered locally, even if another
  * node has the address.
  */
-#define KERNEL_SHARE_MARK_LOCAL 0x72000401
+#define KERNEL_LB_MARK_DELIVER_LOCALLY 0x72000401
 /* Firewall mark of replies from a load-balanced port. The self-fencing rules let them pass. */
-#define KERNEL_SHARE_MARK_REPLY 0x72000402
+#define KERNEL_LB_MARK_REPLY 0x72000402
 
 /*
  * Test packets check that load-balanced traffic can reach a node. A test packet is a TCP reset to
@@ -52,12 +52,12 @@
  * - The acknowledgement number is the ID of the tested node.
  * - The source port marks the packet as a request or a reply.
  */
-#define KERNEL_SHARE_TEST_IPV4    "192.0.0.8"
-#define KERNEL_SHARE_TEST_IPV6    "100:0:0:1::8"
-#define KERNEL_SHARE_TEST_REQUEST 1
-#define KERNEL_SHARE_TEST_REPLY   2
+#define KERNEL_LB_TEST_SOURCE_IPV4  "192.0.0.8"
+#define KERNEL_LB_TEST_SOURCE_IPV6  "100:0:0:1::8"
+#define KERNEL_LB_TEST_REQUEST_PORT 1
+#define KERNEL_LB_TEST_REPLY_PORT   2
 
-struct kernel_share_node {
+struct kernel_lb_node {
     uint32_t id; /* Node ID; every node computes the same value for this node. */
     /*
      * The node's non-virtual address on the link. The family is 0 if the address is unknown or the
@@ -65,21 +65,22 @@ struct kernel_share_node {
      */
     struct address address;
     uint8_t weight;
-    bool in_ring;    /* The node may have open connections, so it is part of the forwarding ring. */
-    bool is_serving; /* The node receives new connections. */
+    bool
+        is_in_forwarding_ring; /* The node may have open connections, so it is part of the forwarding ring. */
+    bool accepts_new_connections; /* The node receives new connections. */
 };
 
-struct kernel_share_goal {
+struct kernel_lb_goal {
     uint32_t id; /* ID of the load-balanced port; identical on all nodes. */
     char interface[IFNAMSIZ];
     uint16_t port;
     uint8_t address_count;
-    struct address addresses[KERNEL_SHARE_ADDRESSES_MAX]; /* All of the same family. */
+    struct address addresses[KERNEL_LB_ADDRESSES_MAX]; /* All of the same family. */
     /*
      * Set until all nodes have been seen. regha-net then leaves its rules unchanged and only
      * reports a status.
      */
-    bool is_provisional;
+    bool is_node_list_incomplete;
     bool is_draining; /* This node is draining; count its connections with unacknowledged data. */
     /*
      * Failover counter. A change means that packets sent to the previous Active node may have been
@@ -89,32 +90,32 @@ struct kernel_share_goal {
     uint8_t self_index;
     uint8_t node_count;
     /* In the order of the forwarding ring. */
-    struct kernel_share_node nodes[KERNEL_SHARE_NODES_MAX];
+    struct kernel_lb_node nodes[KERNEL_LB_NODES_MAX];
 };
 
-struct kernel_share_goals {
+struct kernel_lb_goals {
     size_t count;
-    const struct kernel_share_goal *items[KERNEL_SHARES_MAX];
+    const struct kernel_lb_goal *items[KERNEL_LB_PORTS_MAX];
 };
 
-enum kernel_share_state {
-    KERNEL_SHARE_WAITING, /* Waiting until reghad has seen all nodes and sends a final node list. */
-    KERNEL_SHARE_INSTALLED,
+enum kernel_lb_state {
+    KERNEL_LB_WAITING_FOR_NODES, /* Waiting until reghad has seen all nodes and sends a final node list. */
+    KERNEL_LB_INSTALLED,
     /* The interface has no non-virtual address from which the clients can be reached. */
-    KERNEL_SHARE_NO_ADDRESS,
-    KERNEL_SHARE_NO_ROUTES, /* The kernel rejected the routes. */
-    KERNEL_SHARE_NO_RULES,  /* The kernel rejected the rules. */
-    KERNEL_SHARE_STATE_COUNT,
+    KERNEL_LB_NO_NODE_ADDRESS,
+    KERNEL_LB_ROUTES_REJECTED, /* The kernel rejected the routes. */
+    KERNEL_LB_RULES_REJECTED,  /* The kernel rejected the rules. */
+    KERNEL_LB_STATE_COUNT,
 };
 
 /* Traffic served by this node since regha-net started. */
-struct kernel_share_counters {
+struct kernel_lb_counters {
     uint64_t connections;
     uint64_t sent_bytes, received_bytes; /* Including IP and TCP headers. */
 };
 
 /* Status of one load-balanced port; sent in reply to each kernel_share_goal, and once a second. */
-struct kernel_share_status {
+struct kernel_lb_status {
     uint32_t id;
     uint8_t state;          /* enum kernel_share_state */
     struct address address; /* This node's non-virtual address on the link. */
@@ -125,11 +126,11 @@ struct kernel_share_status {
     uint32_t unacked_connections;
     /* Number of SYNs received from the link since the last SYN that was answered. */
     uint64_t unanswered_syns;
-    struct kernel_share_counters counters;
+    struct kernel_lb_counters counters;
 };
 
-static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goal,
-                                             const struct address *address, uint16_t port)
+static inline bool kernel_lb_goal_has_endpoint(const struct kernel_lb_goal *goal,
+                                               const struct address *address, uint16_t port)
 {
     for (size_t i = 0; i < goal->address_count && port == goal->port; i++)
         if (address_is_same(&goal->addresses[i], address))
@@ -139,9 +140,9 @@ static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goa
 
 /* Messages for addresses, interfaces and the circuit breaker. */
 
-#define KERNEL_NAME_BYTES    32
-#define KERNEL_ADDRESSES_MAX 20
-#define KERNEL_MAC_BYTES     6
+#define KERNEL_ROUTER_NAME_BYTES 32
+#define KERNEL_ADDRESSES_MAX     20
+#define KERNEL_MAC_BYTES         6
 
 /*
  * The two tags that identify an address as regha's.
@@ -150,27 +151,27 @@ static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goa
  * - The protocol (IFA_PROTO, since 5.18) is shown by ip(8), and earlier versions of regha checked
  *   only this tag. Linux 5.18 to 6.3 cannot set it on an existing IPv4 address.
  */
-#define KERNEL_ADDRESS_PRIORITY 0x72656761
-#define KERNEL_ADDRESS_PROTOCOL 0x72
+#define KERNEL_ADDRESS_TAG_METRIC   0x72656761
+#define KERNEL_ADDRESS_TAG_PROTOCOL 0x72
 
 /*
  * Base of the firewall mark (SO_MARK) on adverts; the VRID and a bit for IPv6 are added to it.
  * Adverts with priority 0 are not marked. The self-fencing rules let a virtual router's traffic
  * pass only while its marked adverts are being sent.
  */
-#define KERNEL_GUARD_MARK      0x72000000
-#define KERNEL_GUARD_MARK_IPV6 0x00000100
+#define KERNEL_ADVERT_MARK_BASE     0x72000000
+#define KERNEL_ADVERT_MARK_IPV6_BIT 0x00000100
 /*
  * An advert with this mark bit only refreshes the self-fencing timeout. The rules then drop it, so
  * that it never reaches the link.
  */
-#define KERNEL_GUARD_MARK_PULSE 0x00000200
+#define KERNEL_ADVERT_MARK_KEEPALIVE_BIT 0x00000200
 
 /* Name format of a virtual router's macvlan: 4 or 6, the VRID, and the parent interface's index. */
-#define KERNEL_DEVICE_NAME_FORMAT "rg%u-%u-%x"
+#define KERNEL_MACVLAN_NAME_FORMAT "rg%u-%u-%x"
 
 struct kernel_goal {
-    char name[KERNEL_NAME_BYTES];
+    char name[KERNEL_ROUTER_NAME_BYTES];
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
@@ -178,7 +179,7 @@ struct kernel_goal {
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
     /* Number of gratuitous ARP packets or Neighbor Advertisements per address in each burst. */
-    uint8_t announce_repeat;
+    uint8_t announce_repeat_count;
     /* Interval of the periodic gratuitous ARP that follows the initial bursts; 0 means none. */
     int64_t announce_refresh_ns;
     /* regha-vrrp increments this to have all addresses announced again. */
@@ -192,30 +193,31 @@ struct kernel_goal {
      * One counter per address. regha-vrrp increments it to defend the address with one
      * announcement.
      */
-    uint8_t defend_serials[KERNEL_ADDRESSES_MAX];
+    uint8_t reannounce_serials[KERNEL_ADDRESSES_MAX];
     /* Put the addresses on a macvlan device that has the virtual router's MAC address. */
     bool virtual_mac;
 };
 
 struct kernel_status {
-    char name[KERNEL_NAME_BYTES];
+    char name[KERNEL_ROUTER_NAME_BYTES];
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
     bool should_own; /* Whether this host should have the addresses; copied from the kernel_goal. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
-    bool
-        present[KERNEL_ADDRESSES_MAX]; /* The kernel has the address, whichever program added it. */
-    bool settled;                      /* The addresses in the kernel match the desired state. */
-    int32_t error;                     /* errno of the last failed change, or 0. */
-    uint64_t announcements;            /* Number of announcements sent. */
-    uint64_t restored_count; /* Addresses added back after another program removed them. */
-    uint64_t removed_strays; /* Leftover addresses of a previous regha-net that were removed. */
-    bool guarded;            /* The self-fencing rules are installed. */
+    bool is_address_present
+        [KERNEL_ADDRESSES_MAX];  /* The kernel has the address, whichever program added it. */
+    bool is_converged;           /* The addresses in the kernel match the desired state. */
+    int32_t error;               /* errno of the last failed change, or 0. */
+    uint64_t announcement_count; /* Number of announcements sent. */
+    uint64_t restored_count;     /* Addresses added back after another program removed them. */
+    uint64_t
+        removed_leftover_count; /* Leftover addresses of a previous regha-net that were removed. */
+    bool has_self_fencing;      /* The self-fencing rules are installed. */
     /* Number of times that another program removed the self-fencing rules. */
-    uint64_t guard_rebuild_count;
-    int64_t changed_ns; /* CLOCK_MONOTONIC time at which `settled` last became true. */
+    uint64_t fencing_rebuild_count;
+    int64_t converged_ns; /* CLOCK_MONOTONIC time at which `settled` last became true. */
     /* Device that carries the addresses: the interface, or a macvlan on it. */
     char device[IFNAMSIZ];
     uint32_t device_index; /* 0 if the device does not exist. */
@@ -224,7 +226,7 @@ struct kernel_status {
 struct kernel_link {
     char interface[IFNAMSIZ];
     uint32_t ifindex; /* 0 if the interface does not exist. */
-    bool up;          /* Administratively up, with carrier. */
+    bool is_up;       /* Administratively up, with carrier. */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
     /* The interface's first non-virtual IPv4 address; family 0 if there is none. */
@@ -239,11 +241,11 @@ struct kernel_link {
  * The message is resent whenever an interface or a non-virtual address changes. reghad then checks
  * again on which interfaces the virtual addresses belong.
  */
-#define KERNEL_MACS 512
+#define KERNEL_MACS_MAX 512
 
 struct kernel_macs {
     uint16_t used_bytes; /* Number of bytes used in `addresses`. */
-    uint8_t addresses[KERNEL_MACS * KERNEL_MAC_BYTES];
+    uint8_t addresses[KERNEL_MACS_MAX * KERNEL_MAC_BYTES];
 };
 
 #define KERNEL_BREAKER_PEERS_MAX 64
@@ -252,7 +254,7 @@ struct kernel_macs {
  * again within a second after reghad exits; the 100 ms margin covers message delivery and late
  * timers.
  */
-#define KERNEL_BREAKER_LIFETIME_NS INT64_C(900000000)
+#define KERNEL_BREAKER_BLOCK_LIFETIME_NS INT64_C(900000000)
 
 /*
  * A storage node that the circuit breaker watches. While `open` is set, local and forwarded
@@ -261,7 +263,7 @@ struct kernel_macs {
 struct kernel_breaker_peer {
     struct address address;
     uint16_t port;
-    bool open;
+    bool is_breaker_open;
 };
 
 /*
@@ -278,25 +280,25 @@ struct kernel_breaker_goal {
 struct kernel_breaker_peer_status {
     struct address address;
     uint16_t port;
-    bool open; /* The circuit breaker is open: connections to the peer are reset. */
+    bool is_breaker_open; /* The circuit breaker is open: connections to the peer are reset. */
     /* Sockets connected to the peer in this network namespace, at the last count. */
-    uint16_t sockets;
+    uint16_t socket_count;
     bool has_forwarded_traffic; /* Other hosts are known to reach the peer through this host. */
     uint64_t destroyed_sockets; /* Sockets destroyed since regha-net started. */
 };
 
 struct kernel_breaker_status {
-    bool supported; /* The nftables rules and sock_diag(7) work on this host. */
-    int32_t error;  /* errno of the last failed change, or 0. */
+    bool is_supported; /* The nftables rules and sock_diag(7) work on this host. */
+    int32_t error;     /* errno of the last failed change, or 0. */
     uint8_t peer_count;
     struct kernel_breaker_peer_status peers[KERNEL_BREAKER_PEERS_MAX];
 };
 
-#define KERNEL_HOLD_ENDPOINTS_MAX 64
+#define KERNEL_SYN_HOLD_ENDPOINTS_MAX 64
 /* New connections are delayed for this long after the last kernel_hold_goal. */
-#define KERNEL_HOLD_LIFETIME_NS INT64_C(1000000000)
+#define KERNEL_SYN_HOLD_LIFETIME_NS INT64_C(1000000000)
 
-struct kernel_hold_endpoint {
+struct kernel_syn_hold_endpoint {
     struct address address;
     uint16_t port;
 };
@@ -306,14 +308,14 @@ struct kernel_hold_endpoint {
  * retransmits the SYN a second later, and it reaches the node that has the address by then. An
  * empty list ends the hold.
  */
-struct kernel_hold_goal {
+struct kernel_syn_hold_goal {
     uint32_t serial;
     uint8_t endpoint_count;
-    struct kernel_hold_endpoint endpoints[KERNEL_HOLD_ENDPOINTS_MAX];
+    struct kernel_syn_hold_endpoint endpoints[KERNEL_SYN_HOLD_ENDPOINTS_MAX];
 };
 
 /* The reply to each kernel_hold_goal. */
-struct kernel_hold_status {
+struct kernel_syn_hold_status {
     uint32_t serial;   /* Copied from the kernel_hold_goal. */
     bool is_installed; /* The rules that drop the SYNs are installed. */
     int32_t error;     /* An errno, or 0. */
@@ -328,10 +330,10 @@ enum kernel_message_type {
     KERNEL_MESSAGE_BREAKER_GOAL,
     KERNEL_MESSAGE_BREAKER_STATUS,
     KERNEL_MESSAGE_MACS,
-    KERNEL_MESSAGE_HOLD_GOAL,
-    KERNEL_MESSAGE_HOLD_STATUS,
-    KERNEL_MESSAGE_SHARE_STATUS,
-    KERNEL_MESSAGE_SHARE_GOAL = 64, /* This type is also used on regha-vrrp's socket. */
+    KERNEL_MESSAGE_SYN_HOLD_GOAL,
+    KERNEL_MESSAGE_SYN_HOLD_STATUS,
+    KERNEL_MESSAGE_LB_STATUS,
+    KERNEL_MESSAGE_LB_GOAL = 64, /* This type is also used on regha-vrrp's socket. */
 };
 
 extern const struct wire_layout kernel_message_goal;
@@ -340,9 +342,9 @@ extern const struct wire_layout kernel_message_link;
 extern const struct wire_layout kernel_message_macs;
 extern const struct wire_layout kernel_message_breaker_goal;
 extern const struct wire_layout kernel_message_breaker_status;
-extern const struct wire_layout kernel_message_hold_goal;
-extern const struct wire_layout kernel_message_hold_status;
-extern const struct wire_layout kernel_message_share_goal, kernel_message_share_status;
+extern const struct wire_layout kernel_message_syn_hold_goal;
+extern const struct wire_layout kernel_message_syn_hold_status;
+extern const struct wire_layout kernel_message_lb_goal, kernel_message_lb_status;
 
 /*
  * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).
@@ -354,7 +356,7 @@ void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KE
  * `ret_goals`.
  */
 struct channel_goals;
-bool kernel_message_extract_shares(const struct channel_goals *set,
-                                   struct kernel_share_goals *ret_goals);
+bool kernel_message_extract_lb_goals(const struct channel_goals *set,
+                                     struct kernel_lb_goals *ret_goals);
 
 #endif

@@ -29,8 +29,8 @@ static struct address get_test_source_address(uint8_t family)
 {
     struct address address = {0};
 
-    (void)address_parse(family == AF_INET6 ? KERNEL_SHARE_TEST_IPV6 : KERNEL_SHARE_TEST_IPV4,
-                        &address);
+    (void)address_parse(
+        family == AF_INET6 ? KERNEL_LB_TEST_SOURCE_IPV6 : KERNEL_LB_TEST_SOURCE_IPV4, &address);
     return address;
 }
 
@@ -50,7 +50,7 @@ static void handle_path_test_reply(struct vrrp_forwarding_ring *ring,
                                    struct vrrp_forwarding_ring_port *port,
                                    const struct segment *reply)
 {
-    const struct kernel_share_goal *goal = &port->goal;
+    const struct kernel_lb_goal *goal = &port->goal;
 
     for (size_t i = 0; i < goal->node_count; i++) {
         if (reply->sequence != goal->nodes[goal->self_index].id ||
@@ -114,7 +114,7 @@ static void handle_segment(struct vrrp_forwarding_ring *ring, const struct segme
     const struct address test_source_address = get_test_source_address(segment->from.family);
 
     for (size_t i = 0; i < ring->port_count; i++) {
-        if (!kernel_share_goal_matches(&ring->ports[i].goal, &segment->to, segment->to_port))
+        if (!kernel_lb_goal_has_endpoint(&ring->ports[i].goal, &segment->to, segment->to_port))
             continue;
         if (address_is_same(&segment->from, &test_source_address))
             handle_path_test_reply(ring, &ring->ports[i], segment);
@@ -149,7 +149,7 @@ static int open_capture_socket(void)
 {
     struct sock_filter bpf_program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_CAPTURED, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_LB_MARK_CAPTURED, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, TCP_SEGMENT_PARSED_BYTES_MAX),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
@@ -202,7 +202,7 @@ static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
 static void send_path_test(struct vrrp_forwarding_ring *ring,
                            struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
-    const struct kernel_share_goal *goal = &port->goal;
+    const struct kernel_lb_goal *goal = &port->goal;
     const struct segment test_packet = {
         .from = get_test_source_address(goal->addresses[0].family),
         /*
@@ -210,7 +210,7 @@ static void send_path_test(struct vrrp_forwarding_ring *ring,
          * address yet.
          */
         .to = goal->addresses[ring->tick_count % goal->address_count],
-        .from_port = KERNEL_SHARE_TEST_REQUEST,
+        .from_port = KERNEL_LB_TEST_REQUEST_PORT,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,
@@ -246,7 +246,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
         struct vrrp_forwarding_ring_port *port = &ring->ports[port_index];
 
         for (size_t i = 0; i < port->goal.node_count; i++)
-            if (port->goal.nodes[i].address.family != 0 && !port->goal.is_provisional)
+            if (port->goal.nodes[i].address.family != 0 && !port->goal.is_node_list_incomplete)
                 send_path_test(ring, port, i);
         if (ring->tick_count % REPORT_INTERVAL_TICKS == 0)
             ring->on_report(ring->owner, &port->state);
@@ -272,7 +272,7 @@ static void copy_node_state(const struct vrrp_forwarding_ring_port *previous_por
 }
 
 static void build_port_state(const struct vrrp_forwarding_ring *ring,
-                             const struct kernel_share_goal *goal,
+                             const struct kernel_lb_goal *goal,
                              struct vrrp_forwarding_ring_port *port)
 {
     *port = (struct vrrp_forwarding_ring_port){
@@ -289,9 +289,9 @@ static void build_port_state(const struct vrrp_forwarding_ring *ring,
 }
 
 void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
-                                    const struct kernel_share_goals *goals, struct monotime now)
+                                    const struct kernel_lb_goals *goals, struct monotime now)
 {
-    struct vrrp_forwarding_ring_port ports[KERNEL_SHARES_MAX];
+    struct vrrp_forwarding_ring_port ports[KERNEL_LB_PORTS_MAX];
 
     if (goals->count == 0)
         vrrp_forwarding_ring_fini(ring);

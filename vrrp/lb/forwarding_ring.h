@@ -29,11 +29,11 @@
 #include "vrrp/peers/peers.h"
 
 struct vrrp_forwarding_ring_port {
-    struct kernel_share_goal goal;
+    struct kernel_lb_goal goal;
     /* The state reported to reghad; its nodes are in the same order as in `goal`. */
     struct vrrp_lb_state state;
     /* Consecutive test packets without a reply, per node. */
-    unsigned unanswered_path_tests[KERNEL_SHARE_NODES_MAX];
+    unsigned unanswered_path_tests[KERNEL_LB_NODES_MAX];
 };
 
 struct vrrp_forwarding_ring {
@@ -44,7 +44,7 @@ struct vrrp_forwarding_ring {
     void *owner;
 
     size_t port_count;
-    struct vrrp_forwarding_ring_port ports[KERNEL_SHARES_MAX];
+    struct vrrp_forwarding_ring_port ports[KERNEL_LB_PORTS_MAX];
     struct vrrp_orphan_connection_table orphan_connections;
     struct raw_sockets raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */
@@ -61,6 +61,6 @@ void vrrp_forwarding_ring_fini(struct vrrp_forwarding_ring *ring);
  * keep their state.
  */
 void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
-                                    const struct kernel_share_goals *goals, struct monotime now);
+                                    const struct kernel_lb_goals *goals, struct monotime now);
 
 #endif

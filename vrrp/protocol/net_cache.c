@@ -76,7 +76,7 @@ static bool is_present(const struct kernel_status *status, const struct address 
 {
     for (size_t i = 0; i < status->address_count; i++)
         if (address_is_same(&status->addresses[i], address))
-            return status->present[i];
+            return status->is_address_present[i];
     return false;
 }
 
@@ -86,7 +86,7 @@ bool vrrp_net_cache_has_all_addresses(const struct vrrp_net_cache *cache,
     const struct kernel_link *link = vrrp_net_cache_find_link(cache, params->interface);
     const struct kernel_status *status = vrrp_net_cache_find_status(cache, params);
 
-    if (!link || !link->up || !status || !status->should_own)
+    if (!link || !link->is_up || !status || !status->should_own)
         return false;
     for (size_t i = 0; i < params->address_count; i++)
         if (!is_present(status, &params->addresses[i]))
@@ -110,5 +110,5 @@ bool vrrp_net_cache_are_addresses_removed(const struct vrrp_net_cache *cache,
 {
     const struct kernel_status *status = vrrp_net_cache_find_status(cache, params);
 
-    return !status || (!status->should_own && status->settled);
+    return !status || (!status->should_own && status->is_converged);
 }

@@ -55,7 +55,7 @@ static void add_host_address_labels(const struct field_context *ctx, struct metr
 FIELD_DEFINE_NUMBER_GETTER(is_first_address, world_router,
                            ctx->index == 0 && object->has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(is_address_in_kernel, world_router,
-                           object->kernel_status.present[ctx->index])
+                           object->kernel_status.is_address_present[ctx->index])
 
 /*
  * Returns the record of another host that also uses this virtual address, or NULL if none was seen.
@@ -104,13 +104,13 @@ static const struct field address_fields[] = {
      .help = "Whether the kernel has the virtual address, whatever program added it."},
     {"wanted", "WANTED", ROUTER_MEMBER(FLAG, kernel_status.should_own),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Whether this node is to hold the address."},
-    {"settled", "SETTLED", ROUTER_MEMBER(FLAG, kernel_status.settled),
+    {"settled", "SETTLED", ROUTER_MEMBER(FLAG, kernel_status.is_converged),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_GAUGE("regha_vip_settled", .export_if = FIELD_IF_TRUE(is_first_address)),
      .help = "Whether the kernel's addresses are those that this node is to hold."},
-    {"settled_seconds", "FOR", ROUTER_MEMBER(ELAPSED, kernel_status.changed_ns),
+    {"settled_seconds", "FOR", ROUTER_MEMBER(ELAPSED, kernel_status.converged_ns),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Time since the kernel's addresses last settled."},
-    {"announcements", "ANNOUNCED", ROUTER_MEMBER(NUMBER, kernel_status.announcements),
+    {"announcements", "ANNOUNCED", ROUTER_MEMBER(NUMBER, kernel_status.announcement_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER("regha_announcements_sent_total", .export_if = FIELD_IF_TRUE(is_first_address)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
@@ -118,7 +118,7 @@ static const struct field address_fields[] = {
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER("regha_address_restored_total", .export_if = FIELD_IF_TRUE(is_first_address)),
      .help = "Virtual addresses added again after another program had removed them."},
-    {"strays_removed", NULL, ROUTER_MEMBER(NUMBER, kernel_status.removed_strays),
+    {"strays_removed", NULL, ROUTER_MEMBER(NUMBER, kernel_status.removed_leftover_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER("regha_address_strays_removed_total",
                    .export_if = FIELD_IF_TRUE(is_first_address)),
@@ -161,7 +161,7 @@ FIELD_DEFINE_NUMBER_GETTER(is_fencing_guard_enabled, world_router,
 FIELD_DEFINE_NUMBER_GETTER(should_own_addresses, world_router,
                            object->has_kernel_status && object->kernel_status.should_own)
 FIELD_DEFINE_NUMBER_GETTER(is_fencing_guard_active, world_router,
-                           object->has_kernel_status && object->kernel_status.guarded)
+                           object->has_kernel_status && object->kernel_status.has_self_fencing)
 
 static void write_guard_inactive_reason(const struct field_context *ctx, FILE *out)
 {
@@ -171,7 +171,7 @@ static void write_guard_inactive_reason(const struct field_context *ctx, FILE *o
         fputs("guard.enabled is false", out);
     else if (!router->has_kernel_status)
         fputs("regha-net has not reported", out);
-    else if (!router->kernel_status.guarded)
+    else if (!router->kernel_status.has_self_fencing)
         fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);
 }
 
@@ -191,7 +191,7 @@ static const struct field fencing_guard_fields[] = {
     {"advert_interval_seconds", "ADVERTS EACH",
      ROUTER_MEMBER(DURATION, settings.params.advert_interval_ns),
      .help = "Configured time from one advert to the next."},
-    {"rebuilt", "REBUILT", ROUTER_MEMBER(NUMBER, kernel_status.guard_rebuild_count),
+    {"rebuilt", "REBUILT", ROUTER_MEMBER(NUMBER, kernel_status.fencing_rebuild_count),
      FIELD_COUNTER("regha_guard_rebuilt_total", .export_if = IF_KERNEL_STATUS_KNOWN),
      .help = "Times that the guard's rules were removed by another program and added again."},
     {"why_not", "WHY NOT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_guard_inactive_reason),

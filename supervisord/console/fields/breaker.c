@@ -94,7 +94,7 @@ static const struct field breaker_fields[] = {
     {FIELD_FROM_GETTER(FLAG, would_opening_cut_traffic),
      .valid_if = FIELD_IF_TRUE(is_breaker_status_known), FIELD_GAUGE("regha_breaker_effective"),
      .help = "Whether cutting off the storage peer would end any connection here."},
-    {"sockets", "SOCKETS", FIELD_MEMBER(NUMBER, breaker_view_peer, kernel_status.sockets),
+    {"sockets", "SOCKETS", FIELD_MEMBER(NUMBER, breaker_view_peer, kernel_status.socket_count),
      .help = "Open connections from this host to the peer."},
     {"opened", "OPENED",
      FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, breaker_view_peer, open_counts, reason_name,

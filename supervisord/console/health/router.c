@@ -19,7 +19,7 @@ static void format_mismatched_addresses(const struct kernel_status *status, char
     for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES_MAX; i++) {
         char address[ADDRESS_TEXT_BYTES];
 
-        if (status->present[i] == status->should_own || used_bytes >= size_bytes)
+        if (status->is_address_present[i] == status->should_own || used_bytes >= size_bytes)
             continue;
         used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
                                        used_bytes ? ", " : "",
@@ -32,8 +32,8 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
     const struct kernel_status *status = &router->kernel_status;
     char addresses[256], hint[64];
 
-    if (!router->has_kernel_status || status->settled ||
-        monotime_since((struct monotime){status->changed_ns}, report->now) <
+    if (!router->has_kernel_status || status->is_converged ||
+        monotime_since((struct monotime){status->converged_ns}, report->now) <
             HEALTH_MISMATCH_GRACE_NS)
         return;
     format_mismatched_addresses(status, addresses, sizeof(addresses));
@@ -154,9 +154,9 @@ static void check_fencing_guard(struct health_report *report, const struct world
 {
     const struct kernel_status *status = &router->kernel_status;
 
-    if (!router->has_kernel_status || !status->should_own || status->guarded ||
+    if (!router->has_kernel_status || !status->should_own || status->has_self_fencing ||
         router->settings.params.guard_ns == 0 ||
-        monotime_since((struct monotime){status->changed_ns}, report->now) <
+        monotime_since((struct monotime){status->converged_ns}, report->now) <
             HEALTH_MISMATCH_GRACE_NS)
         return;
     health_report_add(
@@ -359,10 +359,10 @@ static void check_lb_peer(const struct health_report *report, const struct world
 
 void health_router_check_lb_port(struct health_report *report, const struct world_lb_port *lb_port)
 {
-    static const char *const failure_reasons[KERNEL_SHARE_STATE_COUNT] = {
-        [KERNEL_SHARE_NO_ADDRESS] = "its interface has no address of its own in that network",
-        [KERNEL_SHARE_NO_ROUTES] = "the kernel refuses the routes",
-        [KERNEL_SHARE_NO_RULES] = "the kernel refuses the rules",
+    static const char *const failure_reasons[KERNEL_LB_STATE_COUNT] = {
+        [KERNEL_LB_NO_NODE_ADDRESS] = "its interface has no address of its own in that network",
+        [KERNEL_LB_ROUTES_REJECTED] = "the kernel refuses the routes",
+        [KERNEL_LB_RULES_REJECTED] = "the kernel refuses the rules",
     };
     const char *failure_reason = failure_reasons[lb_port->status.state];
     char port[2 * SETTINGS_NAME_BYTES];

@@ -129,12 +129,12 @@ static void log_breaker_change(struct world *world, const struct breaker_inputs 
 /* A peer that has not answered for longer than this is probed only every SLOW_PROBE_INTERVAL_NS. */
 #define FAST_PROBING_DURATION_NS (5 * NS_PER_S)
 /* The kernel rules that cut off a peer expire, so they are renewed four times per lifetime. */
-#define RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_LIFETIME_NS / 4)
+#define RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_BLOCK_LIFETIME_NS / 4)
 /*
  * Delay before a starting reghad first sends the breaker states to regha-net. Until then, a peer
  * that the previous reghad cut off stays cut off. A newly opened breaker ends the delay.
  */
-#define STARTUP_SEND_DELAY_NS KERNEL_BREAKER_LIFETIME_NS
+#define STARTUP_SEND_DELAY_NS KERNEL_BREAKER_BLOCK_LIFETIME_NS
 /*
  * How long the storage counts as possibly stalled after a peer became suspect. Storage reads may
  * wait 38 s for a silent peer; the rest is a margin.
@@ -171,7 +171,7 @@ struct breakers {
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
                    (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
                "all peers of the settings are watched and can be cut off");
-_Static_assert(BREAKER_KERNEL_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
+_Static_assert(BREAKER_KERNEL_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS, "one life");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
 static void schedule_evaluation(struct breakers *breakers, struct monotime now)
@@ -415,7 +415,7 @@ static void send_breaker_goal(struct breakers *breakers, size_t open_count, stru
         goal.peers[i] = (struct kernel_breaker_peer){
             .address = breakers->peers[i]->probe.address,
             .port = breakers->peers[i]->probe.port,
-            .open = breakers->policy_state.peers[i].state == BREAKER_OPEN,
+            .is_breaker_open = breakers->policy_state.peers[i].state == BREAKER_OPEN,
         };
     if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
         channel_client_commit(client, false) < 0)
@@ -602,7 +602,7 @@ void breakers_handle_kernel_status(struct core *core, const struct kernel_breake
     struct breaker_view *display_status = &core->world.breakers;
 
     display_status->has_kernel_status = true;
-    display_status->is_supported = status->supported;
+    display_status->is_supported = status->is_supported;
     display_status->error = status->error;
     for (size_t i = 0; i < status->peer_count; i++)
         for (size_t j = 0; j < display_status->peer_count; j++) {
@@ -613,7 +613,7 @@ void breakers_handle_kernel_status(struct core *core, const struct kernel_breake
             peer->kernel_status = status->peers[i];
             peer->has_kernel_status = true;
             peer->has_seen_connection |=
-                peer->kernel_status.sockets > 0 || peer->kernel_status.has_forwarded_traffic;
+                peer->kernel_status.socket_count > 0 || peer->kernel_status.has_forwarded_traffic;
         }
 }
 

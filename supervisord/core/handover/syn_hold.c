@@ -63,21 +63,21 @@ static bool is_syn_hold_desired(const struct world_router *router)
            (handover->phase == HANDOVER_QUIESCING || handover->phase == HANDOVER_RELEASING);
 }
 
-static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_params *params,
+static void add_endpoints(struct kernel_syn_hold_goal *goal, const struct vrrp_params *params,
                           uint16_t port)
 {
-    for (size_t i = 0;
-         i < params->address_count && goal->endpoint_count < KERNEL_HOLD_ENDPOINTS_MAX && port != 0;
+    for (size_t i = 0; i < params->address_count &&
+                       goal->endpoint_count < KERNEL_SYN_HOLD_ENDPOINTS_MAX && port != 0;
          i++)
         goal->endpoints[goal->endpoint_count++] =
-            (struct kernel_hold_endpoint){params->addresses[i], port};
+            (struct kernel_syn_hold_endpoint){params->addresses[i], port};
 }
 
 /*
  * Adds the endpoints of a registry that is paused for garbage collection. Clients may use both the
  * virtual addresses and the node's own address.
  */
-static void add_gc_paused_endpoints(const struct world *world, struct kernel_hold_goal *goal)
+static void add_gc_paused_endpoints(const struct world *world, struct kernel_syn_hold_goal *goal)
 {
     const struct world_registry *registry =
         world_find_registry(world, world->gc_pause.registry_name);
@@ -86,13 +86,13 @@ static void add_gc_paused_endpoints(const struct world *world, struct kernel_hol
     for (size_t i = 0; i < world->node_count && port != 0; i++)
         if (world->nodes[i]->is_local)
             goal->endpoints[goal->endpoint_count++] =
-                (struct kernel_hold_endpoint){world->nodes[i]->settings.address, port};
+                (struct kernel_syn_hold_endpoint){world->nodes[i]->settings.address, port};
     for (size_t i = 0; i < world->router_count && port != 0; i++)
         if (registry_tracks_router(registry, world->routers[i]))
             add_endpoints(goal, &world->routers[i]->settings.params, port);
 }
 
-void syn_hold_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal)
+void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
@@ -106,8 +106,8 @@ void syn_hold_collect_endpoints(const struct world *world, struct kernel_hold_go
                     find_syn_hold_port(world, world->registries[i], world->routers[router]));
 }
 
-bool syn_hold_goals_have_same_endpoints(const struct kernel_hold_goal *a,
-                                        const struct kernel_hold_goal *b)
+bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
+                                        const struct kernel_syn_hold_goal *b)
 {
     bool is_same = a->endpoint_count == b->endpoint_count;
 
@@ -136,14 +136,14 @@ static struct monotime compute_next_send_time(const struct core *core)
     const bool needs_frequent_status =
         is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);
     return monotime_add(syn_hold->sent_at, needs_frequent_status ? SYN_HOLD_RESEND_INTERVAL_NS
-                                                                 : KERNEL_HOLD_LIFETIME_NS / 4);
+                                                                 : KERNEL_SYN_HOLD_LIFETIME_NS / 4);
 }
 
 void syn_hold_send_goal(struct core *core, struct monotime now)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_NET];
     struct syn_hold_state *syn_hold = &core->syn_hold;
-    struct kernel_hold_goal goal;
+    struct kernel_syn_hold_goal goal;
 
     syn_hold_collect_endpoints(&core->world, &goal);
     if (goal.endpoint_count == 0 && syn_hold->sent_goal.endpoint_count == 0)
@@ -155,7 +155,7 @@ void syn_hold_send_goal(struct core *core, struct monotime now)
     }
     if (has_changed || monotime_reached(compute_next_send_time(core), now)) {
         goal.serial = syn_hold->sent_goal.serial + 1;
-        if (channel_client_send_goal(client, &kernel_message_hold_goal, &goal) < 0 ||
+        if (channel_client_send_goal(client, &kernel_message_syn_hold_goal, &goal) < 0 ||
             channel_client_commit(client, true) < 0)
             return;
         syn_hold->sent_goal = goal;
@@ -169,7 +169,7 @@ void syn_hold_send_goal(struct core *core, struct monotime now)
             monotime_min(core->evaluation_timer.deadline, compute_next_send_time(core)));
 }
 
-void syn_hold_handle_status(struct core *core, const struct kernel_hold_status *status)
+void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_status *status)
 {
     struct syn_hold_state *syn_hold = &core->syn_hold;
 

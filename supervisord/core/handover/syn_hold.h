@@ -20,7 +20,7 @@
  */
 void syn_hold_send_goal(struct core *core, struct monotime now);
 
-void syn_hold_handle_status(struct core *core, const struct kernel_hold_status *status);
+void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_status *status);
 
 /* Returns the state of the router's SYN hold, according to regha-net's last reply. */
 struct handover_syn_hold syn_hold_get_state(const struct core *core,
@@ -30,11 +30,11 @@ struct handover_syn_hold syn_hold_get_state(const struct core *core,
  * Collects the IPv4 and IPv6 addresses and ports whose new connections must be delayed now (SYN
  * hold).
  */
-void syn_hold_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal);
+void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hold_goal *ret_goal);
 
 /* Whether both SYN hold requests list the same addresses and ports. */
-bool syn_hold_goals_have_same_endpoints(const struct kernel_hold_goal *a,
-                                        const struct kernel_hold_goal *b);
+bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
+                                        const struct kernel_syn_hold_goal *b);
 
 /*
  * Whether a handover of the router needs a SYN hold: at least one of its registries has a port

@@ -111,14 +111,14 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
     return (struct peer_status_lb_port){
         .id = lb_port->id,
         .is_serving =
-            lb_port->status.state == KERNEL_SHARE_INSTALLED && lb_port->router->link.up &&
+            lb_port->status.state == KERNEL_LB_INSTALLED && lb_port->router->link.is_up &&
             (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
                                               NET_PROCESS_RESTART_MAX_NS) &&
             world->overrides.mode == OPERATOR_MODE_READY &&
             can_accept_connections(world, lb_port) &&
             monotime_reached(lb_port->syn_backoff.ends_at, now),
-        .address = lb_port->status.state <= KERNEL_SHARE_INSTALLED ? lb_port->status.address
-                                                                   : (struct address){0},
+        .address = lb_port->status.state <= KERNEL_LB_INSTALLED ? lb_port->status.address
+                                                                : (struct address){0},
         .is_fallback_only = should_be_fallback_only(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
         .orphan_reset_count = lb_port->orphan_reset_count,
@@ -327,11 +327,11 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
  */
 #define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
-_Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_SHARES_MAX &&
-                   PEER_STATUS_LB_PORTS_MAX == KERNEL_SHARES_MAX,
+_Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX &&
+                   PEER_STATUS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX,
                "each is sent, and told of");
-_Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
-_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == KERNEL_SHARE_ADDRESSES_MAX, "and each address");
+_Static_assert(SETTINGS_NODES_MAX == KERNEL_LB_NODES_MAX, "so is each node");
+_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == KERNEL_LB_ADDRESSES_MAX, "and each address");
 
 /* Creating and finding load-balanced ports. */
 
@@ -421,14 +421,14 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
 
 /* Reports from regha-net and regha-vrrp. */
 
-void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_status *status,
+void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_status *status,
                                    struct monotime now)
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, status->id);
 
     if (!lb_port)
         return;
-    const struct kernel_share_counters *previous_counters = &lb_port->status.counters;
+    const struct kernel_lb_counters *previous_counters = &lb_port->status.counters;
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
@@ -489,7 +489,7 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
         }
         lb_port->drain.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
-            lb_port->status.state <= KERNEL_SHARE_INSTALLED && !world->is_override_forced &&
+            lb_port->status.state <= KERNEL_LB_INSTALLED && !world->is_override_forced &&
             !monotime_reached(lb_drain_deadline(&lb_port->drain), now);
         if (lb_port->is_finishing_connections)
             schedule_recheck(core, lb_drain_deadline(&lb_port->drain));
@@ -498,7 +498,7 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
 
 /* Sending the desired state of the load-balanced ports. */
 
-static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kernel_share_goal *goal)
+static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kernel_lb_goal *goal)
 {
     const struct vrrp_params *params = &lb_port->router->settings.params;
 
@@ -510,7 +510,7 @@ static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kerne
     for (size_t i = 0; i < params->address_count; i++)
         if (!address_is_link_local(&params->addresses[i]))
             goal->addresses[goal->address_count++] = params->addresses[i];
-    goal->is_provisional = lb_port->startup_completed_at.ns == 0;
+    goal->is_node_list_incomplete = lb_port->startup_completed_at.ns == 0;
     goal->failover_count = lb_port->failover_count;
     goal->is_draining = lb_port->is_finishing_connections;
     goal->node_count = (uint8_t)lb_port->node_count;
@@ -523,8 +523,8 @@ static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kerne
             goal->nodes[i].address = node->report.address;
         goal->nodes[i].id = node->id;
         goal->nodes[i].weight = (uint8_t)node->node->settings.lb_weight;
-        goal->nodes[i].in_ring = lb_is_forwarding_target(node->state);
-        goal->nodes[i].is_serving = node->state == LB_NODE_TAKING_CONNECTIONS;
+        goal->nodes[i].is_in_forwarding_ring = lb_is_forwarding_target(node->state);
+        goal->nodes[i].accepts_new_connections = node->state == LB_NODE_TAKING_CONNECTIONS;
     }
 }
 
@@ -534,14 +534,14 @@ static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kerne
  */
 static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
 {
-    static const struct kernel_share_goal empty_goal;
+    static const struct kernel_lb_goal empty_goal;
     struct channel_client *client = core->ipc_clients[kind];
     const struct world *world = &core->world;
 
     if (!world->processes[kind].is_connected)
         return;
     for (size_t i = 0; i < world->lb_count || i == 0; i++)
-        if (channel_client_send_goal(client, &kernel_message_share_goal,
+        if (channel_client_send_goal(client, &kernel_message_lb_goal,
                                      world->lb_count > 0 ? &world->lb_ports[i].last_goal
                                                          : &empty_goal) < 0)
             return;
@@ -570,7 +570,7 @@ static bool are_all_listen_ports_known(const struct core *core, struct monotime 
 
 void lb_ports_reconcile(struct core *core, struct monotime now)
 {
-    struct kernel_share_goal goal;
+    struct kernel_lb_goal goal;
 
     for (size_t i = 0; i < core->world.lb_count; i++) {
         struct world_lb_port *lb_port = &core->world.lb_ports[i];
@@ -620,7 +620,7 @@ bool lb_ports_survive_address_move(const struct world *world, const struct world
 
         if (lb_port->registry != registry)
             continue;
-        if (lb_port->status.state != KERNEL_SHARE_INSTALLED ||
+        if (lb_port->status.state != KERNEL_LB_INSTALLED ||
             !lb_is_forwarding_target(lb_port->nodes[node].state))
             return false;
         has_lb_port = true;

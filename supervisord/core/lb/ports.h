@@ -24,7 +24,7 @@
  */
 void lb_ports_apply_settings(struct core *core, struct monotime now);
 
-void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_status *status,
+void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_status *status,
                                    struct monotime now);
 void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_state *state);
 

@@ -28,8 +28,8 @@
  */
 
 struct syn_hold_state {
-    struct kernel_hold_goal sent_goal;
-    struct kernel_hold_status status;
+    struct kernel_syn_hold_goal sent_goal;
+    struct kernel_syn_hold_status status;
     struct monotime sent_at; /* When the last request was sent; 0 means never. */
     /* Send time of the request that `status` answers; 0 if no request has been answered. */
     struct monotime confirmed_goal_sent_at;

@@ -466,7 +466,7 @@ static void test_explains_why_router_cannot_advertise(void **state)
     expect_issue(2, "and no node holds its addresses: there is no interface eth9");
     link->ifindex = 9;
     expect_issue(2, ": eth9 is down or has no carrier");
-    link->up = true;
+    link->is_up = true;
     expect_issue(2, ": eth9 has no IPv4 address of its own, which adverts come from");
     assert_string_equal(world_router_ineligible_reason(router, why),
                         "eth9 has no IPv4 address of its own, which adverts come from");

@@ -226,7 +226,7 @@ static void second_writer_is_found_through_the_environment(void **state)
 
 static void pause_lasts_from_registry_exit_until_deadline(void **state)
 {
-    struct kernel_hold_goal goal;
+    struct kernel_syn_hold_goal goal;
 
     (void)state;
     pause_and_stop_registry();

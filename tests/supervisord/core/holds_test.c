@@ -82,7 +82,7 @@ static void holds_both_families_during_handover(void **state)
                 {HANDOVER_QUIESCING, 2},
                 {HANDOVER_RELEASING, 2},
                 {HANDOVER_VERIFYING, 0}};
-    struct kernel_hold_goal goal;
+    struct kernel_syn_hold_goal goal;
     struct fixture fixture;
 
     (void)state;
@@ -104,7 +104,7 @@ static void holds_both_families_during_handover(void **state)
  */
 static void goals_of_different_routers_differ(void **state)
 {
-    struct kernel_hold_goal one, other;
+    struct kernel_syn_hold_goal one, other;
     struct fixture fixture;
 
     (void)state;

@@ -20,7 +20,7 @@
 #define FIRST_DEVICE_INDEX 100 /* Interface index of the first virtual MAC device. */
 #define INTERFACES         2
 #define TOTAL_ADDRESSES    (ROUTERS * KERNEL_ADDRESSES_MAX)
-#define MAX_BURST          (KERNEL_PACE_FIRST_BURST + 1)
+#define MAX_BURST          (KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES + 1)
 
 static const struct monotime now = {1000 * NS_PER_S};
 
@@ -37,22 +37,22 @@ static const struct row rows[] = {
     {"and so on each interface", true, 2},
 };
 
-static void put_link(struct kernel_state *state, const struct kernel_observe_link *link)
+static void put_link(struct kernel_state *state, const struct kernel_link_info *link)
 {
     assert_true(kernel_link_upsert(&state->links, link, 1) >= 0);
 }
 
 static void put_device(struct kernel_state *state, const struct kernel_goal *goal, uint32_t parent)
 {
-    struct kernel_observe_link device = {
+    struct kernel_link_info device = {
         .ifindex = FIRST_DEVICE_INDEX + goal->vrid,
-        .up = true,
-        .enabled = true,
+        .is_oper_up = true,
+        .is_admin_up = true,
         .parent_ifindex = parent,
         .macvlan_mode = MACVLAN_MODE_VEPA,
     };
 
-    assert_true(kernel_device_name(goal->family, goal->vrid, parent, device.name));
+    assert_true(kernel_vmac_device_format_name(goal->family, goal->vrid, parent, device.name));
     kernel_message_virtual_mac(goal->family, goal->vrid, device.mac);
     put_link(state, &device);
 }
@@ -63,7 +63,7 @@ static void write_goal(struct kernel_goal *goal, const struct row *row, uint8_t 
                                  .family = AF_INET,
                                  .should_own = true,
                                  .address_count = KERNEL_ADDRESSES_MAX,
-                                 .announce_repeat = 1,
+                                 .announce_repeat_count = 1,
                                  .virtual_mac = row->virtual_mac};
     snprintf(goal->name, sizeof(goal->name), "r%u", vrid);
     snprintf(goal->interface, sizeof(goal->interface), "eth%u", 1U + vrid % row->interfaces);
@@ -76,11 +76,11 @@ static void set_up(struct kernel_state *state, const struct row *row)
 {
     static struct kernel_goal goals[ROUTERS];
     const struct kernel_goal *goal_pointers[ROUTERS];
-    const struct kernel_desired_set set = {goal_pointers, ROUTERS, false};
+    const struct kernel_desired_update set = {goal_pointers, ROUTERS, false};
     struct err err;
 
     for (uint32_t i = 1; i <= INTERFACES; i++) {
-        struct kernel_observe_link link = {.ifindex = i, .up = true, .enabled = true};
+        struct kernel_link_info link = {.ifindex = i, .is_oper_up = true, .is_admin_up = true};
 
         snprintf(link.name, sizeof(link.name), "eth%u", i);
         put_link(state, &link);
@@ -92,16 +92,18 @@ static void set_up(struct kernel_state *state, const struct row *row)
             put_device(state, &goals[i], 1U + (i + 1U) % row->interfaces);
     }
     assert_int_equal(kernel_desired_apply(&state->desired, &set, &err), 0);
-    kernel_desired_find_devices(&state->desired, &state->links);
+    kernel_desired_resolve_devices(&state->desired, &state->links);
     for (size_t i = 0; i < TOTAL_ADDRESSES; i++) {
         const struct kernel_desired_address *want = &state->desired.addresses[i];
-        const struct kernel_observed_entry entry = {
-            .ifindex = want->ifindex, .address = want->address, .tagged = true, .usable = true};
+        const struct kernel_observed_address entry = {.ifindex = want->ifindex,
+                                                      .address = want->address,
+                                                      .has_regha_tag = true,
+                                                      .is_usable_source = true};
 
         assert_true(kernel_state_reserve_address(state));
         assert_non_null(kernel_observed_upsert(&state->observed, &entry));
     }
-    state->reconcile.observed = &state->observed;
+    state->reconciler.observed = &state->observed;
 }
 
 static void test_burst_limit_is_per_interface(void **unused)
@@ -109,17 +111,17 @@ static void test_burst_limit_is_per_interface(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         /* Announcements count even if sending fails. */
-        struct kernel_announce announce = {.fd = -1};
+        struct kernel_announcer announce = {.fd = -1};
         struct kernel_state state = {0};
         size_t sent = 0;
 
         print_message("%s\n", rows[i].description);
         set_up(&state, &rows[i]);
         kernel_announce_restart_requested(&state, now);
-        (void)kernel_announce_first(&announce, &state, now);
+        (void)kernel_announce_send_initial(&announce, &state, now);
         for (size_t j = 0; j < TOTAL_ADDRESSES; j++)
-            sent += state.desired.schedules[j].sent_count;
-        assert_in_range(sent, rows[i].interfaces * KERNEL_PACE_FIRST_BURST,
+            sent += state.desired.announce_schedules[j].sent_count;
+        assert_in_range(sent, rows[i].interfaces * KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES,
                         rows[i].interfaces * MAX_BURST);
         kernel_desired_fini(&state.desired);
         kernel_link_fini(&state.links);

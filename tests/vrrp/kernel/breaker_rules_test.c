@@ -95,7 +95,7 @@ static void generates_complete_table(void **state)
         "add element inet regha_breaker watched_4 { 192.0.2.11 . 9000 }\n"
         "add element inet regha_breaker watched_6 { 2001:db8::11 . 9001 }\n";
     const struct kernel_breaker_goal goal = make_two_peer_goal();
-    char *text = kernel_breaker_rules_table(&goal, 990);
+    char *text = kernel_breaker_rules_format_table(&goal, 990);
 
     (void)state;
     assert_memory_equal(text, table, strlen(table));
@@ -126,7 +126,8 @@ static void element_timeout_is_remaining_time(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct monotime until[2] = {{rows[i].until_ms[0] * MS}, {rows[i].until_ms[1] * MS}};
-        char *text = kernel_breaker_rules_elements(&goal, until, (struct monotime){5000 * MS});
+        char *text =
+            kernel_breaker_rules_format_blocked_peers(&goal, until, (struct monotime){5000 * MS});
 
         print_message("%s\n", rows[i].description);
         assert_memory_equal(text, flush_commands, strlen(flush_commands));
@@ -155,9 +156,9 @@ static void blocks_only_routable_unicast_peers(void **state)
         const struct kernel_breaker_peer endpoint = peer(rows[i].address, rows[i].port);
 
         print_message("%s\n", rows[i].address);
-        assert_int_equal(kernel_breaker_rules_may_cut(&endpoint), rows[i].may_block);
+        assert_int_equal(kernel_breaker_rules_can_block(&endpoint), rows[i].may_block);
     }
-    assert_false(kernel_breaker_rules_may_cut(&no_address));
+    assert_false(kernel_breaker_rules_can_block(&no_address));
 }
 
 /* An address that must not be blocked is never added to a set, regardless of the goal. */
@@ -168,10 +169,11 @@ static void loopback_is_never_written(void **state)
 
     (void)state;
     goal.peers[0] = peer("127.0.0.1", 9000);
-    char *text = kernel_breaker_rules_elements(&goal, &until, (struct monotime){5000 * MS});
+    char *text =
+        kernel_breaker_rules_format_blocked_peers(&goal, &until, (struct monotime){5000 * MS});
     assert_null(strstr(text, "add element"));
     free(text);
-    text = kernel_breaker_rules_table(&goal, 990);
+    text = kernel_breaker_rules_format_table(&goal, 990);
     assert_null(strstr(text, "add element"));
     free(text);
 }
@@ -196,8 +198,9 @@ static void finds_peer_in_nft_output(void **state)
         const struct kernel_breaker_peer endpoint = peer(rows[i].address, rows[i].port);
 
         print_message("%s %u\n", rows[i].address, rows[i].port);
-        assert_int_equal(kernel_breaker_rules_is_listed(nft_output, &endpoint), rows[i].is_listed);
-        assert_false(kernel_breaker_rules_is_listed("", &endpoint));
+        assert_int_equal(kernel_breaker_rules_is_peer_listed(nft_output, &endpoint),
+                         rows[i].is_listed);
+        assert_false(kernel_breaker_rules_is_peer_listed("", &endpoint));
     }
 }
 
@@ -244,7 +247,7 @@ static void parses_forwarded_connections(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct kernel_breaker_peer peer = {.port = rows[i].port};
-        struct kernel_challenge_connection paths[3];
+        struct kernel_challenge_ack_target paths[3];
 
         print_message("%s\n", rows[i].description);
         assert_int_equal(address_parse(rows[i].peer, &peer.address), 0);
@@ -256,7 +259,7 @@ static void parses_forwarded_connections(void **state)
 static void parses_both_connection_endpoints(void **state)
 {
     struct kernel_breaker_peer peer = {.port = 9000};
-    struct kernel_challenge_connection path;
+    struct kernel_challenge_ack_target path;
     char text[ADDRESS_TEXT_BYTES];
 
     (void)state;

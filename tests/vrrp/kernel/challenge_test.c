@@ -3,7 +3,7 @@
  * Compares the encoded challenge segments with reference packets whose checksums were computed
  * independently.
  */
-#include "vrrp/kernel/clients/challenge.h"
+#include "vrrp/kernel/clients/challenge_ack.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,14 +37,14 @@ static void segments_match_reference_bytes(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct kernel_challenge_connection path = {.target_port = rows[i].client_port,
+        struct kernel_challenge_ack_target path = {.target_port = rows[i].client_port,
                                                    .peer_port = rows[i].peer_port};
         uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX];
 
         print_message("%s\n", rows[i].description);
         assert_int_equal(address_parse(rows[i].client, &path.target), 0);
         assert_int_equal(address_parse(rows[i].peer, &path.peer), 0);
-        const struct segment segment = kernel_challenge_segment(&path);
+        const struct segment segment = kernel_challenge_ack_build_syn_ack(&path);
         assert_int_equal(tcp_segment_encode(&segment, bytes), rows[i].length);
         assert_memory_equal(bytes, rows[i].bytes, rows[i].length);
     }

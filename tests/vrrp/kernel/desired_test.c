@@ -26,7 +26,7 @@ static void apply_goals(struct kernel_desired *wanted, const struct kernel_goal 
                         const struct kernel_goal *second, bool partial)
 {
     const struct kernel_goal *goals[] = {first, second};
-    const struct kernel_desired_set set = {goals, second != NULL ? 2 : first != NULL, partial};
+    const struct kernel_desired_update set = {goals, second != NULL ? 2 : first != NULL, partial};
     struct err err;
 
     assert_int_equal(kernel_desired_apply(wanted, &set, &err), 0);
@@ -42,7 +42,7 @@ static void full_set_replaces_all_goals(void **state)
     assert_int_equal(wanted.goal_count, 2);
     assert_int_equal(wanted.address_count, 5);
     assert_int_equal(wanted.interface_count, 2);
-    assert_int_equal(wanted.goals[1].first_address, 2);
+    assert_int_equal(wanted.goals[1].first_address_index, 2);
     assert_int_equal(wanted.goal_indexes[4], 1);
     apply_goals(&wanted, &b, NULL, false);
     assert_int_equal(wanted.goal_count, 1);
@@ -86,7 +86,7 @@ static void unchanged_addresses_keep_their_state(void **state)
     wanted.goals[0].restored_count = 7;
     wanted.addresses[1].was_present = true;
     wanted.addresses[1].ifindex = 4;
-    wanted.schedules[1].active = true;
+    wanted.announce_schedules[1].is_running = true;
     a.address_count = 1;
     a.addresses[0] = a.addresses[1]; /* Remove the first address and keep the second. */
     a.announce_serial++;
@@ -94,7 +94,7 @@ static void unchanged_addresses_keep_their_state(void **state)
     assert_int_equal(wanted.goals[1].restored_count, 7);
     assert_true(wanted.goals[1].needs_announce);
     assert_true(wanted.addresses[1].was_present);
-    assert_true(wanted.schedules[1].active);
+    assert_true(wanted.announce_schedules[1].is_running);
     assert_int_equal(wanted.goals[0].restored_count, 0);
     assert_false(wanted.goals[0].needs_announce);
     assert_false(wanted.addresses[0].was_present);
@@ -109,10 +109,10 @@ static void interface_change_resets_address_state(void **state)
     (void)state;
     apply_goals(&wanted, &on_eth0, NULL, false);
     wanted.addresses[0].was_present = true;
-    wanted.schedules[0].active = true;
+    wanted.announce_schedules[0].is_running = true;
     apply_goals(&wanted, &on_eth1, NULL, false);
     assert_false(wanted.addresses[0].was_present);
-    assert_false(wanted.schedules[0].active);
+    assert_false(wanted.announce_schedules[0].is_running);
     kernel_desired_fini(&wanted);
 }
 
@@ -129,18 +129,18 @@ static void failover_updates_entries_in_place(void **state)
     const struct kernel_desired_address *wants = wanted.addresses;
     wanted.addresses[2].was_present = true;
     wanted.addresses[2].ifindex = 4;
-    wanted.schedules[2].active = true;
+    wanted.announce_schedules[2].is_running = true;
     b.should_own = false;
     b.announce_serial++;
-    b.announce_repeat = 3;
+    b.announce_repeat_count = 3;
     apply_goals(&wanted, &b, NULL, true);
     assert_ptr_equal(wanted.addresses, wants);
-    assert_int_equal(wanted.goals[1].goal.announce_repeat, 3);
+    assert_int_equal(wanted.goals[1].goal.announce_repeat_count, 3);
     assert_true(wanted.goals[1].needs_announce);
     assert_false(wanted.goals[0].needs_announce);
     assert_true(wanted.addresses[0].should_own && wanted.addresses[1].should_own);
     assert_false(wanted.addresses[2].should_own);
-    assert_true(wanted.addresses[2].was_present && wanted.schedules[2].active);
+    assert_true(wanted.addresses[2].was_present && wanted.announce_schedules[2].is_running);
     assert_int_equal(wanted.addresses[2].ifindex, 4);
     a.should_own = false;
     apply_goals(&wanted, &a, &b, true);
@@ -191,26 +191,26 @@ static void families_are_separate_goals(void **state)
 static void interfaces_are_resolved(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 1);
-    struct kernel_observe_link eth0 = {.ifindex = 4, .name = "eth0"};
+    struct kernel_link_info eth0 = {.ifindex = 4, .name = "eth0"};
     struct kernel_links links = {0};
     struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);
-    kernel_desired_find_devices(&wanted, &links);
+    kernel_desired_resolve_devices(&wanted, &links);
     assert_int_equal(wanted.addresses[0].ifindex, 0);
     assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 0);
-    kernel_desired_find_devices(&wanted, &links);
+    kernel_desired_resolve_devices(&wanted, &links);
     assert_int_equal(wanted.addresses[0].ifindex, 4);
     wanted.addresses[0].was_present = true;
     const uint32_t shape = wanted.generation;
-    kernel_desired_find_devices(&wanted, &links);
+    kernel_desired_resolve_devices(&wanted, &links);
     assert_true(wanted.addresses[0].was_present);
     assert_int_equal(wanted.generation, shape);
     kernel_link_remove(&links, 4);
     eth0.ifindex = 5; /* The interface was recreated. */
     assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 0);
-    kernel_desired_find_devices(&wanted, &links);
+    kernel_desired_resolve_devices(&wanted, &links);
     assert_int_equal(wanted.addresses[0].ifindex, 5);
     assert_false(wanted.addresses[0].was_present);
     assert_int_not_equal(wanted.generation, shape);
@@ -222,7 +222,7 @@ static void assert_rejected(struct kernel_desired *wanted, const struct kernel_g
                             const struct kernel_goal *second)
 {
     const struct kernel_goal *goals[] = {first, second};
-    const struct kernel_desired_set set = {goals, 2, false};
+    const struct kernel_desired_update set = {goals, 2, false};
     struct err err = {""};
 
     assert_int_equal(kernel_desired_apply(wanted, &set, &err), -EINVAL);

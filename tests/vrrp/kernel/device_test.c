@@ -11,14 +11,14 @@
 
 #include "base/macro.h"
 
-static struct kernel_observe_link make_own_device(void)
+static struct kernel_link_info make_own_device(void)
 {
-    struct kernel_observe_link link = {
+    struct kernel_link_info link = {
         .ifindex = 7,
         .name = "rg4-51-2",
         .mac = {0x00, 0x00, 0x5e, 0x00, 0x01, 51},
         .parent_ifindex = 2,
-        .enabled = true,
+        .is_admin_up = true,
         .macvlan_mode = MACVLAN_MODE_VEPA,
         .sysctls = {.arp_ignore = 1, .rp_filter = 2},
     };
@@ -43,7 +43,7 @@ static void test_builds_device_names(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const bool has_name =
-            kernel_device_name(rows[i].family, rows[i].vrid, rows[i].parent, name);
+            kernel_vmac_device_format_name(rows[i].family, rows[i].vrid, rows[i].parent, name);
 
         assert_int_equal(has_name, rows[i].name != NULL);
         if (has_name)
@@ -54,40 +54,40 @@ static void test_builds_device_names(void **state)
 /* Name, device type and MAC address must all match, so that a foreign device is never removed. */
 static void test_recognizes_only_own_devices(void **state)
 {
-    struct kernel_observe_link link = make_own_device();
+    struct kernel_link_info link = make_own_device();
 
     (void)state;
-    assert_true(kernel_device_is_ours(&link));
+    assert_true(kernel_vmac_device_is_ours(&link));
     link.mac[4] = 0x02;
-    assert_false(kernel_device_is_ours(&link));
+    assert_false(kernel_vmac_device_is_ours(&link));
     memcpy(link.name, "rg6-51-2", sizeof("rg6-51-2"));
-    assert_true(kernel_device_is_ours(&link));
+    assert_true(kernel_vmac_device_is_ours(&link));
     link.mac[0] = 0x02;
-    assert_false(kernel_device_is_ours(&link));
+    assert_false(kernel_vmac_device_is_ours(&link));
     link = make_own_device();
     link.macvlan_mode = 0;
-    assert_false(kernel_device_is_ours(&link));
+    assert_false(kernel_vmac_device_is_ours(&link));
     link = make_own_device();
     link.parent_ifindex = 3;
-    assert_false(kernel_device_is_ours(&link));
+    assert_false(kernel_vmac_device_is_ours(&link));
     link = make_own_device();
     memcpy(link.name, "vrrp.51", sizeof("vrrp.51"));
-    assert_false(kernel_device_is_ours(&link));
+    assert_false(kernel_vmac_device_is_ours(&link));
 }
 
 static void test_detects_misconfigured_device(void **state)
 {
-    struct kernel_observe_link link = make_own_device();
+    struct kernel_link_info link = make_own_device();
 
     (void)state;
-    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_READY);
+    assert_int_equal(kernel_vmac_device_state(&link), KERNEL_VMAC_DEVICE_READY);
     link.sysctls.rp_filter = 1;
-    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_MISCONFIGURED);
+    assert_int_equal(kernel_vmac_device_state(&link), KERNEL_VMAC_DEVICE_MISCONFIGURED);
     link.sysctls.rp_filter = 2;
     link.sysctls.arp_ignore = 0;
-    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_MISCONFIGURED);
-    link.enabled = false;
-    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_DOWN);
+    assert_int_equal(kernel_vmac_device_state(&link), KERNEL_VMAC_DEVICE_MISCONFIGURED);
+    link.is_admin_up = false;
+    assert_int_equal(kernel_vmac_device_state(&link), KERNEL_VMAC_DEVICE_DOWN);
 }
 
 int main(void)

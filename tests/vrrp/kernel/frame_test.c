@@ -3,7 +3,7 @@
  * Compares gratuitous ARP and Neighbor Advertisement frames with those of other VRRP
  * implementations.
  */
-#include "vrrp/kernel/address/frame.h"
+#include "vrrp/kernel/address/announce_frame.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -44,11 +44,11 @@ static void arp_matches_keepalived(void **state)
 {
     static const uint8_t mac[] = {0x00, 0x00, 0x5e, 0x00, 0x01, 0x0a};
     struct address address;
-    uint8_t frame[KERNEL_FRAME_BYTES];
+    uint8_t frame[KERNEL_ANNOUNCE_FRAME_BYTES];
 
     (void)state;
     assert_int_equal(address_parse("192.0.2.100", &address), 0);
-    assert_int_equal(kernel_frame_encode(&address, mac, true, frame), sizeof(arp));
+    assert_int_equal(kernel_announce_frame_encode(&address, mac, true, frame), sizeof(arp));
     assert_memory_equal(frame, arp, sizeof(arp));
 }
 
@@ -56,11 +56,11 @@ static void host_na_matches_keepalived(void **state)
 {
     static const uint8_t mac[] = {0x00, 0x00, 0x5e, 0x00, 0x02, 0x0c};
     struct address address;
-    uint8_t frame[KERNEL_FRAME_BYTES];
+    uint8_t frame[KERNEL_ANNOUNCE_FRAME_BYTES];
 
     (void)state;
     assert_int_equal(address_parse("fe80::100", &address), 0);
-    assert_int_equal(kernel_frame_encode(&address, mac, false, frame), sizeof(na));
+    assert_int_equal(kernel_announce_frame_encode(&address, mac, false, frame), sizeof(na));
     assert_memory_equal(frame, na, sizeof(na));
 }
 
@@ -68,11 +68,11 @@ static void router_na_matches_frr(void **state)
 {
     static const uint8_t mac[] = {0x00, 0x00, 0x5e, 0x00, 0x02, 0x16};
     struct address address;
-    uint8_t frame[KERNEL_FRAME_BYTES];
+    uint8_t frame[KERNEL_ANNOUNCE_FRAME_BYTES];
 
     (void)state;
     assert_int_equal(address_parse("fe80::220", &address), 0);
-    assert_int_equal(kernel_frame_encode(&address, mac, true, frame), sizeof(router_na));
+    assert_int_equal(kernel_announce_frame_encode(&address, mac, true, frame), sizeof(router_na));
     assert_memory_equal(frame, router_na, sizeof(router_na));
 }
 

@@ -17,7 +17,7 @@
 
 struct row {
     const char *description;
-    struct kernel_observed_entry entries[3];
+    struct kernel_observed_address entries[3];
     const char *ipv4; /* Expected address; "" for none. */
     const char *ipv6;
 };
@@ -39,31 +39,35 @@ struct row {
 
 static const struct row rows[] = {
     {"the first one",
-     {{IFINDEX, .address = IPV4(9), .usable = true}, {IFINDEX, .address = IPV4(2), .usable = true}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_source = true},
+      {IFINDEX, .address = IPV4(2), .is_usable_source = true}},
      "10.0.0.9/24",
      ""},
     {"not one of ours",
-     {{IFINDEX, .address = IPV4(9), .usable = true, .tagged = true},
-      {IFINDEX, .address = IPV4(2), .usable = true}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .has_regha_tag = true},
+      {IFINDEX, .address = IPV4(2), .is_usable_source = true}},
      "10.0.0.2/24",
      ""},
-    {"not one of another interface", {{IFINDEX + 1, .address = IPV4(9), .usable = true}}, "", ""},
+    {"not one of another interface",
+     {{IFINDEX + 1, .address = IPV4(9), .is_usable_source = true}},
+     "",
+     ""},
     {"the widest scope",
-     {{IFINDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_LINK},
-      {IFINDEX, .address = IPV4(2), .usable = true}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .scope = RT_SCOPE_LINK},
+      {IFINDEX, .address = IPV4(2), .is_usable_source = true}},
      "10.0.0.2/24",
      ""},
     {"link scope is better than none",
-     {{IFINDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_LINK}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .scope = RT_SCOPE_LINK}},
      "10.0.0.9/24",
      ""},
     {"not one of this host only",
-     {{IFINDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_HOST}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .scope = RT_SCOPE_HOST}},
      "",
      ""},
     {"IPv6: link-local",
-     {{IFINDEX, .address = IPV6(0xfd, 0), .usable = true},
-      {IFINDEX, .address = IPV6(0xfe, 0x80), .usable = true, .scope = RT_SCOPE_LINK}},
+     {{IFINDEX, .address = IPV6(0xfd, 0), .is_usable_source = true},
+      {IFINDEX, .address = IPV6(0xfe, 0x80), .is_usable_source = true, .scope = RT_SCOPE_LINK}},
      "",
      "fe80::1/64"},
     {"IPv6: not while tentative", {{IFINDEX, .address = IPV6(0xfe, 0x80)}}, "", ""},
@@ -73,12 +77,12 @@ static void selects_primary_address(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct kernel_observed_entry memory[16] = {0};
-        struct kernel_observed observed = {0};
+        struct kernel_observed_address memory[16] = {0};
+        struct kernel_observed_addresses observed = {0};
         struct kernel_links links = {0};
-        const struct kernel_reconcile reconcile = {.observed = &observed, .round = 1};
-        const struct kernel_observe_link eth0 = {
-            .ifindex = IFINDEX, .name = "eth0", .up = true, .mtu = 1500};
+        const struct kernel_reconciler reconcile = {.observed = &observed, .comparison_count = 1};
+        const struct kernel_link_info eth0 = {
+            .ifindex = IFINDEX, .name = "eth0", .is_oper_up = true, .mtu = 1500};
         char text[ADDRESS_TEXT_BYTES];
 
         kernel_observed_rehash(&observed, memory, 16);
@@ -86,9 +90,9 @@ static void selects_primary_address(void **state)
             if (rows[i].entries[j].ifindex != 0)
                 kernel_observed_upsert(&observed, &rows[i].entries[j]);
         assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 1);
-        const struct kernel_link link = kernel_link_describe(&links, "eth0", &reconcile);
+        const struct kernel_link link = kernel_link_build_status(&links, "eth0", &reconcile);
         assert_int_equal(link.ifindex, IFINDEX);
-        assert_true(link.up);
+        assert_true(link.is_up);
         if (strcmp(link.ipv4.family ? address_format(&link.ipv4, text) : "", rows[i].ipv4) != 0)
             fail_msg("%s: IPv4 is %s", rows[i].description, link.ipv4.family ? text : "none");
         if (strcmp(link.ipv6.family ? address_format(&link.ipv6, text) : "", rows[i].ipv6) != 0)
@@ -99,32 +103,32 @@ static void selects_primary_address(void **state)
 
 static void unknown_interface_has_no_index(void **state)
 {
-    struct kernel_observed observed = {0};
-    const struct kernel_reconcile reconcile = {.observed = &observed};
+    struct kernel_observed_addresses observed = {0};
+    const struct kernel_reconciler reconcile = {.observed = &observed};
     const struct kernel_links links = {0};
-    const struct kernel_link link = kernel_link_describe(&links, "eth9", &reconcile);
+    const struct kernel_link link = kernel_link_build_status(&links, "eth9", &reconcile);
 
     (void)state;
     assert_string_equal(link.interface, "eth9");
     assert_int_equal(link.ifindex, 0);
-    assert_false(link.up);
+    assert_false(link.is_up);
 }
 
 /* After these changes, neighbors may have stale cache entries, so announcements restart. */
 static void link_changes_restart_announcements(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0"};
+    struct kernel_link_info link = {.ifindex = IFINDEX, .name = "eth0"};
 
     (void)state;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0); /* The link is down. */
-    link.up = true;
+    link.is_oper_up = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 1); /* The link came up. */
     link.mtu = 9000;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     link.mac[5] = 1;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 1); /* The MAC address changed. */
-    link.is_router = true;
+    link.is_ipv6_router = true;
     /* Neighbors cache the router flag of an NA. */
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 1);
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
@@ -138,21 +142,21 @@ static void link_changes_restart_announcements(void **state)
 static void forgets_routes_after_link_down(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .enabled = true};
+    struct kernel_link_info link = {.ifindex = IFINDEX, .name = "eth0", .is_admin_up = true};
 
     (void)state;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
-    kernel_link_by_index(&links, IFINDEX)->has_link_local_route = true;
+    kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
-    assert_true(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
-    link.enabled = false;
+    assert_true(kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route);
+    link.is_admin_up = false;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
-    link.enabled = true;
+    link.is_admin_up = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
-    assert_false(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
-    kernel_link_by_index(&links, IFINDEX)->has_link_local_route = true;
+    assert_false(kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route);
+    kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_false(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
+    assert_false(kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route);
     kernel_link_fini(&links);
 }
 
@@ -162,16 +166,16 @@ static void full_dump_removes_stale_links(void **state)
 
     (void)state;
     for (uint32_t index = 1; index <= 40; index++) {
-        const struct kernel_observe_link link = {.ifindex = index, .name = "x"};
+        const struct kernel_link_info link = {.ifindex = index, .name = "x"};
         assert_true(kernel_link_upsert(&links, &link, index % 2) >= 0);
     }
     assert_int_equal(links.count, 40);
-    kernel_link_sweep(&links, 1);
+    kernel_link_remove_missing(&links, 1);
     assert_int_equal(links.count, 20);
-    assert_null(kernel_link_by_index(&links, 2));
-    assert_non_null(kernel_link_by_index(&links, 39));
+    assert_null(kernel_link_find_by_index(&links, 2));
+    assert_non_null(kernel_link_find_by_index(&links, 39));
     kernel_link_remove(&links, 39);
-    assert_null(kernel_link_by_index(&links, 39));
+    assert_null(kernel_link_find_by_index(&links, 39));
     kernel_link_fini(&links);
 }
 
@@ -182,28 +186,28 @@ static void full_dump_removes_stale_links(void **state)
 static void only_topology_changes_rebuild_guard(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .uses_arp = true};
+    struct kernel_link_info link = {.ifindex = IFINDEX, .name = "eth0", .uses_arp = true};
 
     (void)state;
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
-    link.up = link.enabled = link.is_router = true;
+    link.is_oper_up = link.is_admin_up = link.is_ipv6_router = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 1);
-    kernel_link_sweep(&links, 1);
-    assert_int_equal(links.generation, 0);
+    kernel_link_remove_missing(&links, 1);
+    assert_int_equal(links.ipv4_links_generation, 0);
     kernel_link_mark_has_ipv4(&links, IFINDEX);
     kernel_link_mark_has_ipv4(&links, IFINDEX);
-    assert_int_equal(links.with_ipv4_count, 1);
+    assert_int_equal(links.ipv4_link_count, 1);
     link.mtu = 9000;
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_int_equal(links.generation, 0);
+    assert_int_equal(links.ipv4_links_generation, 0);
     link.uses_arp = false; /* The link became a port of another device. */
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_int_equal(links.generation, 1);
+    assert_int_equal(links.ipv4_links_generation, 1);
     memcpy(link.name, "eth1", 4);
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_int_equal(links.generation, 2);
+    assert_int_equal(links.ipv4_links_generation, 2);
     kernel_link_remove(&links, IFINDEX);
-    assert_int_equal(links.generation, 3);
+    assert_int_equal(links.ipv4_links_generation, 3);
     kernel_link_fini(&links);
 }
 

@@ -24,7 +24,7 @@ static struct kernel_goal full_goal(void)
         .family = AF_INET,
         .should_own = true,
         .address_count = KERNEL_ADDRESSES_MAX,
-        .announce_repeat = 5,
+        .announce_repeat_count = 5,
         .announce_refresh_ns = 60 * INT64_C(1000000000),
         .announce_serial = 0xfedcba98,
         .virtual_mac = true,
@@ -63,11 +63,11 @@ static void status_survives_round_trip(void **state)
         .name = "registry",
         .interface = "eth0",
         .address_count = 3,
-        .present = {true, false, true},
-        .settled = true,
+        .is_address_present = {true, false, true},
+        .is_converged = true,
         .error = ENODEV,
         .restored_count = UINT64_MAX,
-        .changed_ns = INT64_MAX,
+        .converged_ns = INT64_MAX,
     };
     struct kernel_status decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
@@ -80,12 +80,12 @@ static void status_survives_round_trip(void **state)
     assert_int_equal(
         wire_decode(&kernel_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
     assert_int_equal(decoded.address_count, 3);
-    assert_true(decoded.present[0]);
-    assert_false(decoded.present[1]);
-    assert_true(decoded.present[2]);
+    assert_true(decoded.is_address_present[0]);
+    assert_false(decoded.is_address_present[1]);
+    assert_true(decoded.is_address_present[2]);
     assert_int_equal(decoded.error, ENODEV);
     assert_true(decoded.restored_count == UINT64_MAX);
-    assert_true(decoded.changed_ns == INT64_MAX);
+    assert_true(decoded.converged_ns == INT64_MAX);
 }
 
 static void link_survives_round_trip(void **state)
@@ -93,7 +93,7 @@ static void link_survives_round_trip(void **state)
     const struct kernel_link link = {
         .interface = "a-name-of-15-by",
         .ifindex = UINT32_MAX,
-        .up = true,
+        .is_up = true,
         .mac = {2, 0, 0, 0, 0, 1},
         .mtu = 9000,
         .ipv4 = ipv4(1),
@@ -107,7 +107,7 @@ static void link_survives_round_trip(void **state)
     assert_int_equal(
         wire_decode(&kernel_message_link, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
     assert_string_equal(decoded.interface, link.interface);
-    assert_true(decoded.up);
+    assert_true(decoded.is_up);
     assert_memory_equal(decoded.mac, link.mac, sizeof(link.mac));
     assert_true(address_is_same(&decoded.ipv4, &link.ipv4));
     assert_int_equal(decoded.ipv6.family, 0);

@@ -32,7 +32,7 @@ static void test_ipv4_batch_matches_nft(void **state)
         20, 0, 0, 0, 0x11, 0, 1, 0, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 10};
     const struct address address = {.family = AF_INET, .bytes = {192, 0, 2, 11}};
     struct kernel_nft_element element = {.set = "cut_4", .timeout_ms = 900};
-    const struct kernel_nft_elements change = {NFPROTO_INET, "t", sets, 1, &element, 1};
+    const struct kernel_nft_set_update change = {NFPROTO_INET, "t", sets, 1, &element, 1};
     size_t length;
 
     (void)state;

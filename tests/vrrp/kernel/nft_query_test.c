@@ -28,7 +28,7 @@ static const uint8_t done_payload[4];
 static const uint8_t ack_payload[20];
 static const uint8_t error_payload[20] = {0xfe, 0xff, 0xff, 0xff};
 
-static void feed_message(struct kernel_nft_query_search *search, uint16_t type, uint32_t sequence,
+static void feed_message(struct kernel_nft_query_state *search, uint16_t type, uint32_t sequence,
                          const uint8_t *bytes, size_t count)
 {
     union {
@@ -80,21 +80,21 @@ static void test_parses_only_replies_to_current_query(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct kernel_nft_query_search search = {.sequence = QUERY_SEQ, .key = rows[i].key};
+        struct kernel_nft_query_state search = {.sequence = QUERY_SEQ, .key = rows[i].key};
 
         feed_message(&search, rows[i].type, rows[i].sequence, rows[i].bytes, rows[i].count);
         assert_int_equal(search.timeout_ms, rows[i].left_ms > 0 ? 3000 : 0);
         if (search.remaining_ms != rows[i].left_ms || search.error != rows[i].error ||
-            search.done != rows[i].done)
+            search.is_done != rows[i].done)
             fail_msg("%s: %lld ms, error %d, %s", rows[i].description,
                      (long long)search.remaining_ms, search.error,
-                     search.done ? "done" : "not done");
+                     search.is_done ? "done" : "not done");
     }
 }
 
 static void test_ignores_messages_after_done(void **state)
 {
-    struct kernel_nft_query_search search = {.sequence = QUERY_SEQ, .key = 2};
+    struct kernel_nft_query_state search = {.sequence = QUERY_SEQ, .key = 2};
 
     (void)state;
     feed_message(&search, NLMSG_DONE, QUERY_SEQ, BYTES_AND_SIZE(done_payload));
@@ -114,7 +114,7 @@ static uint64_t fingerprint_of(uint8_t table, uint8_t first, uint8_t second)
     const uint8_t first_rule_message[] = {NFGENMSG, HANDLE_ATTRIBUTE(3),
                                           first}; /* NFTA_RULE_HANDLE */
     const uint8_t second_rule_message[] = {NFGENMSG, HANDLE_ATTRIBUTE(3), second};
-    struct kernel_nft_query_search search = {.sequence = QUERY_SEQ};
+    struct kernel_nft_query_state search = {.sequence = QUERY_SEQ};
 
     feed_message(&search, MSG_NEWTABLE, QUERY_SEQ, BYTES_AND_SIZE(table_message));
     feed_message(&search, MSG_NEWRULE, QUERY_SEQ, BYTES_AND_SIZE(first_rule_message));

@@ -59,7 +59,7 @@ static void logs_repeated_error_once(void **state)
     for (int hour = 0; hour < 4; hour++, now = monotime_add(now, HOUR_NS))
         assert_int_not_equal(kernel_nft_run(nft, INVALID_RULE, now), 0);
     const int before = count_error_lines(log);
-    kernel_nft_mark_accepted(nft);
+    kernel_nft_reset_rejection_log(nft);
     assert_int_not_equal(kernel_nft_run(nft, INVALID_RULE, now), 0);
     const int after = count_error_lines(log);
     dup2(saved_stderr, STDERR_FILENO);

@@ -11,9 +11,9 @@
 #define HOSTS 40
 #define LINKS 3
 
-static struct kernel_observed_entry make_entry(uint32_t index, uint8_t host, uint8_t prefix_bits)
+static struct kernel_observed_address make_entry(uint32_t index, uint8_t host, uint8_t prefix_bits)
 {
-    return (struct kernel_observed_entry){
+    return (struct kernel_observed_address){
         .ifindex = index,
         .address = {.family = AF_INET, .prefix_bits = prefix_bits, .bytes = {10, 0, 0, host}},
     };
@@ -21,11 +21,11 @@ static struct kernel_observed_entry make_entry(uint32_t index, uint8_t host, uin
 
 static void put_find_remove(void **state)
 {
-    struct kernel_observed_entry memory[SIZE] = {0};
-    struct kernel_observed observed = {0};
-    const struct kernel_observed_entry one = make_entry(1, 1, 24);
-    const struct kernel_observed_entry other = make_entry(1, 1, 32);
-    const struct kernel_observed_entry elsewhere = make_entry(2, 1, 32);
+    struct kernel_observed_address memory[SIZE] = {0};
+    struct kernel_observed_addresses observed = {0};
+    const struct kernel_observed_address one = make_entry(1, 1, 24);
+    const struct kernel_observed_address other = make_entry(1, 1, 32);
+    const struct kernel_observed_address elsewhere = make_entry(2, 1, 32);
 
     (void)state;
     assert_null(kernel_observed_find(&observed, 1, &one.address));
@@ -36,7 +36,7 @@ static void put_find_remove(void **state)
     assert_int_equal(observed.count, 3);
 
     /* Finds both prefix lengths of the address, but not the entry of another interface. */
-    struct kernel_observed_entry *found = kernel_observed_next(&observed, 1, &one.address, NULL);
+    struct kernel_observed_address *found = kernel_observed_next(&observed, 1, &one.address, NULL);
     assert_non_null(found);
     found = kernel_observed_next(&observed, 1, &one.address, found);
     assert_non_null(found);
@@ -50,53 +50,54 @@ static void put_find_remove(void **state)
 
 static void replacing_keeps_insertion_order(void **state)
 {
-    struct kernel_observed_entry memory[SIZE] = {0};
-    struct kernel_observed observed = {0};
-    struct kernel_observed_entry first = make_entry(1, 1, 32);
-    const struct kernel_observed_entry second = make_entry(1, 2, 32);
+    struct kernel_observed_address memory[SIZE] = {0};
+    struct kernel_observed_addresses observed = {0};
+    struct kernel_observed_address first = make_entry(1, 1, 32);
+    const struct kernel_observed_address second = make_entry(1, 2, 32);
 
     (void)state;
     kernel_observed_rehash(&observed, memory, SIZE);
     kernel_observed_upsert(&observed, &first);
     kernel_observed_upsert(&observed, &second);
-    first.tagged = true;
+    first.has_regha_tag = true;
     kernel_observed_upsert(&observed, &first);
     assert_int_equal(observed.count, 2);
-    assert_true(kernel_observed_find(&observed, 1, &first.address)->tagged);
-    assert_true(kernel_observed_find(&observed, 1, &first.address)->order <
-                kernel_observed_find(&observed, 1, &second.address)->order);
+    assert_true(kernel_observed_find(&observed, 1, &first.address)->has_regha_tag);
+    assert_true(kernel_observed_find(&observed, 1, &first.address)->insertion_order <
+                kernel_observed_find(&observed, 1, &second.address)->insertion_order);
 }
 
 static void full_table_rejects_until_grown(void **state)
 {
-    static struct kernel_observed_entry small[8], large[16];
-    struct kernel_observed observed = {0};
+    static struct kernel_observed_address small[8], large[16];
+    struct kernel_observed_addresses observed = {0};
 
     (void)state;
     kernel_observed_rehash(&observed, small, 8);
     for (uint8_t host = 0; host < 6; host++) {
-        const struct kernel_observed_entry next_entry = make_entry(1, host, 32);
+        const struct kernel_observed_address next_entry = make_entry(1, host, 32);
         assert_non_null(kernel_observed_upsert(&observed, &next_entry));
     }
-    const struct kernel_observed_entry last = make_entry(1, 6, 32);
+    const struct kernel_observed_address last = make_entry(1, 6, 32);
     assert_true(kernel_observed_is_full(&observed));
     assert_null(kernel_observed_upsert(&observed, &last));
     kernel_observed_rehash(&observed, large, 16);
     assert_int_equal(observed.count, 6);
     assert_non_null(kernel_observed_upsert(&observed, &last));
     for (uint8_t host = 0; host < 7; host++) {
-        const struct kernel_observed_entry wanted = make_entry(1, host, 32);
+        const struct kernel_observed_address wanted = make_entry(1, host, 32);
         assert_non_null(kernel_observed_find(&observed, 1, &wanted.address));
     }
 }
 
-static void assert_matches_model(struct kernel_observed *observed, bool is_present[LINKS][HOSTS])
+static void assert_matches_model(struct kernel_observed_addresses *observed,
+                                 bool is_present[LINKS][HOSTS])
 {
     size_t count = 0;
 
     for (uint32_t link = 0; link < LINKS; link++)
         for (uint8_t host = 0; host < HOSTS; host++) {
-            const struct kernel_observed_entry wanted = make_entry(link + 1, host, 32);
+            const struct kernel_observed_address wanted = make_entry(link + 1, host, 32);
             assert_int_equal(kernel_observed_find(observed, link + 1, &wanted.address) != NULL,
                              is_present[link][host]);
             count += is_present[link][host];
@@ -110,8 +111,8 @@ static void assert_matches_model(struct kernel_observed *observed, bool is_prese
  */
 static void matches_model_under_random_changes(void **state)
 {
-    static struct kernel_observed_entry memory[256];
-    struct kernel_observed observed = {0};
+    static struct kernel_observed_address memory[256];
+    struct kernel_observed_addresses observed = {0};
     bool is_present[LINKS][HOSTS] = {0};
     uint32_t random = 1;
 
@@ -121,7 +122,7 @@ static void matches_model_under_random_changes(void **state)
         random = random * 1664525U + 1013904223U;
         const uint32_t link = random >> 16 & 0xff;
         const uint8_t host = (uint8_t)(random >> 24) % HOSTS;
-        struct kernel_observed_entry random_entry = make_entry(link % LINKS + 1, host, 32);
+        struct kernel_observed_address random_entry = make_entry(link % LINKS + 1, host, 32);
 
         random_entry.dump_generation = random >> 13 & 1;
         is_present[link % LINKS][host] = random >> 9 & 1;
@@ -139,12 +140,12 @@ static void matches_model_under_random_changes(void **state)
     assert_matches_model(&observed, is_present);
     for (uint32_t link = 0; link < LINKS; link++)
         for (uint8_t host = 0; host < HOSTS; host++) {
-            const struct kernel_observed_entry random_entry = make_entry(link + 1, host, 32);
-            const struct kernel_observed_entry *found =
+            const struct kernel_observed_address random_entry = make_entry(link + 1, host, 32);
+            const struct kernel_observed_address *found =
                 kernel_observed_find(&observed, random_entry.ifindex, &random_entry.address);
             is_present[link][host] = found != NULL && found->dump_generation == 1;
         }
-    kernel_observed_sweep(&observed, 1);
+    kernel_observed_remove_missing(&observed, 1);
     assert_matches_model(&observed, is_present);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the schedule and rate limits of announcements, with a simulated clock. */
-#include "vrrp/kernel/address/pace.h"
+#include "vrrp/kernel/address/announce_rate.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,15 +14,17 @@
 #define START_TIME ((struct monotime){1000 * NS_PER_S})
 
 /* Simulates `duration_ns` and records when one address is announced, in ms after the start. */
-static size_t simulate(struct kernel_pace *pace, int64_t duration_ns, int64_t sent_ms[SENT_MAX])
+static size_t simulate(struct kernel_announce_schedule *pace, int64_t duration_ns,
+                       int64_t sent_ms[SENT_MAX])
 {
-    struct kernel_pace_limits limits = {0};
+    struct kernel_announce_rate_limits limits = {0};
     const struct monotime end = monotime_add(START_TIME, duration_ns);
     struct monotime now = START_TIME;
     size_t count = 0;
 
-    for (; now.ns <= end.ns && count < SENT_MAX; now = kernel_pace_next_time(pace, &limits))
-        if (kernel_pace_try_send(pace, &limits, now))
+    for (; now.ns <= end.ns && count < SENT_MAX;
+         now = kernel_announce_rate_next_send_time(pace, &limits))
+        if (kernel_announce_rate_try_send(pace, &limits, now))
             sent_ms[count++] = monotime_since(START_TIME, now) / MS;
     return count;
 }
@@ -31,10 +33,10 @@ static void follows_announcement_schedule(void **state)
 {
     const int64_t expected_ms[] = {0, 20, 40, 1000, 1020, 1040, 5000, 5020, 5040, 65040, 125040};
     int64_t sent_ms[SENT_MAX];
-    struct kernel_pace pace = {0};
+    struct kernel_announce_schedule pace = {0};
 
     (void)state;
-    kernel_pace_start(&pace, 3, 60 * NS_PER_S, START_TIME);
+    kernel_announce_rate_start_schedule(&pace, 3, 60 * NS_PER_S, START_TIME);
     assert_int_equal(simulate(&pace, 150 * NS_PER_S, sent_ms), ARRAY_SIZE(expected_ms));
     assert_memory_equal(sent_ms, expected_ms, sizeof(expected_ms));
 }
@@ -43,26 +45,27 @@ static void stops_without_refresh_interval(void **state)
 {
     const int64_t expected_ms[] = {0, 1000, 5000};
     int64_t sent_ms[SENT_MAX];
-    struct kernel_pace pace = {0};
+    struct kernel_announce_schedule pace = {0};
 
     (void)state;
     /* A repeat count of 0 still sends one announcement per round. */
-    kernel_pace_start(&pace, 0, 0, START_TIME);
+    kernel_announce_rate_start_schedule(&pace, 0, 0, START_TIME);
     assert_int_equal(simulate(&pace, 3600 * NS_PER_S, sent_ms), ARRAY_SIZE(expected_ms));
     assert_memory_equal(sent_ms, expected_ms, sizeof(expected_ms));
 }
 
 static void sends_nothing_after_stop(void **state)
 {
-    struct kernel_pace_limits limits = {0};
-    struct kernel_pace pace = {0};
+    struct kernel_announce_rate_limits limits = {0};
+    struct kernel_announce_schedule pace = {0};
 
     (void)state;
-    kernel_pace_start(&pace, 5, NS_PER_S, START_TIME);
-    assert_true(kernel_pace_try_send(&pace, &limits, START_TIME));
-    kernel_pace_stop(&pace);
-    assert_false(kernel_pace_try_send(&pace, &limits, monotime_add(START_TIME, 10 * NS_PER_S)));
-    assert_true(kernel_pace_next_time(&pace, &limits).ns == MONOTIME_NEVER.ns);
+    kernel_announce_rate_start_schedule(&pace, 5, NS_PER_S, START_TIME);
+    assert_true(kernel_announce_rate_try_send(&pace, &limits, START_TIME));
+    kernel_announce_rate_stop_schedule(&pace);
+    assert_false(
+        kernel_announce_rate_try_send(&pace, &limits, monotime_add(START_TIME, 10 * NS_PER_S)));
+    assert_true(kernel_announce_rate_next_send_time(&pace, &limits).ns == MONOTIME_NEVER.ns);
 }
 
 /*
@@ -71,45 +74,47 @@ static void sends_nothing_after_stop(void **state)
  */
 static void first_announcements_bypass_repeat_limit(void **state)
 {
-    static struct kernel_pace firsts[255];
-    struct kernel_pace_limits limits = {0};
-    struct kernel_pace busy = {0};
+    static struct kernel_announce_schedule firsts[255];
+    struct kernel_announce_rate_limits limits = {0};
+    struct kernel_announce_schedule busy = {0};
     size_t repeats = 0;
 
     (void)state;
-    kernel_pace_start(&busy, 5, 1, START_TIME);
-    assert_true(kernel_pace_try_send(&busy, &limits, START_TIME));
+    kernel_announce_rate_start_schedule(&busy, 5, 1, START_TIME);
+    assert_true(kernel_announce_rate_try_send(&busy, &limits, START_TIME));
     busy.due_at = START_TIME;
-    for (; kernel_pace_try_send(&busy, &limits, START_TIME); repeats++)
+    for (; kernel_announce_rate_try_send(&busy, &limits, START_TIME); repeats++)
         busy.due_at = START_TIME;
-    assert_int_equal(repeats, KERNEL_PACE_REPEAT_BURST);
+    assert_int_equal(repeats, KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES);
     for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
-        kernel_pace_start(&firsts[i], 5, 0, START_TIME);
-        assert_true(kernel_pace_is_first(&firsts[i]));
-        assert_true(kernel_pace_try_send(&firsts[i], &limits, START_TIME));
-        assert_false(kernel_pace_is_first(&firsts[i]));
+        kernel_announce_rate_start_schedule(&firsts[i], 5, 0, START_TIME);
+        assert_true(kernel_announce_rate_is_first_pending(&firsts[i]));
+        assert_true(kernel_announce_rate_try_send(&firsts[i], &limits, START_TIME));
+        assert_false(kernel_announce_rate_is_first_pending(&firsts[i]));
     }
 }
 
 /* With 255 x 20 addresses, the number of frames never exceeds the rate and burst limits. */
 static void rate_is_bounded(void **state)
 {
-    static struct kernel_pace schedules[5100];
-    struct kernel_pace_limits limits = {0};
+    static struct kernel_announce_schedule schedules[5100];
+    struct kernel_announce_rate_limits limits = {0};
     int64_t sent = 0, last_first_ms = 0, last_ms = 0;
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(schedules); i++)
-        kernel_pace_start(&schedules[i], 5, 0, START_TIME);
+        kernel_announce_rate_start_schedule(&schedules[i], 5, 0, START_TIME);
     for (int64_t ms = 0; ms < 30000; ms++) {
         const struct monotime now = monotime_add(START_TIME, ms * MS);
-        const int64_t allowed = KERNEL_PACE_FIRST_BURST + KERNEL_PACE_REPEAT_BURST +
-                                ms * (KERNEL_PACE_FIRST_RATE + KERNEL_PACE_REPEAT_RATE) / 1000;
+        const int64_t allowed =
+            KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES + KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES +
+            ms * (KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S + KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S) /
+                1000;
 
         for (size_t i = 0; i < ARRAY_SIZE(schedules); i++) {
-            const bool first = kernel_pace_is_first(&schedules[i]);
+            const bool first = kernel_announce_rate_is_first_pending(&schedules[i]);
 
-            if (!kernel_pace_try_send(&schedules[i], &limits, now))
+            if (!kernel_announce_rate_try_send(&schedules[i], &limits, now))
                 continue;
             sent++;
             last_ms = ms;
@@ -118,9 +123,10 @@ static void rate_is_bounded(void **state)
         assert_true(sent <= allowed);
     }
     assert_int_equal(sent, 5100 * 15); /* No address starves. */
-    assert_true(last_first_ms <=
-                (5100 - KERNEL_PACE_FIRST_BURST) * 1000 / KERNEL_PACE_FIRST_RATE + 1);
-    assert_true(last_ms <= 5100 * 14 * INT64_C(1000) / KERNEL_PACE_REPEAT_RATE + 1000);
+    assert_true(last_first_ms <= (5100 - KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES) * 1000 /
+                                         KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S +
+                                     1);
+    assert_true(last_ms <= 5100 * 14 * INT64_C(1000) / KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S + 1000);
 }
 
 int main(void)

@@ -11,8 +11,12 @@
 /* Three addresses are wanted, and each pass has capacity for one change. */
 static void adds_all_routes_before_addresses(void **state)
 {
-    static const unsigned steps[] = {KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE,
-                                     KERNEL_CHANGE_ADD,   KERNEL_CHANGE_ADD,   KERNEL_CHANGE_ADD};
+    static const unsigned steps[] = {KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
+                                     KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
+                                     KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
+                                     KERNEL_CHANGE_ADD,
+                                     KERNEL_CHANGE_ADD,
+                                     KERNEL_CHANGE_ADD};
     struct scenario scenario;
     struct kernel_desired_address wants[3];
 
@@ -27,10 +31,10 @@ static void adds_all_routes_before_addresses(void **state)
     scenario.reconcile.desired_count = 3;
     for (unsigned i = 0; i < 6; i++) {
         assert_int_equal(next_change(&scenario, NOW), steps[i]);
-        assert_int_equal(scenario.change.has_placeholder, i >= 3);
+        assert_int_equal(scenario.change.has_placeholder_route, i >= 3);
         assert_int_equal(report_result(&scenario, 0, NOW),
-                         i < 3 ? KERNEL_OUTCOME_ADDED : KERNEL_OUTCOME_RENEWED);
-        assert_true(kernel_reconcile_is_settled(&scenario.reconcile, &wants[i % 3]));
+                         i < 3 ? KERNEL_ADDRESS_RESULT_ADDED : KERNEL_ADDRESS_RESULT_RENEWED);
+        assert_true(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &wants[i % 3]));
     }
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     assert_true(scenario.next.ns > NOW.ns);
@@ -40,8 +44,8 @@ static void begin_with_route(struct scenario *scenario)
 {
     scenario_init(scenario, true);
     scenario->want.allows_placeholder_route = true;
-    assert_int_equal(next_change(scenario, NOW), KERNEL_CHANGE_ROUTE);
-    assert_int_equal(report_result(scenario, 0, NOW), KERNEL_OUTCOME_ADDED);
+    assert_int_equal(next_change(scenario, NOW), KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE);
+    assert_int_equal(report_result(scenario, 0, NOW), KERNEL_ADDRESS_RESULT_ADDED);
 }
 
 static void removes_route_of_unwanted_address(void **state)
@@ -52,15 +56,15 @@ static void removes_route_of_unwanted_address(void **state)
     begin_with_route(&scenario);
     scenario.want.should_own = false;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_true(scenario.change.has_placeholder);
+    assert_true(scenario.change.has_placeholder_route);
     /* The route is already gone because its link went down. */
-    assert_int_equal(report_result(&scenario, ESRCH, NOW), KERNEL_OUTCOME_REMOVED);
+    assert_int_equal(report_result(&scenario, ESRCH, NOW), KERNEL_ADDRESS_RESULT_REMOVED);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 
     begin_with_route(&scenario);
     scenario.reconcile.desired_count = 0;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_REMOVED_STRAY);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 }
 
@@ -72,11 +76,11 @@ static void failed_add_also_loses_route(void **state)
     (void)state;
     begin_with_route(&scenario);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, ENOBUFS, NOW), KERNEL_OUTCOME_FAILED);
-    assert_false(kernel_reconcile_is_settled(&scenario.reconcile, &scenario.want));
+    assert_int_equal(report_result(&scenario, ENOBUFS, NOW), KERNEL_ADDRESS_RESULT_FAILED);
+    assert_false(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &scenario.want));
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     assert_int_not_equal(next_change(&scenario, scenario.next), NO_CHANGE);
-    assert_false(scenario.change.has_placeholder);
+    assert_false(scenario.change.has_placeholder_route);
 }
 
 static void foreign_address_is_never_routed(void **state)
@@ -98,7 +102,7 @@ static void foreign_address_is_never_routed(void **state)
  */
 static void begin_with_many_addresses(struct scenario *scenario, size_t routed_from)
 {
-    static struct kernel_observed_entry entries[512];
+    static struct kernel_observed_address entries[512];
     static struct kernel_desired_address wants[MANY_ADDRESSES];
 
     scenario_init(scenario, true);
@@ -107,12 +111,13 @@ static void begin_with_many_addresses(struct scenario *scenario, size_t routed_f
     for (size_t i = 0; i < MANY_ADDRESSES; i++) {
         wants[i] = scenario->want;
         wants[i].address.bytes[3] = (uint8_t)i;
-        const struct kernel_observed_entry entry = {.ifindex = IFINDEX,
-                                                    .address = wants[i].address,
-                                                    .tagged = true,
-                                                    .is_placeholder = i >= routed_from,
-                                                    .last_event_at = NOW,
-                                                    .valid_s = KERNEL_RECONCILE_VALID_S};
+        const struct kernel_observed_address entry = {.ifindex = IFINDEX,
+                                                      .address = wants[i].address,
+                                                      .has_regha_tag = true,
+                                                      .is_placeholder_route = i >= routed_from,
+                                                      .last_event_at = NOW,
+                                                      .valid_lifetime_s =
+                                                          KERNEL_ADDRESS_LIFETIME_S};
         assert_non_null(kernel_observed_upsert(&scenario->observed, &entry));
     }
     scenario->reconcile.desired_addresses = wants;
@@ -125,7 +130,7 @@ static void begin_with_many_addresses(struct scenario *scenario, size_t routed_f
  */
 static void run_slowly(struct scenario *scenario)
 {
-    struct kernel_change changes[40];
+    struct kernel_address_change changes[40];
     struct monotime now = NOW;
 
     while (monotime_since(NOW, now) < 60 * NS_PER_S) {
@@ -136,11 +141,11 @@ static void run_slowly(struct scenario *scenario)
             kernel_reconcile_handle_reply(&scenario->reconcile, &changes[i], 0, now);
         now = count > 0 ? monotime_add(now, (int64_t)count * 8 * NS_PER_MS) : scenario->next;
         for (size_t i = 0; i < scenario->observed.size; i++) {
-            const struct kernel_observed_entry *entry = &scenario->observed.entries[i];
+            const struct kernel_observed_address *entry = &scenario->observed.entries[i];
 
-            if (entry->ifindex != 0 && !entry->is_placeholder)
+            if (entry->ifindex != 0 && !entry->is_placeholder_route)
                 assert_true(monotime_since(entry->last_event_at, now) <
-                            KERNEL_RECONCILE_VALID_S * NS_PER_S);
+                            KERNEL_ADDRESS_LIFETIME_S * NS_PER_S);
         }
     }
 }
@@ -162,7 +167,7 @@ static void slow_renewals_still_replace_routes(void **state)
     begin_with_many_addresses(&scenario, 0);
     run_slowly(&scenario);
     for (size_t i = 0; i < scenario.observed.size; i++)
-        assert_false(scenario.observed.entries[i].is_placeholder);
+        assert_false(scenario.observed.entries[i].is_placeholder_route);
 }
 
 int main(void)

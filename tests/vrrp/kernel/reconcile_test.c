@@ -44,17 +44,17 @@ static void computes_change_for_each_state(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
-        struct kernel_observed observed;
+        struct kernel_observed_addresses observed;
         struct kernel_desired_address want = {
             .ifindex = IFINDEX, .address = vip, .should_own = row->hold};
-        struct kernel_reconcile reconcile = {
+        struct kernel_reconciler reconcile = {
             .desired_addresses = &want,
             .desired_count = row->wanted,
             .observed = &observed,
             .has_all_goals = row->goals_known,
-            .orphaned_at = row->orphaned ? NOW : MONOTIME_NEVER,
+            .keepalive_deadline = row->orphaned ? NOW : MONOTIME_NEVER,
         };
-        struct kernel_change changes[CHANGES_MAX];
+        struct kernel_address_change changes[CHANGES_MAX];
         struct monotime next;
 
         clear_observed(&observed);
@@ -73,13 +73,13 @@ static void removed_by_others_is_restored(void **state)
     (void)state;
     scenario_init(&scenario, true);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_ADDED);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_ADDED);
     observe_address(&scenario.observed, TAGGED, NOW);
-    assert_true(kernel_reconcile_is_settled(&scenario.reconcile, &scenario.want));
+    assert_true(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &scenario.want));
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_RESTORED);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_RESTORED);
 }
 
 /* An address that was adopted at startup is restored as well. */
@@ -93,7 +93,7 @@ static void adopted_is_restored(void **state)
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_RESTORED);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_RESTORED);
 }
 
 static void re_adding_is_rate_limited(void **state)
@@ -105,7 +105,7 @@ static void re_adding_is_rate_limited(void **state)
     scenario_init(&scenario, true);
     for (; next_change(&scenario, NOW) == KERNEL_CHANGE_ADD && adds < 100; adds++)
         report_result(&scenario, 0, NOW);
-    assert_int_equal(adds, KERNEL_RECONCILE_ADDS_PER_S);
+    assert_int_equal(adds, KERNEL_ADDRESS_ADDS_PER_S_MAX);
     assert_true(scenario.next.ns == monotime_add(NOW, NS_PER_S).ns);
     assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_ADD);
 }
@@ -117,12 +117,12 @@ static void retries_failed_add_after_delay(void **state)
     (void)state;
     scenario_init(&scenario, true);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, EPERM, NOW), KERNEL_OUTCOME_FAILED);
+    assert_int_equal(report_result(&scenario, EPERM, NOW), KERNEL_ADDRESS_RESULT_FAILED);
     assert_int_equal(scenario.want.error, EPERM);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    assert_true(scenario.next.ns == monotime_add(NOW, KERNEL_RECONCILE_RETRY_NS).ns);
+    assert_true(scenario.next.ns == monotime_add(NOW, KERNEL_RECONCILE_RETRY_DELAY_NS).ns);
     assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, scenario.next), KERNEL_OUTCOME_ADDED);
+    assert_int_equal(report_result(&scenario, 0, scenario.next), KERNEL_ADDRESS_RESULT_ADDED);
     assert_int_equal(scenario.want.error, 0);
 }
 
@@ -145,13 +145,13 @@ static void distinguishes_stray_from_released_address(void **state)
     scenario_init(&scenario, false);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_REMOVED_STRAY);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER);
     scenario.want.was_present = true;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_int_equal(report_result(&scenario, EADDRNOTAVAIL, NOW), KERNEL_OUTCOME_REMOVED);
+    assert_int_equal(report_result(&scenario, EADDRNOTAVAIL, NOW), KERNEL_ADDRESS_RESULT_REMOVED);
     kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    assert_true(kernel_reconcile_is_settled(&scenario.reconcile, &scenario.want));
+    assert_true(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &scenario.want));
 }
 
 static void renews_lifetime_every_second(void **state)
@@ -165,10 +165,10 @@ static void renews_lifetime_every_second(void **state)
     observe_address(&scenario.observed, TAGGED, NOW);
     for (struct monotime now = NOW; now.ns < monotime_add(NOW, 10 * NS_PER_S).ns;
          now = scenario.next) {
-        if (next_change(&scenario, now) != KERNEL_CHANGE_RENEW)
+        if (next_change(&scenario, now) != KERNEL_CHANGE_RENEW_LIFETIME)
             continue;
-        assert_int_equal(report_result(&scenario, 0, now), KERNEL_OUTCOME_RENEWED);
-        assert_true(monotime_since(last, now) <= KERNEL_RECONCILE_RENEW_NS);
+        assert_int_equal(report_result(&scenario, 0, now), KERNEL_ADDRESS_RESULT_RENEWED);
+        assert_true(monotime_since(last, now) <= KERNEL_ADDRESS_RENEW_INTERVAL_NS);
         last = now;
         renewals++;
         assert_int_equal(next_change(&scenario, now), NO_CHANGE);
@@ -178,7 +178,7 @@ static void renews_lifetime_every_second(void **state)
 
 static unsigned step_unchanged(struct scenario *scenario, struct monotime now)
 {
-    scenario->reconcile.is_unchanged = true;
+    scenario->reconcile.had_only_renewals = true;
     return next_change(scenario, now);
 }
 
@@ -192,9 +192,9 @@ static void skips_diff_when_nothing_changed(void **state)
     assert_int_equal(step_unchanged(&scenario, NOW), KERNEL_CHANGE_ADD);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    const uint32_t round = scenario.reconcile.round;
-    assert_int_equal(step_unchanged(&scenario, scenario.next), KERNEL_CHANGE_RENEW);
-    assert_int_equal(scenario.reconcile.round, round);
+    const uint32_t round = scenario.reconcile.comparison_count;
+    assert_int_equal(step_unchanged(&scenario, scenario.next), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(scenario.reconcile.comparison_count, round);
     kernel_observed_find(&scenario.observed, IFINDEX, &vip)->desired_index = 7;
     observe_address(&scenario.observed, TAGGED, NOW); /* The kernel's event for a renewal. */
     assert_int_equal(kernel_observed_find(&scenario.observed, IFINDEX, &vip)->desired_index, 7);
@@ -205,16 +205,16 @@ static void skips_diff_when_nothing_changed(void **state)
 static void retries_failed_renewal_soon(void **state)
 {
     struct scenario scenario;
-    const struct monotime due = monotime_add(NOW, KERNEL_RECONCILE_RENEW_NS);
+    const struct monotime due = monotime_add(NOW, KERNEL_ADDRESS_RENEW_INTERVAL_NS);
 
     (void)state;
     scenario_init(&scenario, true);
     observe_address(&scenario.observed, TAGGED, NOW);
-    assert_int_equal(next_change(&scenario, due), KERNEL_CHANGE_RENEW);
-    assert_int_equal(report_result(&scenario, ENOBUFS, due), KERNEL_OUTCOME_FAILED);
+    assert_int_equal(next_change(&scenario, due), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(report_result(&scenario, ENOBUFS, due), KERNEL_ADDRESS_RESULT_FAILED);
     assert_int_equal(next_change(&scenario, due), NO_CHANGE);
-    assert_in_range(monotime_since(due, scenario.next), 1, 4 * KERNEL_RECONCILE_RETRY_NS);
-    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_RENEW);
+    assert_in_range(monotime_since(due, scenario.next), 1, 4 * KERNEL_RECONCILE_RETRY_DELAY_NS);
+    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_RENEW_LIFETIME);
 }
 
 /*
@@ -228,27 +228,28 @@ static void lifetime_follows_the_guard(void **state)
     (void)state;
     scenario_init(&scenario, true);
     assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_ADD);
-    assert_int_equal(scenario.change.valid_s, KERNEL_RECONCILE_VALID_S);
+    assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_ADDRESS_LIFETIME_S);
     observe_address(&scenario.observed, TAGGED, now);
-    scenario.want.guarded = true;
-    now = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW);
-    assert_int_equal(scenario.change.valid_s, KERNEL_RECONCILE_GUARDED_VALID_S);
+    scenario.want.has_self_fencing = true;
+    now = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_GUARDED_ADDRESS_LIFETIME_S);
     report_result(&scenario, 0, now);
     assert_int_equal(next_change(&scenario, monotime_add(now, 2 * NS_PER_S)), NO_CHANGE);
-    assert_int_equal(next_change(&scenario, monotime_add(now, KERNEL_RECONCILE_GUARDED_RENEW_NS)),
-                     KERNEL_CHANGE_RENEW);
+    assert_int_equal(
+        next_change(&scenario, monotime_add(now, KERNEL_GUARDED_ADDRESS_RENEW_INTERVAL_NS)),
+        KERNEL_CHANGE_RENEW_LIFETIME);
     report_result(&scenario, 0, now);
-    scenario.want.guarded = false;
-    now = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW);
-    assert_int_equal(scenario.change.valid_s, KERNEL_RECONCILE_VALID_S);
+    scenario.want.has_self_fencing = false;
+    now = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_ADDRESS_LIFETIME_S);
 }
 
 static void many_addresses_are_renewed_less_often(void **state)
 {
     static struct kernel_desired_address wants[5100];
-    const struct monotime now = monotime_add(NOW, KERNEL_RECONCILE_RETRY_NS);
+    const struct monotime now = monotime_add(NOW, KERNEL_RECONCILE_RETRY_DELAY_NS);
     struct scenario scenario;
 
     (void)state;
@@ -258,14 +259,15 @@ static void many_addresses_are_renewed_less_often(void **state)
     scenario.reconcile.desired_count = ARRAY_SIZE(wants);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
     /* Without a guard, only the short lifetime fences the address. */
-    assert_int_equal(scenario.change.valid_s, KERNEL_RECONCILE_VALID_S);
+    assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_ADDRESS_LIFETIME_S);
     observe_address(&scenario.observed, TAGGED, NOW);
-    wants[0].guarded = true;
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW);
-    assert_int_equal(scenario.change.valid_s, 45);
+    wants[0].has_self_fencing = true;
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(scenario.change.valid_lifetime_s, 45);
     report_result(&scenario, 0, now);
     assert_int_equal(next_change(&scenario, monotime_add(now, 10 * NS_PER_S)), NO_CHANGE);
-    assert_int_equal(next_change(&scenario, monotime_add(now, 15 * NS_PER_S)), KERNEL_CHANGE_RENEW);
+    assert_int_equal(next_change(&scenario, monotime_add(now, 15 * NS_PER_S)),
+                     KERNEL_CHANGE_RENEW_LIFETIME);
 }
 
 /*
@@ -275,17 +277,17 @@ static void many_addresses_are_renewed_less_often(void **state)
 static void renews_orphans_only_during_grace_period(void **state)
 {
     struct scenario scenario;
-    const struct monotime end = monotime_add(NOW, KERNEL_RECONCILE_ORPHAN_NS);
+    const struct monotime end = monotime_add(NOW, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
     int renewals = 0;
 
     (void)state;
     scenario_init(&scenario, true);
     scenario.reconcile.desired_count = 0;
     scenario.reconcile.has_all_goals = false;
-    scenario.reconcile.orphaned_at = end;
+    scenario.reconcile.keepalive_deadline = end;
     observe_address(&scenario.observed, TAGGED, (struct monotime){0}); /* Found at startup. */
     for (struct monotime now = NOW; now.ns != MONOTIME_NEVER.ns; now = scenario.next)
-        if (next_change(&scenario, now) == KERNEL_CHANGE_RENEW) {
+        if (next_change(&scenario, now) == KERNEL_CHANGE_RENEW_LIFETIME) {
             assert_false(monotime_reached(end, now));
             report_result(&scenario, 0, now);
             assert_int_equal(next_change(&scenario, now), NO_CHANGE);
@@ -302,12 +304,12 @@ static void expired_orphan_counts_as_new_add(void **state)
     scenario_init(&scenario, true);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    scenario.reconcile.orphaned_at = NOW;
+    scenario.reconcile.keepalive_deadline = NOW;
     kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    scenario.reconcile.orphaned_at = MONOTIME_NEVER;
+    scenario.reconcile.keepalive_deadline = MONOTIME_NEVER;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_ADDED);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_ADDED);
 }
 
 /* If two goals list the same address, the one that holds it wins. */
@@ -345,7 +347,7 @@ static void remaining_changes_are_due_immediately(void **state)
 static void host_address_is_not_managed(void **state)
 {
     struct scenario scenario;
-    struct kernel_observed_entry own = {.ifindex = IFINDEX, .address = vip};
+    struct kernel_observed_address own = {.ifindex = IFINDEX, .address = vip};
 
     (void)state;
     scenario_init(&scenario, false);
@@ -353,21 +355,21 @@ static void host_address_is_not_managed(void **state)
     own.address.bytes[3] = 11;
     kernel_observed_upsert(&scenario.observed, &own);
     next_change(&scenario, NOW);
-    assert_false(kernel_reconcile_is_virtual(
+    assert_false(kernel_reconcile_is_virtual_address(
         &scenario.reconcile, kernel_observed_find(&scenario.observed, IFINDEX, &own.address)));
-    assert_true(kernel_reconcile_is_virtual(
+    assert_true(kernel_reconcile_is_virtual_address(
         &scenario.reconcile, kernel_observed_next(&scenario.observed, IFINDEX, &vip, NULL)));
-    assert_true(kernel_reconcile_is_present(&scenario.reconcile, &scenario.want));
+    assert_true(kernel_reconcile_is_address_present(&scenario.reconcile, &scenario.want));
 }
 
-static struct kernel_reconcile make_reconcile(struct kernel_desired_address *want,
-                                              struct kernel_observed *observed)
+static struct kernel_reconciler make_reconcile(struct kernel_desired_address *want,
+                                               struct kernel_observed_addresses *observed)
 {
-    return (struct kernel_reconcile){.desired_addresses = want,
-                                     .desired_count = 1,
-                                     .observed = observed,
-                                     .has_all_goals = true,
-                                     .orphaned_at = MONOTIME_NEVER};
+    return (struct kernel_reconciler){.desired_addresses = want,
+                                      .desired_count = 1,
+                                      .observed = observed,
+                                      .has_all_goals = true,
+                                      .keepalive_deadline = MONOTIME_NEVER};
 }
 
 /*
@@ -391,18 +393,18 @@ static void removes_mismatched_ipv6_address_first(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        static struct kernel_observed_entry entries[8];
-        struct kernel_observed observed = {0};
-        struct kernel_observed_entry existing = {.ifindex = IFINDEX,
-                                                 .address = {AF_INET6, 128, {0xfd, [15] = 1}},
-                                                 .tagged = cases[i].tagged,
-                                                 .usable = cases[i].usable,
-                                                 .valid_s = KERNEL_RECONCILE_VALID_S,
-                                                 .last_event_at = NOW};
+        static struct kernel_observed_address entries[8];
+        struct kernel_observed_addresses observed = {0};
+        struct kernel_observed_address existing = {.ifindex = IFINDEX,
+                                                   .address = {AF_INET6, 128, {0xfd, [15] = 1}},
+                                                   .has_regha_tag = cases[i].tagged,
+                                                   .is_usable_source = cases[i].usable,
+                                                   .valid_lifetime_s = KERNEL_ADDRESS_LIFETIME_S,
+                                                   .last_event_at = NOW};
         struct kernel_desired_address want = {
             .ifindex = IFINDEX, .address = existing.address, .should_own = true};
-        struct kernel_reconcile reconcile = make_reconcile(&want, &observed);
-        struct kernel_change changes[CHANGES_MAX];
+        struct kernel_reconciler reconcile = make_reconcile(&want, &observed);
+        struct kernel_address_change changes[CHANGES_MAX];
         struct monotime next;
 
         memset(entries, 0, sizeof(entries));
@@ -428,20 +430,20 @@ static void removes_mismatched_ipv6_address_first(void **state)
 /* The kernel's event follows the acknowledgement, sometimes much later. */
 static void ipv6_address_is_present_on_ack(void **state)
 {
-    static struct kernel_observed_entry entries[8];
-    struct kernel_observed observed = {0};
+    static struct kernel_observed_address entries[8];
+    struct kernel_observed_addresses observed = {0};
     struct kernel_desired_address want = {
         .ifindex = IFINDEX, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .should_own = true};
-    struct kernel_reconcile reconcile = make_reconcile(&want, &observed);
-    struct kernel_change changes[CHANGES_MAX];
+    struct kernel_reconciler reconcile = make_reconcile(&want, &observed);
+    struct kernel_address_change changes[CHANGES_MAX];
     struct monotime next;
 
     (void)state;
     kernel_observed_rehash(&observed, entries, 8);
     assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
     assert_int_equal(kernel_reconcile_handle_reply(&reconcile, &changes[0], 0, NOW),
-                     KERNEL_OUTCOME_ADDED);
-    assert_true(kernel_reconcile_is_settled(&reconcile, &want));
+                     KERNEL_ADDRESS_RESULT_ADDED);
+    assert_true(kernel_reconcile_is_in_desired_state(&reconcile, &want));
     assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 0);
 }
 

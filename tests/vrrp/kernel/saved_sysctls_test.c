@@ -30,10 +30,10 @@ static void test_tightens_and_restores_arp_sysctls(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct kernel_observe_sysctls before = {rows[i].before[0], rows[i].before[1], 0};
-        const struct kernel_observe_sysctls current = {rows[i].current[0], rows[i].current[1], 0};
-        const struct kernel_observe_sysctls required = kernel_saved_sysctls_required(&before);
-        const struct kernel_observe_sysctls restored =
+        const struct kernel_link_sysctls before = {rows[i].before[0], rows[i].before[1], 0};
+        const struct kernel_link_sysctls current = {rows[i].current[0], rows[i].current[1], 0};
+        const struct kernel_link_sysctls required = kernel_saved_sysctls_required_values(&before);
+        const struct kernel_link_sysctls restored =
             kernel_saved_sysctls_values_to_restore(&before, &current);
 
         if (required.arp_ignore != rows[i].required[0] ||
@@ -44,9 +44,9 @@ static void test_tightens_and_restores_arp_sysctls(void **state)
     }
 }
 
-static struct kernel_observe_link make_link(uint32_t index, const char *name)
+static struct kernel_link_info make_link(uint32_t index, const char *name)
 {
-    struct kernel_observe_link link = {.ifindex = index, .sysctls = {.arp_announce = index % 3}};
+    struct kernel_link_info link = {.ifindex = index, .sysctls = {.arp_announce = index % 3}};
 
     memcpy(link.name, name, strlen(name) + 1);
     return link;
@@ -56,7 +56,7 @@ static void test_saved_sysctls_survive_round_trip(void **state)
 {
     struct kernel_saved_sysctls *saved = calloc(2, sizeof(*saved)), *loaded = &saved[1];
     char *text = malloc(KERNEL_SAVED_SYSCTLS_BYTES);
-    struct kernel_observe_link link;
+    struct kernel_link_info link;
 
     (void)state;
     assert_non_null(saved);

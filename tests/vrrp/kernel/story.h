@@ -29,20 +29,20 @@ enum presence {
     TAGGED_ELSEWHERE,     /* Tagged, on another interface. */
 };
 
-static struct kernel_observed_entry observed_storage[64];
+static struct kernel_observed_address observed_storage[64];
 
 static const struct address vip = {.family = AF_INET, .prefix_bits = 32, .bytes = {10, 0, 0, 100}};
 
-static inline void observe_address(struct kernel_observed *observed, enum presence presence,
-                                   struct monotime seen)
+static inline void observe_address(struct kernel_observed_addresses *observed,
+                                   enum presence presence, struct monotime seen)
 {
-    struct kernel_observed_entry entry = {
+    struct kernel_observed_address entry = {
         .ifindex = presence == TAGGED_ELSEWHERE ? OTHER_IFINDEX : IFINDEX,
         .address = vip,
-        .tagged =
+        .has_regha_tag =
             presence == TAGGED || presence == TAGGED_OTHER_PREFIX || presence == TAGGED_ELSEWHERE,
         .last_event_at = seen,
-        .valid_s = KERNEL_RECONCILE_VALID_S,
+        .valid_lifetime_s = KERNEL_ADDRESS_LIFETIME_S,
     };
 
     if (presence == TAGGED_OTHER_PREFIX || presence == FOREIGN_OTHER_PREFIX)
@@ -51,18 +51,18 @@ static inline void observe_address(struct kernel_observed *observed, enum presen
         assert_non_null(kernel_observed_upsert(observed, &entry));
 }
 
-static inline void clear_observed(struct kernel_observed *observed)
+static inline void clear_observed(struct kernel_observed_addresses *observed)
 {
     memset(observed_storage, 0, sizeof(observed_storage));
-    *observed = (struct kernel_observed){0};
+    *observed = (struct kernel_observed_addresses){0};
     kernel_observed_rehash(observed, observed_storage, ARRAY_SIZE(observed_storage));
 }
 
 struct scenario {
-    struct kernel_observed observed;
+    struct kernel_observed_addresses observed;
     struct kernel_desired_address want;
-    struct kernel_reconcile reconcile;
-    struct kernel_change change;
+    struct kernel_reconciler reconcile;
+    struct kernel_address_change change;
     struct monotime next;
 };
 
@@ -70,12 +70,12 @@ static inline void scenario_init(struct scenario *scenario, bool hold)
 {
     *scenario = (struct scenario){.want = {.ifindex = IFINDEX, .address = vip, .should_own = hold}};
     clear_observed(&scenario->observed);
-    scenario->reconcile = (struct kernel_reconcile){
+    scenario->reconcile = (struct kernel_reconciler){
         .desired_addresses = &scenario->want,
         .desired_count = 1,
         .observed = &scenario->observed,
         .has_all_goals = true,
-        .orphaned_at = MONOTIME_NEVER,
+        .keepalive_deadline = MONOTIME_NEVER,
     };
 }
 
@@ -87,8 +87,8 @@ static inline unsigned next_change(struct scenario *scenario, struct monotime no
                : NO_CHANGE;
 }
 
-static inline enum kernel_outcome report_result(struct scenario *scenario, int error,
-                                                struct monotime now)
+static inline enum kernel_address_change_result report_result(struct scenario *scenario, int error,
+                                                              struct monotime now)
 {
     return kernel_reconcile_handle_reply(&scenario->reconcile, &scenario->change, error, now);
 }

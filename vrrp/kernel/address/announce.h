@@ -25,23 +25,25 @@
 #include "base/log.h"
 #include "vrrp/kernel/address/state.h"
 
-struct kernel_announce {
+struct kernel_announcer {
     int fd;
-    struct log_limit failure_log;
+    struct log_limit failure_log_limit;
 };
 
-int kernel_announce_open(struct kernel_announce *announce, struct err *err);
-void kernel_announce_close(struct kernel_announce *announce);
+int kernel_announce_open(struct kernel_announcer *announcer, struct err *err);
+void kernel_announce_close(struct kernel_announcer *announcer);
 
 /*
  * Restarts the announcement schedule of each address of one virtual router that is present on this
  * host.
  */
-void kernel_announce_restart(struct kernel_state *state, const struct kernel_desired_goal *goal,
-                             struct monotime now);
+void kernel_announce_restart_for_router(struct kernel_state *state,
+                                        const struct kernel_desired_router *goal,
+                                        struct monotime now);
 
 /* Restarts the announcement schedules of all virtual routers on an interface. */
-void kernel_announce_link(struct kernel_state *state, const char *interface, struct monotime now);
+void kernel_announce_restart_on_interface(struct kernel_state *state, const char *interface,
+                                          struct monotime now);
 
 /*
  * Restarts the announcement schedules that regha-vrrp requested in its last update, and those of
@@ -53,13 +55,13 @@ void kernel_announce_restart_requested(struct kernel_state *state, struct monoti
  * Sends the initial announcement of each address that is due for one, but no repeats. Returns when
  * to call again.
  */
-struct monotime kernel_announce_first(struct kernel_announce *announce, struct kernel_state *state,
-                                      struct monotime now);
+struct monotime kernel_announce_send_initial(struct kernel_announcer *announcer,
+                                             struct kernel_state *state, struct monotime now);
 /*
  * Sends all announcements that are due, initial announcements before repeats. Returns when to call
  * again.
  */
-struct monotime kernel_announce_all(struct kernel_announce *announce, struct kernel_state *state,
-                                    struct monotime now);
+struct monotime kernel_announce_send_all_due(struct kernel_announcer *announcer,
+                                             struct kernel_state *state, struct monotime now);
 
 #endif

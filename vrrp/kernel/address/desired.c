@@ -10,13 +10,13 @@ void kernel_desired_fini(struct kernel_desired *desired)
 {
     free(desired->goals);
     free(desired->addresses);
-    free(desired->schedules);
+    free(desired->announce_schedules);
     free(desired->goal_indexes);
     free(desired->interfaces);
     *desired = (struct kernel_desired){0};
 }
 
-static bool is_same_goal(const struct kernel_goal *a, const struct kernel_goal *b)
+static bool is_same_router(const struct kernel_goal *a, const struct kernel_goal *b)
 {
     return a->family == b->family && strcmp(a->name, b->name) == 0;
 }
@@ -25,12 +25,12 @@ static bool is_same_goal(const struct kernel_goal *a, const struct kernel_goal *
  * Finds the virtual router with the name and family of `key` among the first `count` entries of
  * `set`.
  */
-static const struct kernel_goal *find_goal(const struct kernel_desired_set *set, size_t count,
+static const struct kernel_goal *find_goal(const struct kernel_desired_update *update, size_t count,
                                            const struct kernel_goal *key)
 {
     for (size_t i = 0; i < count; i++)
-        if (is_same_goal(set->goals[i], key))
-            return set->goals[i];
+        if (is_same_router(update->goals[i], key))
+            return update->goals[i];
     return NULL;
 }
 
@@ -38,21 +38,21 @@ static const struct kernel_goal *find_goal(const struct kernel_desired_set *set,
  * Finds the existing entry for a virtual router. Index `index_hint` is tried first, because the
  * order rarely changes between updates.
  */
-static struct kernel_desired_goal *find_existing_goal(const struct kernel_desired *desired,
-                                                      size_t index_hint,
-                                                      const struct kernel_goal *key)
+static struct kernel_desired_router *find_existing_goal(const struct kernel_desired *desired,
+                                                        size_t index_hint,
+                                                        const struct kernel_goal *key)
 {
-    if (index_hint < desired->goal_count && is_same_goal(&desired->goals[index_hint].goal, key))
+    if (index_hint < desired->goal_count && is_same_router(&desired->goals[index_hint].goal, key))
         return &desired->goals[index_hint];
     for (size_t i = 0; i < desired->goal_count; i++)
-        if (is_same_goal(&desired->goals[i].goal, key))
+        if (is_same_router(&desired->goals[i].goal, key))
             return &desired->goals[i];
     return NULL;
 }
 
-static int check_goal(const struct kernel_goal *goal, struct err *err)
+static int validate_goal(const struct kernel_goal *goal, struct err *err)
 {
-    const unsigned max_bits = goal->family == AF_INET6 ? 128 : 32;
+    const unsigned max_prefix_bits = goal->family == AF_INET6 ? 128 : 32;
 
     if (goal->family != AF_INET && goal->family != AF_INET6)
         return err_set(err, EINVAL, "the goal %s is of address family %u", goal->name,
@@ -61,7 +61,7 @@ static int check_goal(const struct kernel_goal *goal, struct err *err)
         return err_set(err, EINVAL, "the goal %s names no interface", goal->name);
     for (size_t i = 0; i < goal->address_count; i++)
         if (goal->addresses[i].family != goal->family || goal->addresses[i].prefix_bits == 0 ||
-            goal->addresses[i].prefix_bits > max_bits)
+            goal->addresses[i].prefix_bits > max_prefix_bits)
             return err_set(err, EINVAL,
                            "address %zu of the goal %s is of another family, or its "
                            "prefix length is wrong",
@@ -69,15 +69,16 @@ static int check_goal(const struct kernel_goal *goal, struct err *err)
     return 0;
 }
 
-static int check_set(const struct kernel_desired_set *set, struct err *err)
+static int validate_update(const struct kernel_desired_update *update, struct err *err)
 {
-    for (size_t i = 0; i < set->count; i++) {
-        const int r = check_goal(set->goals[i], err);
+    for (size_t i = 0; i < update->count; i++) {
+        const int r = validate_goal(update->goals[i], err);
 
         if (r < 0)
             return r;
-        if (find_goal(set, i, set->goals[i]) != NULL)
-            return err_set(err, EINVAL, "the goal %s comes twice in one set", set->goals[i]->name);
+        if (find_goal(update, i, update->goals[i]) != NULL)
+            return err_set(err, EINVAL, "the goal %s comes twice in one set",
+                           update->goals[i]->name);
     }
     return 0;
 }
@@ -91,12 +92,13 @@ static int allocate_tables(struct kernel_desired *desired, size_t goal_count, si
          */
         .goals = calloc(goal_count + 1, sizeof(*desired->goals)),
         .addresses = calloc(address_count + 1, sizeof(*desired->addresses)),
-        .schedules = calloc(address_count + 1, sizeof(*desired->schedules)),
+        .announce_schedules = calloc(address_count + 1, sizeof(*desired->announce_schedules)),
         .goal_indexes = calloc(address_count + 1, sizeof(*desired->goal_indexes)),
         .interfaces = calloc(goal_count + 1, sizeof(*desired->interfaces)),
     };
-    if (desired->goals != NULL && desired->addresses != NULL && desired->schedules != NULL &&
-        desired->goal_indexes != NULL && desired->interfaces != NULL)
+    if (desired->goals != NULL && desired->addresses != NULL &&
+        desired->announce_schedules != NULL && desired->goal_indexes != NULL &&
+        desired->interfaces != NULL)
         return 0;
     kernel_desired_fini(desired);
     return -ENOMEM;
@@ -131,7 +133,7 @@ static void add_interface(struct kernel_desired *desired, const struct kernel_de
  */
 static void inherit_address_history(struct kernel_desired *desired, size_t address_index,
                                     const struct kernel_desired *previous,
-                                    const struct kernel_desired_goal *old_entry)
+                                    const struct kernel_desired_router *old_entry)
 {
     struct kernel_desired_address *desired_address = &desired->addresses[address_index];
     const struct kernel_goal *goal = &desired->goals[desired->goal_indexes[address_index]].goal;
@@ -139,8 +141,8 @@ static void inherit_address_history(struct kernel_desired *desired, size_t addre
     if (strcmp(old_entry->goal.interface, goal->interface) != 0 ||
         old_entry->goal.virtual_mac != goal->virtual_mac)
         return;
-    for (size_t old_index = old_entry->first_address;
-         old_index < old_entry->first_address + old_entry->goal.address_count; old_index++) {
+    for (size_t old_index = old_entry->first_address_index;
+         old_index < old_entry->first_address_index + old_entry->goal.address_count; old_index++) {
         const struct kernel_desired_address *old_address = &previous->addresses[old_index];
 
         if (!address_is_same(&old_address->address, &desired_address->address) ||
@@ -148,7 +150,7 @@ static void inherit_address_history(struct kernel_desired *desired, size_t addre
             continue;
         *desired_address = *old_address;
         desired_address->should_own = goal->should_own;
-        desired->schedules[address_index] = previous->schedules[old_index];
+        desired->announce_schedules[address_index] = previous->announce_schedules[old_index];
     }
 }
 
@@ -163,16 +165,16 @@ static bool has_same_config(const struct kernel_goal *a, const struct kernel_goa
 static void add_goal(struct kernel_desired *desired, const struct kernel_desired *previous,
                      const struct kernel_goal *goal)
 {
-    const struct kernel_desired_goal *old_entry =
+    const struct kernel_desired_router *old_entry =
         find_existing_goal(previous, desired->goal_count, goal);
-    struct kernel_desired_goal *new_goal = &desired->goals[desired->goal_count];
+    struct kernel_desired_router *new_goal = &desired->goals[desired->goal_count];
 
     if (old_entry != NULL)
         *new_goal = *old_entry;
     if (old_entry == NULL || !has_same_config(&old_entry->goal, goal))
         desired->generation = previous->generation + 1;
     new_goal->goal = *goal;
-    new_goal->first_address = (uint32_t)desired->address_count;
+    new_goal->first_address_index = (uint32_t)desired->address_count;
     new_goal->needs_announce =
         old_entry != NULL && old_entry->goal.announce_serial != goal->announce_serial;
     for (size_t i = 0; i < goal->address_count; i++) {
@@ -193,62 +195,66 @@ static void add_goal(struct kernel_desired *desired, const struct kernel_desired
  * routers. The tables then need not be rebuilt.
  */
 static bool can_update_in_place(const struct kernel_desired *desired,
-                                const struct kernel_desired_set *set)
+                                const struct kernel_desired_update *update)
 {
-    for (size_t i = 0; set->is_partial && i < set->count; i++) {
-        const struct kernel_desired_goal *old_entry = find_existing_goal(desired, i, set->goals[i]);
+    for (size_t i = 0; update->is_partial && i < update->count; i++) {
+        const struct kernel_desired_router *old_entry =
+            find_existing_goal(desired, i, update->goals[i]);
 
-        if (old_entry == NULL || !has_same_config(&old_entry->goal, set->goals[i]))
+        if (old_entry == NULL || !has_same_config(&old_entry->goal, update->goals[i]))
             return false;
     }
-    return set->is_partial;
+    return update->is_partial;
 }
 
-static void update_in_place(struct kernel_desired *desired, const struct kernel_desired_set *set)
+static void update_in_place(struct kernel_desired *desired,
+                            const struct kernel_desired_update *update)
 {
     for (size_t i = 0; i < desired->goal_count; i++)
         desired->goals[i].needs_announce = false;
-    for (size_t i = 0; i < set->count; i++) {
-        const struct kernel_goal *goal = set->goals[i];
-        struct kernel_desired_goal *old_entry = find_existing_goal(desired, i, goal);
+    for (size_t i = 0; i < update->count; i++) {
+        const struct kernel_goal *goal = update->goals[i];
+        struct kernel_desired_router *old_entry = find_existing_goal(desired, i, goal);
 
         old_entry->needs_announce = old_entry->goal.announce_serial != goal->announce_serial;
         for (size_t j = 0; j < goal->address_count; j++) {
-            desired->addresses[old_entry->first_address + j].should_own = goal->should_own;
-            if (old_entry->goal.defend_serials[j] != goal->defend_serials[j])
-                kernel_pace_announce_now(&desired->schedules[old_entry->first_address + j]);
+            desired->addresses[old_entry->first_address_index + j].should_own = goal->should_own;
+            if (old_entry->goal.reannounce_serials[j] != goal->reannounce_serials[j])
+                kernel_announce_rate_make_due_now(
+                    &desired->announce_schedules[old_entry->first_address_index + j]);
         }
         old_entry->goal = *goal;
     }
 }
 
-int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_set *set,
+int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_update *update,
                          struct err *err)
 {
     struct kernel_desired new_desired;
-    const size_t kept_count = set->is_partial ? desired->goal_count : 0;
-    size_t address_count = set->is_partial ? desired->address_count : 0;
-    const int r = check_set(set, err);
+    const size_t kept_count = update->is_partial ? desired->goal_count : 0;
+    size_t address_count = update->is_partial ? desired->address_count : 0;
+    const int r = validate_update(update, err);
 
     if (r < 0)
         return r;
-    if (can_update_in_place(desired, set)) {
-        update_in_place(desired, set);
+    if (can_update_in_place(desired, update)) {
+        update_in_place(desired, update);
         return 0;
     }
-    for (size_t i = 0; i < set->count; i++)
-        address_count += set->goals[i]->address_count;
-    if (allocate_tables(&new_desired, kept_count + set->count, address_count) < 0)
-        return err_set(err, ENOMEM, "no memory for %zu goals", kept_count + set->count);
+    for (size_t i = 0; i < update->count; i++)
+        address_count += update->goals[i]->address_count;
+    if (allocate_tables(&new_desired, kept_count + update->count, address_count) < 0)
+        return err_set(err, ENOMEM, "no memory for %zu goals", kept_count + update->count);
     new_desired.generation = desired->generation;
     for (size_t i = 0; i < kept_count; i++) {
-        const struct kernel_goal *replacement = find_goal(set, set->count, &desired->goals[i].goal);
+        const struct kernel_goal *replacement =
+            find_goal(update, update->count, &desired->goals[i].goal);
         add_goal(&new_desired, desired,
                  replacement != NULL ? replacement : &desired->goals[i].goal);
     }
-    for (size_t i = 0; i < set->count; i++)
-        if (!set->is_partial || find_existing_goal(desired, i, set->goals[i]) == NULL)
-            add_goal(&new_desired, desired, set->goals[i]);
+    for (size_t i = 0; i < update->count; i++)
+        if (!update->is_partial || find_existing_goal(desired, i, update->goals[i]) == NULL)
+            add_goal(&new_desired, desired, update->goals[i]);
     if (new_desired.goal_count != desired->goal_count)
         new_desired.generation = desired->generation + 1;
     kernel_desired_fini(desired);
@@ -258,22 +264,23 @@ int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_des
 
 /* Assigns the address to an interface. If the interface changed, the address's history is reset. */
 static void set_address_interface(struct kernel_desired_address *desired_address,
-                                  struct kernel_pace *schedule, uint32_t ifindex)
+                                  struct kernel_announce_schedule *schedule, uint32_t ifindex)
 {
     if (desired_address->ifindex == ifindex)
         return;
-    kernel_pace_stop(schedule);
+    kernel_announce_rate_stop_schedule(schedule);
     desired_address->ifindex = ifindex;
     desired_address->was_present = false;
     desired_address->error = 0;
-    desired_address->not_before = (struct monotime){0};
+    desired_address->retry_not_before = (struct monotime){0};
 }
 
-void kernel_desired_find_devices(struct kernel_desired *desired, const struct kernel_links *links)
+void kernel_desired_resolve_devices(struct kernel_desired *desired,
+                                    const struct kernel_links *links)
 {
     for (size_t i = 0; i < desired->goal_count; i++) {
-        struct kernel_desired_goal *goal = &desired->goals[i];
-        const struct kernel_link_entry *link = kernel_link_find_for_goal(links, &goal->goal);
+        struct kernel_desired_router *goal = &desired->goals[i];
+        const struct kernel_link_entry *link = kernel_link_find_router_device(links, &goal->goal);
         const uint32_t ifindex = link != NULL ? link->link.ifindex : 0;
 
         desired->generation += goal->device_ifindex != ifindex;
@@ -285,14 +292,15 @@ void kernel_desired_find_devices(struct kernel_desired *desired, const struct ke
         const bool allows_placeholder_route = goal->goal.family == AF_INET && link != NULL &&
                                               link->link.sysctls.arp_ignore == 0 &&
                                               !goal->goal.virtual_mac;
-        assert(goal->first_address + goal->goal.address_count <= desired->address_count);
+        assert(goal->first_address_index + goal->goal.address_count <= desired->address_count);
         for (size_t j = 0; j < goal->goal.address_count; j++) {
             struct kernel_desired_address *desired_address =
-                &desired->addresses[goal->first_address + j];
+                &desired->addresses[goal->first_address_index + j];
 
             desired_address->allows_placeholder_route =
                 allows_placeholder_route && desired_address->address.prefix_bits == 32;
-            set_address_interface(desired_address, &desired->schedules[goal->first_address + j],
+            set_address_interface(desired_address,
+                                  &desired->announce_schedules[goal->first_address_index + j],
                                   ifindex);
         }
     }

@@ -12,39 +12,40 @@
 #include "vrrp/kernel/address/link.h"
 #include "vrrp/kernel/address/reconcile.h"
 
-struct kernel_desired_goal {
+struct kernel_desired_router {
     struct kernel_goal goal;
     /*
      * Index of this virtual router's first entry in `addresses`; it has goal.address_count entries.
      */
-    uint32_t first_address;
+    uint32_t first_address_index;
     uint32_t device_ifindex; /* Interface that carries the addresses; 0 if it does not exist yet. */
     /* After a failure to create or configure the device, the earliest time to retry. */
-    struct monotime device_not_before;
+    struct monotime device_retry_at;
     bool needs_announce; /* regha-vrrp's last update requested new announcements. */
-    uint64_t announcements;
+    uint64_t announcement_count;
     uint64_t restored_count;
-    uint64_t removed_strays;
-    bool guarded;
-    uint64_t guard_rebuild_count;
-    bool settled;
-    struct monotime settled_at;
-    bool is_sent;
-    struct kernel_status last_sent;
+    uint64_t removed_leftover_count;
+    bool has_self_fencing;
+    uint64_t fencing_rebuild_count;
+    bool is_converged;
+    struct monotime converged_at;
+    bool is_status_sent;
+    struct kernel_status last_sent_status;
 };
 
 struct kernel_desired_interface {
     char name[IFNAMSIZ];
-    bool is_sent;
-    struct kernel_link last_sent;
+    bool is_status_sent;
+    struct kernel_link last_sent_status;
 };
 
 struct kernel_desired {
-    struct kernel_desired_goal *goals;
+    struct kernel_desired_router *goals;
     size_t goal_count;
     struct kernel_desired_address *addresses;
-    struct kernel_pace *schedules; /* Announcement schedules, parallel to `addresses`. */
-    uint32_t *goal_indexes; /* For each address, the index of its virtual router in `goals`. */
+    struct kernel_announce_schedule
+        *announce_schedules; /* Announcement schedules, parallel to `addresses`. */
+    uint32_t *goal_indexes;  /* For each address, the index of its virtual router in `goals`. */
     size_t address_count;
     struct kernel_desired_interface *interfaces; /* The interfaces that the virtual routers use. */
     size_t interface_count;
@@ -57,7 +58,7 @@ struct kernel_desired {
 
 void kernel_desired_fini(struct kernel_desired *desired);
 
-struct kernel_desired_set {
+struct kernel_desired_update {
     const struct kernel_goal *const *goals;
     size_t count;
     bool is_partial;
@@ -67,10 +68,11 @@ struct kernel_desired_set {
  * Replaces the desired state of all virtual routers, or only of those in `set` if it is partial.
  * Returns 0, or -EINVAL or -ENOMEM with nothing changed.
  */
-int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_set *set,
+int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_update *update,
                          struct err *err);
 
 /* Looks up each virtual router's device in the current link table. */
-void kernel_desired_find_devices(struct kernel_desired *desired, const struct kernel_links *links);
+void kernel_desired_resolve_devices(struct kernel_desired *desired,
+                                    const struct kernel_links *links);
 
 #endif

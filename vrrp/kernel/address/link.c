@@ -16,7 +16,8 @@ void kernel_link_fini(struct kernel_links *links)
     *links = (struct kernel_links){0};
 }
 
-struct kernel_link_entry *kernel_link_by_index(const struct kernel_links *links, uint32_t ifindex)
+struct kernel_link_entry *kernel_link_find_by_index(const struct kernel_links *links,
+                                                    uint32_t ifindex)
 {
     for (size_t i = 0; i < links->count; i++)
         if (links->entries[i].link.ifindex == ifindex)
@@ -32,57 +33,59 @@ struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, con
     return NULL;
 }
 
-struct kernel_link_entry *kernel_link_find_for_goal(const struct kernel_links *links,
-                                                    const struct kernel_goal *goal)
+struct kernel_link_entry *kernel_link_find_router_device(const struct kernel_links *links,
+                                                         const struct kernel_goal *goal)
 {
     struct kernel_link_entry *parent = kernel_link_find(links, goal->interface);
     char name[IFNAMSIZ];
 
     if (parent == NULL || !goal->virtual_mac)
         return parent;
-    if (!kernel_device_name(goal->family, goal->vrid, parent->link.ifindex, name))
+    if (!kernel_vmac_device_format_name(goal->family, goal->vrid, parent->link.ifindex, name))
         return NULL;
     struct kernel_link_entry *device = kernel_link_find(links, name);
-    return device != NULL && kernel_device_is_ours(&device->link) ? device : NULL;
+    return device != NULL && kernel_vmac_device_is_ours(&device->link) ? device : NULL;
 }
 
 static struct kernel_link_entry *append_entry(struct kernel_links *links)
 {
     if (links->count == links->capacity) {
-        const size_t size = links->capacity == 0 ? CAPACITY_MIN : 2 * links->capacity;
-        struct kernel_link_entry *entries = reallocarray(links->entries, size, sizeof(*entries));
+        const size_t new_capacity = links->capacity == 0 ? CAPACITY_MIN : 2 * links->capacity;
+        struct kernel_link_entry *entries =
+            reallocarray(links->entries, new_capacity, sizeof(*entries));
 
         if (entries == NULL)
             return NULL;
         links->entries = entries;
-        links->capacity = size;
+        links->capacity = new_capacity;
     }
     struct kernel_link_entry *entry = &links->entries[links->count++];
     *entry = (struct kernel_link_entry){0};
     return entry;
 }
 
-int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_link *link,
+int kernel_link_upsert(struct kernel_links *links, const struct kernel_link_info *link,
                        uint32_t dump_generation)
 {
-    struct kernel_link_entry *entry = kernel_link_by_index(links, link->ifindex);
+    struct kernel_link_entry *entry = kernel_link_find_by_index(links, link->ifindex);
 
     if (entry == NULL)
         entry = append_entry(links);
     if (entry == NULL)
         return -ENOMEM;
     const bool needs_announce =
-        link->up && (!entry->link.up || entry->link.is_router != link->is_router ||
-                     memcmp(entry->link.mac, link->mac, sizeof(link->mac)) != 0);
+        link->is_oper_up &&
+        (!entry->link.is_oper_up || entry->link.is_ipv6_router != link->is_ipv6_router ||
+         memcmp(entry->link.mac, link->mac, sizeof(link->mac)) != 0);
     /*
      * Assume that the link-local route is gone if the interface is down, because the kernel then
      * drops its routes. Assume the same after a new dump, because a down event may have been
      * missed.
      */
-    entry->has_link_local_route =
-        entry->has_link_local_route && link->enabled && entry->dump_generation == dump_generation;
-    links->generation += entry->had_ipv4 && (strcmp(entry->link.name, link->name) != 0 ||
-                                             entry->link.uses_arp != link->uses_arp);
+    entry->has_link_local_route = entry->has_link_local_route && link->is_admin_up &&
+                                  entry->dump_generation == dump_generation;
+    links->ipv4_links_generation += entry->had_ipv4 && (strcmp(entry->link.name, link->name) != 0 ||
+                                                        entry->link.uses_arp != link->uses_arp);
     entry->link = *link;
     entry->dump_generation = dump_generation;
     links->change_count++;
@@ -91,17 +94,17 @@ int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_l
 
 void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex)
 {
-    struct kernel_link_entry *entry = kernel_link_by_index(links, ifindex);
+    struct kernel_link_entry *entry = kernel_link_find_by_index(links, ifindex);
 
     if (entry == NULL || entry->had_ipv4)
         return;
     entry->had_ipv4 = true;
-    links->with_ipv4_count++;
+    links->ipv4_link_count++;
 }
 
 static void remove_at(struct kernel_links *links, size_t position)
 {
-    links->generation += links->entries[position].had_ipv4;
+    links->ipv4_links_generation += links->entries[position].had_ipv4;
     links->change_count++;
     links->count--;
     memmove(&links->entries[position], &links->entries[position + 1],
@@ -115,7 +118,7 @@ void kernel_link_remove(struct kernel_links *links, uint32_t ifindex)
             remove_at(links, i--);
 }
 
-void kernel_link_sweep(struct kernel_links *links, uint32_t dump_generation)
+void kernel_link_remove_missing(struct kernel_links *links, uint32_t dump_generation)
 {
     for (size_t i = 0; i < links->count; i++)
         if (links->entries[i].dump_generation != dump_generation)
@@ -131,24 +134,24 @@ static bool is_link_local(const struct address *address)
  * Whether `entry` is a better source address for adverts than `best`. IPv4 prefers the oldest
  * address with the widest scope; IPv6 needs a link-local address.
  */
-static bool is_better_source(const struct kernel_observed_entry *entry,
-                             const struct kernel_observed_entry *best)
+static bool is_better_advert_source(const struct kernel_observed_address *entry,
+                                    const struct kernel_observed_address *best_entry)
 {
-    if (!entry->usable || entry->scope >= RT_SCOPE_HOST)
+    if (!entry->is_usable_source || entry->scope >= RT_SCOPE_HOST)
         return false;
     if (entry->address.family == AF_INET6 && !is_link_local(&entry->address))
         return false;
-    if (best == NULL || entry->scope != best->scope)
-        return best == NULL || entry->scope < best->scope;
-    return entry->order < best->order;
+    if (best_entry == NULL || entry->scope != best_entry->scope)
+        return best_entry == NULL || entry->scope < best_entry->scope;
+    return entry->insertion_order < best_entry->insertion_order;
 }
 
-struct kernel_link kernel_link_describe(const struct kernel_links *links, const char *name,
-                                        const struct kernel_reconcile *reconcile)
+struct kernel_link kernel_link_build_status(const struct kernel_links *links, const char *name,
+                                            const struct kernel_reconciler *reconcile)
 {
-    const struct kernel_observed *observed = reconcile->observed;
+    const struct kernel_observed_addresses *observed = reconcile->observed;
     const struct kernel_link_entry *link_entry = kernel_link_find(links, name);
-    const struct kernel_observed_entry *ipv4 = NULL, *ipv6 = NULL;
+    const struct kernel_observed_address *best_ipv4 = NULL, *best_ipv6 = NULL;
     struct kernel_link link;
 
     /* Clear the padding too, because the struct is compared with memcmp(). */
@@ -157,21 +160,22 @@ struct kernel_link kernel_link_describe(const struct kernel_links *links, const 
     if (link_entry == NULL)
         return link;
     for (size_t i = 0; i < observed->size; i++) {
-        const struct kernel_observed_entry *entry = &observed->entries[i];
-        const struct kernel_observed_entry **best =
-            entry->address.family == AF_INET6 ? &ipv6 : &ipv4;
+        const struct kernel_observed_address *entry = &observed->entries[i];
+        const struct kernel_observed_address **best_entry =
+            entry->address.family == AF_INET6 ? &best_ipv6 : &best_ipv4;
 
-        if (entry->ifindex == link_entry->link.ifindex && is_better_source(entry, *best) &&
-            !kernel_reconcile_is_virtual(reconcile, entry))
-            *best = entry;
+        if (entry->ifindex == link_entry->link.ifindex &&
+            is_better_advert_source(entry, *best_entry) &&
+            !kernel_reconcile_is_virtual_address(reconcile, entry))
+            *best_entry = entry;
     }
     link.ifindex = link_entry->link.ifindex;
-    link.up = link_entry->link.up;
+    link.is_up = link_entry->link.is_oper_up;
     memcpy(link.mac, link_entry->link.mac, sizeof(link.mac));
     link.mtu = link_entry->link.mtu;
-    if (ipv4 != NULL)
-        link.ipv4 = ipv4->address;
-    if (ipv6 != NULL)
-        link.ipv6 = ipv6->address;
+    if (best_ipv4 != NULL)
+        link.ipv4 = best_ipv4->address;
+    if (best_ipv6 != NULL)
+        link.ipv6 = best_ipv6->address;
     return link;
 }

@@ -7,18 +7,18 @@
 #ifndef VRRP_KERNEL_ADDRESS_LINK_H
 #define VRRP_KERNEL_ADDRESS_LINK_H
 
-#include "vrrp/kernel/address/observe.h"
-#include "vrrp/kernel/address/pace.h"
+#include "vrrp/kernel/address/announce_rate.h"
+#include "vrrp/kernel/address/observer.h"
 #include "vrrp/kernel/address/reconcile.h"
 
 struct kernel_link_entry {
-    struct kernel_observe_link link;
+    struct kernel_link_info link;
     uint32_t dump_generation; /* Generation of the last netlink dump that contained this link. */
     bool had_ipv4;            /* The link has or once had a non-virtual IPv4 address. */
     /* The IPv6 link-local route has been added since the link came up. */
     bool has_link_local_route;
     /* Announcement rate limits; they also apply to regha's macvlan devices on this interface. */
-    struct kernel_pace_limits limits;
+    struct kernel_announce_rate_limits announce_limits;
 };
 
 struct kernel_links {
@@ -28,8 +28,8 @@ struct kernel_links {
     /* Incremented when any link or any non-virtual address changes. */
     uint32_t change_count;
     /* Incremented when a link with `had_ipv4` is removed or renamed, or its ARP flag changes. */
-    uint32_t generation;
-    uint32_t with_ipv4_count; /* Number of links for which `had_ipv4` was ever set. */
+    uint32_t ipv4_links_generation;
+    uint32_t ipv4_link_count; /* Number of links for which `had_ipv4` was ever set. */
 };
 
 void kernel_link_fini(struct kernel_links *links);
@@ -39,30 +39,31 @@ void kernel_link_fini(struct kernel_links *links);
  * addresses must be announced again (the link came up, or its MAC address or IPv6 router status
  * changed), otherwise 0, or -ENOMEM.
  */
-int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_link *link,
+int kernel_link_upsert(struct kernel_links *links, const struct kernel_link_info *link,
                        uint32_t dump_generation);
 /* Records that the interface has a non-virtual IPv4 address. */
 void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex);
 void kernel_link_remove(struct kernel_links *links, uint32_t ifindex);
 /* Removes all links that were missing from the netlink dump with this generation. */
-void kernel_link_sweep(struct kernel_links *links, uint32_t dump_generation);
+void kernel_link_remove_missing(struct kernel_links *links, uint32_t dump_generation);
 
 /* Both return NULL if there is no such link. The result is valid until the next change. */
 struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, const char *name);
-struct kernel_link_entry *kernel_link_by_index(const struct kernel_links *links, uint32_t ifindex);
+struct kernel_link_entry *kernel_link_find_by_index(const struct kernel_links *links,
+                                                    uint32_t ifindex);
 
 /*
  * Returns the device for a virtual router's addresses: the configured interface or, with a virtual
  * MAC address, the macvlan on it. Returns NULL if the device does not exist yet.
  */
-struct kernel_link_entry *kernel_link_find_for_goal(const struct kernel_links *links,
-                                                    const struct kernel_goal *goal);
+struct kernel_link_entry *kernel_link_find_router_device(const struct kernel_links *links,
+                                                         const struct kernel_goal *goal);
 
 /*
  * Builds the interface status that is sent to reghad and regha-vrrp. It includes the first
  * non-virtual address of each family.
  */
-struct kernel_link kernel_link_describe(const struct kernel_links *links, const char *name,
-                                        const struct kernel_reconcile *reconcile);
+struct kernel_link kernel_link_build_status(const struct kernel_links *links, const char *name,
+                                            const struct kernel_reconciler *reconcile);
 
 #endif

@@ -11,28 +11,28 @@
  */
 static size_t hash_address(uint32_t ifindex, const struct address *address)
 {
-    const uint64_t sum =
+    const uint64_t hash =
         fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_size_bytes(address));
 
-    return (size_t)(sum ^ sum >> 32);
+    return (size_t)(hash ^ hash >> 32);
 }
 
-static size_t home_slot(const struct kernel_observed *observed,
-                        const struct kernel_observed_entry *entry)
+static size_t initial_hash_slot(const struct kernel_observed_addresses *observed,
+                                const struct kernel_observed_address *entry)
 {
     return hash_address(entry->ifindex, &entry->address) & (observed->size - 1);
 }
 
-static bool matches_host(const struct kernel_observed_entry *entry, uint32_t ifindex,
-                         const struct address *address)
+static bool matches_ignoring_prefix(const struct kernel_observed_address *entry, uint32_t ifindex,
+                                    const struct address *address)
 {
     return entry->ifindex == ifindex && address_is_same(&entry->address, address);
 }
 
-static struct kernel_observed_entry *insert(struct kernel_observed *observed,
-                                            const struct kernel_observed_entry *entry)
+static struct kernel_observed_address *insert_entry(struct kernel_observed_addresses *observed,
+                                                    const struct kernel_observed_address *entry)
 {
-    size_t slot = home_slot(observed, entry);
+    size_t slot = initial_hash_slot(observed, entry);
 
     while (observed->entries[slot].ifindex != 0)
         slot = (slot + 1) & (observed->size - 1);
@@ -41,29 +41,30 @@ static struct kernel_observed_entry *insert(struct kernel_observed *observed,
     return &observed->entries[slot];
 }
 
-void kernel_observed_rehash(struct kernel_observed *observed, struct kernel_observed_entry *entries,
-                            size_t size)
+void kernel_observed_rehash(struct kernel_observed_addresses *observed,
+                            struct kernel_observed_address *entries, size_t size)
 {
-    struct kernel_observed new_table = {
+    struct kernel_observed_addresses new_table = {
         .entries = entries,
         .size = size,
-        .next_order = observed->next_order,
+        .next_insertion_order = observed->next_insertion_order,
     };
 
     for (size_t i = 0; i < observed->size; i++)
         if (observed->entries[i].ifindex != 0)
-            insert(&new_table, &observed->entries[i]);
+            insert_entry(&new_table, &observed->entries[i]);
     *observed = new_table;
 }
 
-bool kernel_observed_is_full(const struct kernel_observed *observed)
+bool kernel_observed_is_full(const struct kernel_observed_addresses *observed)
 {
     return observed->count + 1 > observed->size / 4 * 3;
 }
 
-struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *observed,
-                                                   uint32_t ifindex, const struct address *address,
-                                                   const struct kernel_observed_entry *previous)
+struct kernel_observed_address *kernel_observed_next(struct kernel_observed_addresses *observed,
+                                                     uint32_t ifindex,
+                                                     const struct address *address,
+                                                     const struct kernel_observed_address *previous)
 {
     if (observed->size == 0 || ifindex == 0)
         return NULL;
@@ -72,15 +73,16 @@ struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *obser
     size_t slot = previous != NULL ? (size_t)(previous - observed->entries + 1) & mask
                                    : hash_address(ifindex, address) & mask;
     for (; observed->entries[slot].ifindex != 0; slot = (slot + 1) & mask)
-        if (matches_host(&observed->entries[slot], ifindex, address))
+        if (matches_ignoring_prefix(&observed->entries[slot], ifindex, address))
             return &observed->entries[slot];
     return NULL;
 }
 
-struct kernel_observed_entry *kernel_observed_find(struct kernel_observed *observed,
-                                                   uint32_t ifindex, const struct address *address)
+struct kernel_observed_address *kernel_observed_find(struct kernel_observed_addresses *observed,
+                                                     uint32_t ifindex,
+                                                     const struct address *address)
 {
-    struct kernel_observed_entry *entry = NULL;
+    struct kernel_observed_address *entry = NULL;
 
     do
         entry = kernel_observed_next(observed, ifindex, address, entry);
@@ -88,20 +90,21 @@ struct kernel_observed_entry *kernel_observed_find(struct kernel_observed *obser
     return entry;
 }
 
-struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *observed,
-                                                     const struct kernel_observed_entry *entry)
+struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_addresses *observed,
+                                                       const struct kernel_observed_address *entry)
 {
-    struct kernel_observed_entry *old_entry =
+    struct kernel_observed_address *old_entry =
         kernel_observed_find(observed, entry->ifindex, &entry->address);
 
     if (old_entry == NULL && kernel_observed_is_full(observed))
         return NULL;
-    struct kernel_observed_entry new_entry = *entry;
-    new_entry.order = old_entry != NULL ? old_entry->order : observed->next_order++;
-    new_entry.mark = old_entry != NULL ? old_entry->mark : 0;
+    struct kernel_observed_address new_entry = *entry;
+    new_entry.insertion_order =
+        old_entry != NULL ? old_entry->insertion_order : observed->next_insertion_order++;
+    new_entry.reconcile_mark = old_entry != NULL ? old_entry->reconcile_mark : 0;
     new_entry.desired_index = old_entry != NULL ? old_entry->desired_index : 0;
     if (old_entry == NULL)
-        return insert(observed, &new_entry);
+        return insert_entry(observed, &new_entry);
     *old_entry = new_entry;
     return old_entry;
 }
@@ -110,46 +113,47 @@ struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *obs
  * Removes the entry in slot `gap` by backward-shift deletion: later entries move into the gap, so
  * that linear probing still finds them.
  */
-static void remove_at(struct kernel_observed *observed, size_t gap)
+static void remove_at(struct kernel_observed_addresses *observed, size_t gap_slot)
 {
     const size_t mask = observed->size - 1;
 
-    for (size_t i = (gap + 1) & mask; observed->entries[i].ifindex != 0; i = (i + 1) & mask) {
-        const size_t distance_from_home = (i - home_slot(observed, &observed->entries[i])) & mask;
-        const size_t distance_from_gap = (i - gap) & mask;
+    for (size_t i = (gap_slot + 1) & mask; observed->entries[i].ifindex != 0; i = (i + 1) & mask) {
+        const size_t probe_distance =
+            (i - initial_hash_slot(observed, &observed->entries[i])) & mask;
+        const size_t distance_from_gap = (i - gap_slot) & mask;
 
-        if (distance_from_home >= distance_from_gap) {
-            observed->entries[gap] = observed->entries[i];
-            gap = i;
+        if (probe_distance >= distance_from_gap) {
+            observed->entries[gap_slot] = observed->entries[i];
+            gap_slot = i;
         }
     }
-    memset(&observed->entries[gap], 0, sizeof(observed->entries[gap]));
+    memset(&observed->entries[gap_slot], 0, sizeof(observed->entries[gap_slot]));
     observed->count--;
 }
 
-void kernel_observed_remove(struct kernel_observed *observed, uint32_t ifindex,
+void kernel_observed_remove(struct kernel_observed_addresses *observed, uint32_t ifindex,
                             const struct address *address)
 {
-    const struct kernel_observed_entry *entry = kernel_observed_find(observed, ifindex, address);
+    const struct kernel_observed_address *entry = kernel_observed_find(observed, ifindex, address);
 
     if (entry != NULL)
         remove_at(observed, (size_t)(entry - observed->entries));
 }
 
-static bool should_remove(const struct kernel_observed_entry *entry, uint32_t dump_generation,
+static bool should_remove(const struct kernel_observed_address *entry, uint32_t dump_generation,
                           uint32_t ifindex)
 {
     if (entry->ifindex == 0)
         return false;
     return ifindex != 0 ? entry->ifindex == ifindex
-                        : entry->dump_generation != dump_generation && !entry->is_placeholder;
+                        : entry->dump_generation != dump_generation && !entry->is_placeholder_route;
 }
 
 /*
  * Removes the entries selected by should_remove(). Each slot is checked repeatedly, because a
  * removal may move another entry into it.
  */
-static void remove_matching(struct kernel_observed *observed, uint32_t dump_generation,
+static void remove_matching(struct kernel_observed_addresses *observed, uint32_t dump_generation,
                             uint32_t ifindex)
 {
     bool removed_any = true;
@@ -168,22 +172,23 @@ static void remove_matching(struct kernel_observed *observed, uint32_t dump_gene
     }
 }
 
-void kernel_observed_sweep(struct kernel_observed *observed, uint32_t dump_generation)
+void kernel_observed_remove_missing(struct kernel_observed_addresses *observed,
+                                    uint32_t dump_generation)
 {
     remove_matching(observed, dump_generation, 0);
 }
 
-void kernel_observed_remove_link(struct kernel_observed *observed, uint32_t ifindex)
+void kernel_observed_remove_link(struct kernel_observed_addresses *observed, uint32_t ifindex)
 {
     if (ifindex != 0)
         remove_matching(observed, 0, ifindex);
 }
 
-size_t kernel_observed_count_tagged(const struct kernel_observed *observed)
+size_t kernel_observed_count_added_by_regha(const struct kernel_observed_addresses *observed)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < observed->size; i++)
-        count += observed->entries[i].ifindex != 0 && observed->entries[i].tagged;
+        count += observed->entries[i].ifindex != 0 && observed->entries[i].has_regha_tag;
     return count;
 }

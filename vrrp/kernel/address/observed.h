@@ -16,72 +16,75 @@
 #include "base/monotime.h"
 #include "base/net/address.h"
 
-struct kernel_observed_entry {
+struct kernel_observed_address {
     uint32_t ifindex;       /* 0 marks a free slot. */
     struct address address; /* Has the prefix length that the kernel reports. */
     uint8_t scope;          /* RT_SCOPE_* */
-    bool tagged;            /* The address has the tag that marks it as added by regha. */
-    bool usable;            /* Usable as a source address: neither tentative nor a duplicate. */
+    bool has_regha_tag;     /* The address has the tag that marks it as added by regha. */
+    bool is_usable_source;  /* Usable as a source address: neither tentative nor a duplicate. */
     /* So far only a local route stands in for the address; the address itself is added later. */
-    bool is_placeholder;
+    bool is_placeholder_route;
     struct monotime last_event_at; /* Time of the last event, including renewals. */
-    uint32_t valid_s; /* Valid lifetime at `last_event_at`; UINT32_MAX means forever. */
+    uint32_t valid_lifetime_s; /* Valid lifetime at `last_event_at`; UINT32_MAX means forever. */
     struct monotime renew_not_before; /* After a failed renewal, the earliest time to retry. */
-    uint32_t order;                   /* Insertion order in the kernel; lower is older. */
+    uint32_t insertion_order;         /* Insertion order in the kernel; lower is older. */
     uint32_t dump_generation; /* Generation of the last netlink dump that contained this address. */
-    uint32_t mark; /* Set by kernel_reconcile_diff() if the address belongs to a virtual router. */
+    uint32_t
+        reconcile_mark; /* Set by kernel_reconcile_diff() if the address belongs to a virtual router. */
     uint32_t desired_index; /* Index of the matching desired address. */
 };
 
-struct kernel_observed {
-    struct kernel_observed_entry *entries;
+struct kernel_observed_addresses {
+    struct kernel_observed_address *entries;
     size_t size; /* Number of slots: a power of two, or 0. */
     size_t count;
-    uint32_t next_order;
+    uint32_t next_insertion_order;
 };
 
 /* Rehashes into `entries`, an array of `size` zeroed entries; `size` must be a power of two. */
-void kernel_observed_rehash(struct kernel_observed *observed, struct kernel_observed_entry *entries,
-                            size_t size);
+void kernel_observed_rehash(struct kernel_observed_addresses *observed,
+                            struct kernel_observed_address *entries, size_t size);
 
 /*
  * Whether the hash table must grow: one more entry would fill more than three quarters of it, which
  * makes lookups slow.
  */
-bool kernel_observed_is_full(const struct kernel_observed *observed);
+bool kernel_observed_is_full(const struct kernel_observed_addresses *observed);
 
 /* Returns the entry with this interface, address and prefix length, or NULL. */
-struct kernel_observed_entry *kernel_observed_find(struct kernel_observed *observed,
-                                                   uint32_t ifindex, const struct address *address);
+struct kernel_observed_address *kernel_observed_find(struct kernel_observed_addresses *observed,
+                                                     uint32_t ifindex,
+                                                     const struct address *address);
 
 /*
  * Iterates over the entries for `address` on this interface, with any prefix length. Pass NULL as
  * `after` to get the first. Returns NULL after the last.
  */
-struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *observed,
-                                                   uint32_t ifindex, const struct address *address,
-                                                   const struct kernel_observed_entry *previous);
+struct kernel_observed_address *
+kernel_observed_next(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                     const struct address *address, const struct kernel_observed_address *previous);
 
 /*
  * Inserts or replaces an entry; a replaced entry keeps its `order` value. Returns NULL if the table
  * is full.
  */
-struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *observed,
-                                                     const struct kernel_observed_entry *entry);
+struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_addresses *observed,
+                                                       const struct kernel_observed_address *entry);
 
 /* Removes an entry. Other entries may move, which invalidates pointers to them. */
-void kernel_observed_remove(struct kernel_observed *observed, uint32_t ifindex,
+void kernel_observed_remove(struct kernel_observed_addresses *observed, uint32_t ifindex,
                             const struct address *address);
 
-size_t kernel_observed_count_tagged(const struct kernel_observed *observed);
+size_t kernel_observed_count_added_by_regha(const struct kernel_observed_addresses *observed);
 
 /*
  * Removes all addresses that were missing from the netlink dump with this generation. Placeholder
  * routes are kept, because address dumps never contain them.
  */
-void kernel_observed_sweep(struct kernel_observed *observed, uint32_t dump_generation);
+void kernel_observed_remove_missing(struct kernel_observed_addresses *observed,
+                                    uint32_t dump_generation);
 
 /* Removes all addresses of a deleted interface. */
-void kernel_observed_remove_link(struct kernel_observed *observed, uint32_t ifindex);
+void kernel_observed_remove_link(struct kernel_observed_addresses *observed, uint32_t ifindex);
 
 #endif

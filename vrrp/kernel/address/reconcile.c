@@ -3,24 +3,24 @@
 
 #include <errno.h>
 
-#define ADD_WINDOW_NS NS_PER_S
+#define ADD_RATE_LIMIT_WINDOW_NS NS_PER_S
 
 /*
  * Renewals are spread over the last quarter of their period, so that they are not all due at once.
  */
-#define SPREAD_SLOTS   8
-#define SPREAD_DIVISOR 4
+#define RENEWAL_JITTER_SLOTS          8
+#define RENEWAL_JITTER_PERIOD_DIVISOR 4
 
 /* Maximum number of temporary local routes that one call replaces with real addresses. */
-#define REPLACEMENTS_MAX 32
+#define ROUTE_REPLACEMENTS_PER_CALL_MAX 32
 
 /*
  * Marks for observed addresses that belong to a virtual router: whether this host should have them
  * or not.
  */
-enum mark_kind {
-    MARK_DESIRED,
-    MARK_UNDESIRED,
+enum address_mark {
+    MARK_SHOULD_BE_PRESENT,
+    MARK_SHOULD_BE_ABSENT,
     MARK_KIND_COUNT,
 };
 
@@ -29,50 +29,53 @@ enum mark_kind {
  * due immediately.
  */
 struct output {
-    const struct kernel_reconcile *reconcile;
-    struct kernel_change *changes;
+    const struct kernel_reconciler *reconciler;
+    struct kernel_address_change *changes;
     size_t count;
-    size_t max;
+    size_t max_changes;
     struct monotime now;
-    struct monotime next;
-    bool is_orphaned;
+    struct monotime next_call_at;
+    bool is_keepalive_overdue;
     /* Number of temporary local routes found so far that must be replaced with addresses. */
-    size_t replacement_count;
+    size_t route_replacement_count;
 };
 
 static void schedule_next_call(struct output *output, struct monotime deadline)
 {
-    output->next = monotime_min(output->next, deadline);
+    output->next_call_at = monotime_min(output->next_call_at, deadline);
 }
 
-static bool is_guarded(const struct kernel_reconcile *reconcile, uint32_t desired_index)
+static bool is_guarded(const struct kernel_reconciler *reconciler, uint32_t desired_index)
 {
     return desired_index != KERNEL_RECONCILE_NO_INDEX &&
-           reconcile->desired_addresses[desired_index].guarded;
+           reconciler->desired_addresses[desired_index].has_self_fencing;
 }
 
-static uint32_t valid_s(const struct kernel_reconcile *reconcile, uint32_t desired_index)
+static uint32_t address_lifetime_s(const struct kernel_reconciler *reconciler,
+                                   uint32_t desired_index)
 {
-    return is_guarded(reconcile, desired_index)
-               ? KERNEL_RECONCILE_GUARDED_VALID_S *
-                     kernel_reconcile_lifetime_factor(reconcile->desired_count)
-               : KERNEL_RECONCILE_VALID_S;
+    return is_guarded(reconciler, desired_index)
+               ? KERNEL_GUARDED_ADDRESS_LIFETIME_S *
+                     kernel_reconcile_lifetime_factor(reconciler->desired_count)
+               : KERNEL_ADDRESS_LIFETIME_S;
 }
 
-static void emit_change(struct output *output, enum kernel_change_kind kind,
-                        const struct kernel_observed_entry *entry, uint32_t desired_index)
+static void emit_change(struct output *output, enum kernel_address_change_kind kind,
+                        const struct kernel_observed_address *entry, uint32_t desired_index)
 {
-    if (output->count == output->max) {
+    if (output->count == output->max_changes) {
         schedule_next_call(output, output->now);
         return;
     }
-    output->changes[output->count++] = (struct kernel_change){
+    output->changes[output->count++] = (struct kernel_address_change){
         .kind = kind,
         .ifindex = entry->ifindex,
         .address = entry->address,
         .desired_index = desired_index,
-        .valid_s = kind == KERNEL_CHANGE_REMOVE ? 0 : valid_s(output->reconcile, desired_index),
-        .has_placeholder = entry->is_placeholder,
+        .valid_lifetime_s = kind == KERNEL_CHANGE_REMOVE
+                                ? 0
+                                : address_lifetime_s(output->reconciler, desired_index),
+        .has_placeholder_route = entry->is_placeholder_route,
     };
 }
 
@@ -80,9 +83,10 @@ static void emit_change(struct output *output, enum kernel_change_kind kind,
  * Returns the mark value for the current comparison. It differs in each comparison, so that old
  * marks need not be cleared.
  */
-static uint32_t current_mark(const struct kernel_reconcile *reconcile, enum mark_kind mark_kind)
+static uint32_t current_mark(const struct kernel_reconciler *reconciler,
+                             enum address_mark address_mark)
 {
-    return reconcile->round * MARK_KIND_COUNT + (uint32_t)mark_kind;
+    return reconciler->comparison_count * MARK_KIND_COUNT + (uint32_t)address_mark;
 }
 
 /*
@@ -92,13 +96,14 @@ static uint32_t current_mark(const struct kernel_reconcile *reconcile, enum mark
 static struct monotime earliest_add_time(struct kernel_desired_address *desired_address,
                                          struct monotime now)
 {
-    if (monotime_reached(monotime_add(desired_address->window_start, ADD_WINDOW_NS), now)) {
-        desired_address->window_start = now;
-        desired_address->add_count = 0;
+    if (monotime_reached(monotime_add(desired_address->add_window_start, ADD_RATE_LIMIT_WINDOW_NS),
+                         now)) {
+        desired_address->add_window_start = now;
+        desired_address->adds_in_window = 0;
     }
-    if (desired_address->add_count >= KERNEL_RECONCILE_ADDS_PER_S)
-        return monotime_add(desired_address->window_start, ADD_WINDOW_NS);
-    return desired_address->not_before;
+    if (desired_address->adds_in_window >= KERNEL_ADDRESS_ADDS_PER_S_MAX)
+        return monotime_add(desired_address->add_window_start, ADD_RATE_LIMIT_WINDOW_NS);
+    return desired_address->retry_not_before;
 }
 
 /*
@@ -109,18 +114,18 @@ static struct monotime earliest_add_time(struct kernel_desired_address *desired_
  * does not change the prefix length or clear a failed duplicate address detection (see
  * inet6_addr_modify() in Linux).
  */
-static struct kernel_observed_entry *
-find_blocker(const struct kernel_reconcile *reconcile,
-             const struct kernel_desired_address *desired_address)
+static struct kernel_observed_address *
+find_conflicting_ipv6_address(const struct kernel_reconciler *reconciler,
+                              const struct kernel_desired_address *desired_address)
 {
-    struct kernel_observed_entry *entry =
+    struct kernel_observed_address *entry =
         desired_address->address.family == AF_INET6
-            ? kernel_observed_next(reconcile->observed, desired_address->ifindex,
+            ? kernel_observed_next(reconciler->observed, desired_address->ifindex,
                                    &desired_address->address, NULL)
             : NULL;
 
-    if (!entry ||
-        (entry->usable && entry->address.prefix_bits == desired_address->address.prefix_bits))
+    if (!entry || (entry->is_usable_source &&
+                   entry->address.prefix_bits == desired_address->address.prefix_bits))
         return NULL;
     return entry;
 }
@@ -128,54 +133,55 @@ find_blocker(const struct kernel_reconcile *reconcile,
 static void request_add(struct kernel_desired_address *desired_address, uint32_t desired_index,
                         struct output *output)
 {
-    const struct kernel_observed_entry missing_entry = {.ifindex = desired_address->ifindex,
-                                                        .address = desired_address->address};
-    struct kernel_observed_entry *blocker = find_blocker(output->reconcile, desired_address);
+    const struct kernel_observed_address missing_entry = {.ifindex = desired_address->ifindex,
+                                                          .address = desired_address->address};
+    struct kernel_observed_address *conflicting_entry =
+        find_conflicting_ipv6_address(output->reconciler, desired_address);
     const struct monotime earliest_at = earliest_add_time(desired_address, output->now);
 
     if (!monotime_reached(earliest_at, output->now)) {
         schedule_next_call(output, earliest_at);
         return;
     }
-    if (!blocker) {
+    if (!conflicting_entry) {
         emit_change(output, KERNEL_CHANGE_ADD, &missing_entry, desired_index);
         return;
     }
-    blocker->mark = current_mark(output->reconcile, MARK_UNDESIRED);
+    conflicting_entry->reconcile_mark = current_mark(output->reconciler, MARK_SHOULD_BE_ABSENT);
     /* The kernel's event for this removal triggers the next comparison, which adds the address. */
-    emit_change(output, KERNEL_CHANGE_REMOVE, blocker, desired_index);
+    emit_change(output, KERNEL_CHANGE_REMOVE, conflicting_entry, desired_index);
 }
 
 /*
  * Handles an address that this host should have, and requests it if it is missing. A copy with
  * regha's tag but another prefix length stays unmarked, so it is removed as a leftover.
  */
-static void reconcile_owned(struct kernel_reconcile *reconcile, uint32_t desired_index,
-                            struct output *output)
+static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_t desired_index,
+                                   struct output *output)
 {
-    struct kernel_desired_address *desired_address = &reconcile->desired_addresses[desired_index];
-    struct kernel_observed_entry *entry = NULL;
+    struct kernel_desired_address *desired_address = &reconciler->desired_addresses[desired_index];
+    struct kernel_observed_address *entry = NULL;
     bool is_present = false;
 
     if (desired_address->ifindex == 0) {
         desired_address->error = ENODEV;
         return;
     }
-    while ((entry = kernel_observed_next(reconcile->observed, desired_address->ifindex,
+    while ((entry = kernel_observed_next(reconciler->observed, desired_address->ifindex,
                                          &desired_address->address, entry)) != NULL) {
         const bool has_same_prefix =
             entry->address.prefix_bits == desired_address->address.prefix_bits;
 
-        if (entry->tagged && !has_same_prefix)
+        if (entry->has_regha_tag && !has_same_prefix)
             continue;
-        entry->mark = current_mark(reconcile, MARK_DESIRED);
+        entry->reconcile_mark = current_mark(reconciler, MARK_SHOULD_BE_PRESENT);
         entry->desired_index = desired_index;
-        is_present |= entry->tagged;
+        is_present |= entry->has_regha_tag;
     }
     if (is_present)
         desired_address->was_present = true;
     /* regha-vrrp is silent, so the address expired and was not removed by another program. */
-    else if (output->is_orphaned)
+    else if (output->is_keepalive_overdue)
         desired_address->was_present = false;
     else
         request_add(desired_address, desired_index, output);
@@ -185,42 +191,44 @@ static void reconcile_owned(struct kernel_reconcile *reconcile, uint32_t desired
  * If more addresses are missing than fit in one call, turns the additions into local routes, which
  * are faster to add; see address/route.h.
  */
-static void prefer_routes(struct kernel_reconcile *reconcile, const struct output *output)
+static void convert_adds_to_placeholder_routes(struct kernel_reconciler *reconciler,
+                                               const struct output *output)
 {
-    reconcile->use_placeholders =
-        output->count > 0 && (output->count == output->max || reconcile->use_placeholders);
-    for (size_t i = 0; reconcile->use_placeholders && i < output->count; i++) {
-        struct kernel_change *change = &output->changes[i];
+    reconciler->use_placeholder_routes =
+        output->count > 0 &&
+        (output->count == output->max_changes || reconciler->use_placeholder_routes);
+    for (size_t i = 0; reconciler->use_placeholder_routes && i < output->count; i++) {
+        struct kernel_address_change *change = &output->changes[i];
 
         /*
          * Use no route if another program has already added the address; that address is replaced
          * directly.
          */
-        if (reconcile->desired_addresses[change->desired_index].allows_placeholder_route &&
-            kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
-            change->kind = KERNEL_CHANGE_ROUTE;
+        if (reconciler->desired_addresses[change->desired_index].allows_placeholder_route &&
+            kernel_observed_find(reconciler->observed, change->ifindex, &change->address) == NULL)
+            change->kind = KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE;
     }
 }
 
-static void reconcile_released(struct kernel_reconcile *reconcile, uint32_t desired_index,
-                               struct output *output)
+static void ensure_address_absent(struct kernel_reconciler *reconciler, uint32_t desired_index,
+                                  struct output *output)
 {
-    struct kernel_desired_address *desired_address = &reconcile->desired_addresses[desired_index];
-    struct kernel_observed_entry *entry = NULL;
+    struct kernel_desired_address *desired_address = &reconciler->desired_addresses[desired_index];
+    struct kernel_observed_address *entry = NULL;
     bool is_still_present = false;
 
-    while ((entry = kernel_observed_next(reconcile->observed, desired_address->ifindex,
+    while ((entry = kernel_observed_next(reconciler->observed, desired_address->ifindex,
                                          &desired_address->address, entry)) != NULL) {
-        if (entry->mark == current_mark(reconcile, MARK_DESIRED))
+        if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT))
             continue;
-        entry->mark = current_mark(reconcile, MARK_UNDESIRED);
-        is_still_present |= entry->tagged;
-        if (!entry->tagged)
+        entry->reconcile_mark = current_mark(reconciler, MARK_SHOULD_BE_ABSENT);
+        is_still_present |= entry->has_regha_tag;
+        if (!entry->has_regha_tag)
             continue;
-        if (monotime_reached(desired_address->not_before, output->now))
+        if (monotime_reached(desired_address->retry_not_before, output->now))
             emit_change(output, KERNEL_CHANGE_REMOVE, entry, desired_index);
         else
-            schedule_next_call(output, desired_address->not_before);
+            schedule_next_call(output, desired_address->retry_not_before);
     }
     if (!is_still_present) {
         desired_address->error = 0;
@@ -228,49 +236,53 @@ static void reconcile_released(struct kernel_reconcile *reconcile, uint32_t desi
     }
 }
 
-static int64_t renewal_period_ns(const struct kernel_reconcile *reconcile, uint32_t desired_index)
+static int64_t renewal_period_ns(const struct kernel_reconciler *reconciler, uint32_t desired_index)
 {
-    return is_guarded(reconcile, desired_index)
-               ? KERNEL_RECONCILE_GUARDED_RENEW_NS *
-                     kernel_reconcile_lifetime_factor(reconcile->desired_count)
-               : KERNEL_RECONCILE_RENEW_NS;
+    return is_guarded(reconciler, desired_index)
+               ? KERNEL_GUARDED_ADDRESS_RENEW_INTERVAL_NS *
+                     kernel_reconcile_lifetime_factor(reconciler->desired_count)
+               : KERNEL_ADDRESS_RENEW_INTERVAL_NS;
 }
 
-static int64_t spread_slot_ns(const struct kernel_reconcile *reconcile, uint32_t desired_index)
+static int64_t renewal_jitter_slot_ns(const struct kernel_reconciler *reconciler,
+                                      uint32_t desired_index)
 {
-    return renewal_period_ns(reconcile, desired_index) / SPREAD_DIVISOR / SPREAD_SLOTS;
+    return renewal_period_ns(reconciler, desired_index) / RENEWAL_JITTER_PERIOD_DIVISOR /
+           RENEWAL_JITTER_SLOTS;
 }
 
 /*
  * Returns when to renew the address's lifetime. The renewal is due soon if the lifetime must
  * change, for example because self-fencing was enabled or disabled.
  */
-static struct monotime renewal_time(const struct kernel_reconcile *reconcile,
-                                    const struct kernel_observed_entry *entry,
+static struct monotime renewal_time(const struct kernel_reconciler *reconciler,
+                                    const struct kernel_observed_address *entry,
                                     uint32_t desired_index)
 {
-    const uint32_t desired_valid_s = valid_s(reconcile, desired_index);
-    const int64_t slots = entry->order % SPREAD_SLOTS;
+    const uint32_t desired_lifetime_s = address_lifetime_s(reconciler, desired_index);
+    const int64_t jitter_slots = entry->insertion_order % RENEWAL_JITTER_SLOTS;
 
     /* Allow a difference of one second, because the kernel rounds lifetimes. */
-    if (entry->valid_s > desired_valid_s || entry->valid_s + 1 < desired_valid_s)
-        return monotime_add(entry->last_event_at, KERNEL_RECONCILE_RETRY_NS);
-    return monotime_add(entry->last_event_at, renewal_period_ns(reconcile, desired_index) -
-                                                  slots * spread_slot_ns(reconcile, desired_index));
+    if (entry->valid_lifetime_s > desired_lifetime_s ||
+        entry->valid_lifetime_s + 1 < desired_lifetime_s)
+        return monotime_add(entry->last_event_at, KERNEL_RECONCILE_RETRY_DELAY_NS);
+    return monotime_add(entry->last_event_at,
+                        renewal_period_ns(reconciler, desired_index) -
+                            jitter_slots * renewal_jitter_slot_ns(reconciler, desired_index));
 }
 
-static void renew_if_due(const struct kernel_observed_entry *entry, uint32_t desired_index,
+static void renew_if_due(const struct kernel_observed_address *entry, uint32_t desired_index,
                          struct output *output)
 {
-    const struct monotime due_at = renewal_time(output->reconcile, entry, desired_index);
+    const struct monotime due_at = renewal_time(output->reconciler, entry, desired_index);
     /* Addresses that are due soon are renewed early, to save wake-ups. */
-    const struct monotime early_limit =
-        monotime_add(output->now, spread_slot_ns(output->reconcile, desired_index));
+    const struct monotime renew_if_due_before =
+        monotime_add(output->now, renewal_jitter_slot_ns(output->reconciler, desired_index));
 
     if (!monotime_reached(entry->renew_not_before, output->now))
         schedule_next_call(output, entry->renew_not_before);
-    else if (monotime_reached(due_at, early_limit))
-        emit_change(output, KERNEL_CHANGE_RENEW, entry, desired_index);
+    else if (monotime_reached(due_at, renew_if_due_before))
+        emit_change(output, KERNEL_CHANGE_RENEW_LIFETIME, entry, desired_index);
     else
         schedule_next_call(output, due_at);
 }
@@ -279,85 +291,93 @@ static void renew_if_due(const struct kernel_observed_entry *entry, uint32_t des
  * Replaces a temporary local route with the real address. Only a few are replaced per call, because
  * each takes the kernel 0.1 ms and delays announcements.
  */
-static void replace_placeholder(const struct kernel_observed_entry *entry, struct output *output)
+static void replace_placeholder_route(const struct kernel_observed_address *entry,
+                                      struct output *output)
 {
-    if (output->replacement_count++ < REPLACEMENTS_MAX)
+    if (output->route_replacement_count++ < ROUTE_REPLACEMENTS_PER_CALL_MAX)
         emit_change(output, KERNEL_CHANGE_ADD, entry, entry->desired_index);
     else
         schedule_next_call(output, output->now);
 }
 
-static void reconcile_entry(const struct kernel_reconcile *reconcile,
-                            const struct kernel_observed_entry *entry, struct output *output)
+static void reconcile_observed_address(const struct kernel_reconciler *reconciler,
+                                       const struct kernel_observed_address *entry,
+                                       struct output *output)
 {
-    if (entry->mark == current_mark(reconcile, MARK_DESIRED) && entry->is_placeholder)
-        replace_placeholder(entry, output);
-    else if (entry->mark == current_mark(reconcile, MARK_DESIRED))
+    if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT) &&
+        entry->is_placeholder_route)
+        replace_placeholder_route(entry, output);
+    else if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT))
         renew_if_due(entry, entry->desired_index, output);
-    else if (!reconcile->has_all_goals)
+    else if (!reconciler->has_all_goals)
         renew_if_due(entry, KERNEL_RECONCILE_NO_INDEX, output);
-    else if (entry->mark == current_mark(reconcile, MARK_UNDESIRED))
+    else if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_ABSENT))
         return;
-    else if (monotime_reached(reconcile->strays_not_before, output->now))
+    else if (monotime_reached(reconciler->leftover_removal_not_before, output->now))
         emit_change(output, KERNEL_CHANGE_REMOVE, entry, KERNEL_RECONCILE_NO_INDEX);
     else
-        schedule_next_call(output, reconcile->strays_not_before);
+        schedule_next_call(output, reconciler->leftover_removal_not_before);
 }
 
 /*
  * Renews or removes the tagged addresses, starting at the slot where the previous call's output was
  * full. Always starting at slot 0 could starve the last addresses on a busy machine.
  */
-static void reconcile_entries(struct kernel_reconcile *reconcile, struct output *output)
+static void reconcile_observed_addresses(struct kernel_reconciler *reconciler,
+                                         struct output *output)
 {
-    const struct kernel_observed *observed = reconcile->observed;
-    const size_t first = reconcile->first_entry;
+    const struct kernel_observed_addresses *observed = reconciler->observed;
+    const size_t first = reconciler->scan_start_slot;
 
-    for (size_t scanned = 0; scanned < observed->size; scanned++) {
-        const size_t slot = (first + scanned) & (observed->size - 1);
+    for (size_t scanned_count = 0; scanned_count < observed->size; scanned_count++) {
+        const size_t slot = (first + scanned_count) & (observed->size - 1);
 
-        if (observed->entries[slot].ifindex == 0 || !observed->entries[slot].tagged)
+        if (observed->entries[slot].ifindex == 0 || !observed->entries[slot].has_regha_tag)
             continue;
-        if (output->count < output->max)
-            reconcile->first_entry = slot + 1;
-        reconcile_entry(reconcile, &observed->entries[slot], output);
+        if (output->count < output->max_changes)
+            reconciler->scan_start_slot = slot + 1;
+        reconcile_observed_address(reconciler, &observed->entries[slot], output);
     }
 }
 
-static void reconcile_desired_addresses(struct kernel_reconcile *reconcile, struct output *output)
+static void reconcile_desired_addresses(struct kernel_reconciler *reconciler, struct output *output)
 {
-    reconcile->round = (reconcile->round + 1) % (UINT32_MAX / MARK_KIND_COUNT);
-    for (uint32_t i = 0; i < reconcile->desired_count; i++)
-        if (reconcile->desired_addresses[i].should_own)
-            reconcile_owned(reconcile, i, output);
-    prefer_routes(reconcile, output);
-    for (uint32_t i = 0; i < reconcile->desired_count; i++)
-        if (!reconcile->desired_addresses[i].should_own)
-            reconcile_released(reconcile, i, output);
-    reconcile->is_converged =
-        !output->is_orphaned && output->count == 0 && output->next.ns == MONOTIME_NEVER.ns;
+    reconciler->comparison_count =
+        (reconciler->comparison_count + 1) % (UINT32_MAX / MARK_KIND_COUNT);
+    for (uint32_t i = 0; i < reconciler->desired_count; i++)
+        if (reconciler->desired_addresses[i].should_own)
+            ensure_address_present(reconciler, i, output);
+    convert_adds_to_placeholder_routes(reconciler, output);
+    for (uint32_t i = 0; i < reconciler->desired_count; i++)
+        if (!reconciler->desired_addresses[i].should_own)
+            ensure_address_absent(reconciler, i, output);
+    reconciler->is_converged = !output->is_keepalive_overdue && output->count == 0 &&
+                               output->next_call_at.ns == MONOTIME_NEVER.ns;
 }
 
-size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime now,
-                             struct kernel_change *changes, size_t max, struct monotime *ret_next)
+size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monotime now,
+                             struct kernel_address_change *changes, size_t max_changes,
+                             struct monotime *ret_next_call_at)
 {
-    const bool is_orphaned = monotime_reached(reconcile->orphaned_at, now);
+    const bool is_keepalive_overdue = monotime_reached(reconciler->keepalive_deadline, now);
     /*
      * Run the comparison even if regha-vrrp is silent, with `max` 0, because
      * kernel_reconcile_is_virtual() needs the marks.
      */
-    struct output output = {.reconcile = reconcile,
+    struct output output = {.reconciler = reconciler,
                             .changes = changes,
-                            .max = is_orphaned ? 0 : max,
+                            .max_changes = is_keepalive_overdue ? 0 : max_changes,
                             .now = now,
-                            .next = MONOTIME_NEVER,
-                            .is_orphaned = is_orphaned};
+                            .next_call_at = MONOTIME_NEVER,
+                            .is_keepalive_overdue = is_keepalive_overdue};
 
-    if (is_orphaned || !reconcile->is_unchanged || !reconcile->is_converged)
-        reconcile_desired_addresses(reconcile, &output);
-    reconcile->is_unchanged = false;
-    reconcile_entries(reconcile, &output);
-    *ret_next = is_orphaned ? MONOTIME_NEVER : monotime_min(output.next, reconcile->orphaned_at);
+    if (is_keepalive_overdue || !reconciler->had_only_renewals || !reconciler->is_converged)
+        reconcile_desired_addresses(reconciler, &output);
+    reconciler->had_only_renewals = false;
+    reconcile_observed_addresses(reconciler, &output);
+    *ret_next_call_at = is_keepalive_overdue
+                            ? MONOTIME_NEVER
+                            : monotime_min(output.next_call_at, reconciler->keepalive_deadline);
     return output.count;
 }
 
@@ -367,157 +387,160 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
  * reply. Without this record the address would appear to have been removed, and would be added
  * again instead of announced.
  */
-static void record_observed(struct kernel_reconcile *reconcile, const struct kernel_change *change,
-                            struct monotime now)
+static void record_added_address(struct kernel_reconciler *reconciler,
+                                 const struct kernel_address_change *change, struct monotime now)
 {
-    const struct kernel_observed_entry entry = {
+    const struct kernel_observed_address entry = {
         .ifindex = change->ifindex,
         .address = change->address,
-        .tagged = true,
-        .usable = true,
+        .has_regha_tag = true,
+        .is_usable_source = true,
         .last_event_at = now,
-        .valid_s = change->valid_s,
-        .is_placeholder = change->kind == KERNEL_CHANGE_ROUTE,
+        .valid_lifetime_s = change->valid_lifetime_s,
+        .is_placeholder_route = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
     };
 
-    if ((change->address.family == AF_INET6 || entry.is_placeholder) &&
-        kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
+    if ((change->address.family == AF_INET6 || entry.is_placeholder_route) &&
+        kernel_observed_find(reconciler->observed, change->ifindex, &change->address) == NULL)
         /* Ignore a full table; it grows when the kernel's event for the address arrives. */
-        (void)kernel_observed_upsert(reconcile->observed, &entry);
+        (void)kernel_observed_upsert(reconciler->observed, &entry);
 }
 
-static enum kernel_outcome handle_add_result(struct kernel_reconcile *reconcile,
-                                             const struct kernel_change *change, int error,
-                                             struct monotime now)
+static enum kernel_address_change_result
+handle_add_result(struct kernel_reconciler *reconciler, const struct kernel_address_change *change,
+                  int error, struct monotime now)
 {
     struct kernel_desired_address *desired_address =
-        &reconcile->desired_addresses[change->desired_index];
+        &reconciler->desired_addresses[change->desired_index];
     const bool is_restored = desired_address->was_present;
 
-    desired_address->add_count++;
+    desired_address->adds_in_window++;
     desired_address->error = error;
     if (error != 0) {
-        desired_address->not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
-        return KERNEL_OUTCOME_FAILED;
+        desired_address->retry_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
+        return KERNEL_ADDRESS_RESULT_FAILED;
     }
     desired_address->was_present = true;
-    record_observed(reconcile, change, now);
-    return is_restored ? KERNEL_OUTCOME_RESTORED : KERNEL_OUTCOME_ADDED;
+    record_added_address(reconciler, change, now);
+    return is_restored ? KERNEL_ADDRESS_RESULT_RESTORED : KERNEL_ADDRESS_RESULT_ADDED;
 }
 
 /*
  * Handles the reply to replacing a temporary route with its address. The route is gone afterwards,
  * even if adding the address failed.
  */
-static enum kernel_outcome handle_replace_result(struct kernel_reconcile *reconcile,
-                                                 const struct kernel_change *change, int error,
-                                                 struct monotime now)
+static enum kernel_address_change_result
+handle_replace_result(struct kernel_reconciler *reconciler,
+                      const struct kernel_address_change *change, int error, struct monotime now)
 {
-    struct kernel_observed_entry *entry =
-        kernel_observed_find(reconcile->observed, change->ifindex, &change->address);
+    struct kernel_observed_address *entry =
+        kernel_observed_find(reconciler->observed, change->ifindex, &change->address);
 
     if (error != 0) {
-        kernel_observed_remove(reconcile->observed, change->ifindex, &change->address);
-        return handle_add_result(reconcile, change, error, now);
+        kernel_observed_remove(reconciler->observed, change->ifindex, &change->address);
+        return handle_add_result(reconciler, change, error, now);
     }
-    if (entry != NULL && entry->is_placeholder) {
-        entry->is_placeholder = false;
+    if (entry != NULL && entry->is_placeholder_route) {
+        entry->is_placeholder_route = false;
         entry->last_event_at = now;
-        entry->valid_s = change->valid_s;
+        entry->valid_lifetime_s = change->valid_lifetime_s;
     }
-    return KERNEL_OUTCOME_RENEWED;
+    return KERNEL_ADDRESS_RESULT_RENEWED;
 }
 
 /*
  * Handles the reply to a removal. The caller must read the kernel's removal event before the next
  * comparison, which would otherwise request the removal again.
  */
-static enum kernel_outcome handle_remove_result(struct kernel_reconcile *reconcile,
-                                                const struct kernel_change *change, int error,
-                                                struct monotime now)
+static enum kernel_address_change_result
+handle_remove_result(struct kernel_reconciler *reconciler,
+                     const struct kernel_address_change *change, int error, struct monotime now)
 {
     struct kernel_desired_address *desired_address =
         change->desired_index == KERNEL_RECONCILE_NO_INDEX
             ? NULL
-            : &reconcile->desired_addresses[change->desired_index];
-    const struct monotime retry_at = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
+            : &reconciler->desired_addresses[change->desired_index];
+    const struct monotime retry_at = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
     bool was_added_here = false;
 
-    if (error == EADDRNOTAVAIL || error == ENODEV || (change->has_placeholder && error == ESRCH))
+    if (error == EADDRNOTAVAIL || error == ENODEV ||
+        (change->has_placeholder_route && error == ESRCH))
         error = 0; /* Already gone, which is the desired result. */
-    if (change->has_placeholder && error == 0)
-        kernel_observed_remove(reconcile->observed, change->ifindex, &change->address);
+    if (change->has_placeholder_route && error == 0)
+        kernel_observed_remove(reconciler->observed, change->ifindex, &change->address);
     if (desired_address == NULL && error != 0)
-        reconcile->strays_not_before = retry_at;
+        reconciler->leftover_removal_not_before = retry_at;
     if (desired_address != NULL) {
         was_added_here = desired_address->was_present;
         desired_address->error = error;
-        desired_address->not_before = error == 0 ? now : retry_at;
+        desired_address->retry_not_before = error == 0 ? now : retry_at;
         desired_address->was_present = false;
     }
     if (error != 0)
-        return KERNEL_OUTCOME_FAILED;
-    return was_added_here ? KERNEL_OUTCOME_REMOVED : KERNEL_OUTCOME_REMOVED_STRAY;
+        return KERNEL_ADDRESS_RESULT_FAILED;
+    return was_added_here ? KERNEL_ADDRESS_RESULT_REMOVED : KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER;
 }
 
-static enum kernel_outcome handle_renew_result(struct kernel_reconcile *reconcile,
-                                               const struct kernel_change *change, int error,
-                                               struct monotime now)
+static enum kernel_address_change_result
+handle_renew_result(struct kernel_reconciler *reconciler,
+                    const struct kernel_address_change *change, int error, struct monotime now)
 {
-    struct kernel_observed_entry *entry =
-        kernel_observed_find(reconcile->observed, change->ifindex, &change->address);
+    struct kernel_observed_address *entry =
+        kernel_observed_find(reconciler->observed, change->ifindex, &change->address);
 
     if (entry != NULL && error == 0) {
         /* Update the entry now, because the kernel's event arrives later. */
         entry->last_event_at = now;
-        entry->valid_s = change->valid_s;
+        entry->valid_lifetime_s = change->valid_lifetime_s;
     } else if (entry != NULL) {
-        entry->renew_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
+        entry->renew_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
     }
     if (change->desired_index != KERNEL_RECONCILE_NO_INDEX)
-        reconcile->desired_addresses[change->desired_index].error = error;
-    return error == 0 ? KERNEL_OUTCOME_RENEWED : KERNEL_OUTCOME_FAILED;
+        reconciler->desired_addresses[change->desired_index].error = error;
+    return error == 0 ? KERNEL_ADDRESS_RESULT_RENEWED : KERNEL_ADDRESS_RESULT_FAILED;
 }
 
-enum kernel_outcome kernel_reconcile_handle_reply(struct kernel_reconcile *reconcile,
-                                                  const struct kernel_change *change, int error,
-                                                  struct monotime now)
+enum kernel_address_change_result
+kernel_reconcile_handle_reply(struct kernel_reconciler *reconciler,
+                              const struct kernel_address_change *change, int error,
+                              struct monotime now)
 {
     switch (change->kind) {
     case KERNEL_CHANGE_ADD:
-        return change->has_placeholder ? handle_replace_result(reconcile, change, error, now)
-                                       : handle_add_result(reconcile, change, error, now);
-    case KERNEL_CHANGE_ROUTE:
-        return handle_add_result(reconcile, change, error, now);
-    case KERNEL_CHANGE_RENEW:
-        return handle_renew_result(reconcile, change, error, now);
+        return change->has_placeholder_route ? handle_replace_result(reconciler, change, error, now)
+                                             : handle_add_result(reconciler, change, error, now);
+    case KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE:
+        return handle_add_result(reconciler, change, error, now);
+    case KERNEL_CHANGE_RENEW_LIFETIME:
+        return handle_renew_result(reconciler, change, error, now);
     case KERNEL_CHANGE_REMOVE:
-        return handle_remove_result(reconcile, change, error, now);
+        return handle_remove_result(reconciler, change, error, now);
     }
-    return KERNEL_OUTCOME_FAILED;
+    return KERNEL_ADDRESS_RESULT_FAILED;
 }
 
-bool kernel_reconcile_is_present(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_desired_address *desired_address)
+bool kernel_reconcile_is_address_present(const struct kernel_reconciler *reconciler,
+                                         const struct kernel_desired_address *desired_address)
 {
-    return kernel_observed_next(reconcile->observed, desired_address->ifindex,
+    return kernel_observed_next(reconciler->observed, desired_address->ifindex,
                                 &desired_address->address, NULL) != NULL;
 }
 
-bool kernel_reconcile_is_settled(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_desired_address *desired_address)
+bool kernel_reconcile_is_in_desired_state(const struct kernel_reconciler *reconciler,
+                                          const struct kernel_desired_address *desired_address)
 {
-    const struct kernel_observed_entry *entry = kernel_observed_find(
-        reconcile->observed, desired_address->ifindex, &desired_address->address);
+    const struct kernel_observed_address *entry = kernel_observed_find(
+        reconciler->observed, desired_address->ifindex, &desired_address->address);
 
     if (desired_address->should_own)
-        return entry != NULL && entry->tagged;
-    return !kernel_reconcile_is_present(reconcile, desired_address);
+        return entry != NULL && entry->has_regha_tag;
+    return !kernel_reconcile_is_address_present(reconciler, desired_address);
 }
 
-bool kernel_reconcile_is_virtual(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_observed_entry *entry)
+bool kernel_reconcile_is_virtual_address(const struct kernel_reconciler *reconciler,
+                                         const struct kernel_observed_address *entry)
 {
-    return entry->tagged || entry->mark == current_mark(reconcile, MARK_DESIRED) ||
-           entry->mark == current_mark(reconcile, MARK_UNDESIRED);
+    return entry->has_regha_tag ||
+           entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT) ||
+           entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_ABSENT);
 }

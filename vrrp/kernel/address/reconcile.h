@@ -33,11 +33,11 @@
  * Address lifetimes and renewal periods, without and with self-fencing (GUARDED). The kernel
  * expires an address up to an eighth of its lifetime late, but never early.
  */
-#define KERNEL_RECONCILE_VALID_S          3
-#define KERNEL_RECONCILE_RENEW_NS         (1 * NS_PER_S)
-#define KERNEL_RECONCILE_GUARDED_VALID_S  9
-#define KERNEL_RECONCILE_GUARDED_RENEW_NS (3 * NS_PER_S)
-#define KERNEL_RECONCILE_ORPHAN_NS        (3 * NS_PER_S)
+#define KERNEL_ADDRESS_LIFETIME_S                3
+#define KERNEL_ADDRESS_RENEW_INTERVAL_NS         (1 * NS_PER_S)
+#define KERNEL_GUARDED_ADDRESS_LIFETIME_S        9
+#define KERNEL_GUARDED_ADDRESS_RENEW_INTERVAL_NS (3 * NS_PER_S)
+#define KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS         (3 * NS_PER_S)
 
 /*
  * Returns the factor that scales the lifetime and renewal period of self-fenced addresses. To renew
@@ -50,59 +50,60 @@ static inline uint32_t kernel_reconcile_lifetime_factor(size_t desired_count)
 }
 
 /* Maximum number of times per second that one address is added. */
-#define KERNEL_RECONCILE_ADDS_PER_S 20
-#define KERNEL_RECONCILE_NO_INDEX   UINT32_MAX
-#define KERNEL_RECONCILE_RETRY_NS   (100 * NS_PER_MS)
+#define KERNEL_ADDRESS_ADDS_PER_S_MAX   20
+#define KERNEL_RECONCILE_NO_INDEX       UINT32_MAX
+#define KERNEL_RECONCILE_RETRY_DELAY_NS (100 * NS_PER_MS)
 
 /* The desired state and history of one address of a virtual router. */
 struct kernel_desired_address {
     uint32_t ifindex; /* 0 if the interface does not exist. */
     struct address address;
     bool should_own;
-    bool guarded;
+    bool has_self_fencing;
     /* A local route may temporarily stand in for the address; see address/route.h. */
     bool allows_placeholder_route;
     /* The address has been present. If it is missing now, another program removed it. */
     bool was_present;
-    int error;                  /* errno of the last change of this address; 0 on success. */
-    struct monotime not_before; /* After a failure, the earliest time to retry. */
+    int error;                        /* errno of the last change of this address; 0 on success. */
+    struct monotime retry_not_before; /* After a failure, the earliest time to retry. */
     /* Start of the one-second window in which `add_count` is counted. */
-    struct monotime window_start;
-    uint32_t add_count;
+    struct monotime add_window_start;
+    uint32_t adds_in_window;
 };
 
-enum kernel_change_kind {
+enum kernel_address_change_kind {
     KERNEL_CHANGE_ADD,
-    KERNEL_CHANGE_ROUTE,
-    KERNEL_CHANGE_RENEW,
+    KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
+    KERNEL_CHANGE_RENEW_LIFETIME,
     KERNEL_CHANGE_REMOVE,
 };
 
-struct kernel_change {
-    enum kernel_change_kind kind;
+struct kernel_address_change {
+    enum kernel_address_change_kind kind;
     uint32_t ifindex;
     struct address address;
-    uint32_t desired_index; /* Index into `desired_addresses`, or KERNEL_RECONCILE_NO_INDEX. */
-    uint32_t valid_s;       /* The new lifetime; 0 for a removal. */
+    uint32_t desired_index;    /* Index into `desired_addresses`, or KERNEL_RECONCILE_NO_INDEX. */
+    uint32_t valid_lifetime_s; /* The new lifetime; 0 for a removal. */
     /* A temporary local route stands in for the address, and this change removes that route. */
-    bool has_placeholder;
+    bool has_placeholder_route;
 };
 
-struct kernel_reconcile {
+struct kernel_reconciler {
     struct kernel_desired_address *desired_addresses;
     size_t desired_count;
-    struct kernel_observed *observed;
+    struct kernel_observed_addresses *observed;
     bool has_all_goals;
     /*
      * Add local routes first, because more addresses were missing than fit in one call and some are
      * still missing.
      */
-    bool use_placeholders;
+    bool use_placeholder_routes;
     /* No changes are made after this time; each keepalive from regha-vrrp extends it. */
-    struct monotime orphaned_at;
-    struct monotime strays_not_before;
-    uint32_t round;     /* Incremented for each comparison of desired and observed addresses. */
-    size_t first_entry; /* Slot of `observed` at which the next comparison starts. */
+    struct monotime keepalive_deadline;
+    struct monotime leftover_removal_not_before;
+    uint32_t
+        comparison_count;   /* Incremented for each comparison of desired and observed addresses. */
+    size_t scan_start_slot; /* Slot of `observed` at which the next comparison starts. */
     /*
      * If both of the following flags are set, the scan of the desired addresses is skipped.
      * Lifetime renewals are frequent, and thousands of addresses do not fit in the CPU cache.
@@ -115,46 +116,48 @@ struct kernel_reconcile {
     /*
      * Set by the caller, for one call, if only lifetime renewals have happened since the last call.
      */
-    bool is_unchanged;
+    bool had_only_renewals;
 };
 
 /* The result of an address change, as derived from the kernel's reply. */
-enum kernel_outcome {
-    KERNEL_OUTCOME_FAILED,
-    KERNEL_OUTCOME_ADDED,
-    KERNEL_OUTCOME_RESTORED,
-    KERNEL_OUTCOME_RENEWED,
-    KERNEL_OUTCOME_REMOVED,
-    KERNEL_OUTCOME_REMOVED_STRAY, /* Removed a leftover address that this process had not added. */
+enum kernel_address_change_result {
+    KERNEL_ADDRESS_RESULT_FAILED,
+    KERNEL_ADDRESS_RESULT_ADDED,
+    KERNEL_ADDRESS_RESULT_RESTORED,
+    KERNEL_ADDRESS_RESULT_RENEWED,
+    KERNEL_ADDRESS_RESULT_REMOVED,
+    KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER, /* Removed a leftover address that this process had not added. */
 };
 
 /*
  * Returns up to `max` missing changes, most urgent first, and their count. `*ret_next` is when to
  * call again if no event occurs earlier.
  */
-size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime now,
-                             struct kernel_change *changes, size_t max, struct monotime *ret_next);
+size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monotime now,
+                             struct kernel_address_change *changes, size_t max_changes,
+                             struct monotime *ret_next_call_at);
 
 /* Processes the kernel's reply to a change; `error` is 0 or an errno. */
-enum kernel_outcome kernel_reconcile_handle_reply(struct kernel_reconcile *reconcile,
-                                                  const struct kernel_change *change, int error,
-                                                  struct monotime now);
+enum kernel_address_change_result
+kernel_reconcile_handle_reply(struct kernel_reconciler *reconciler,
+                              const struct kernel_address_change *change, int error,
+                              struct monotime now);
 
 /*
  * kernel_reconcile_is_present() returns whether the kernel has the address, from any program and
  * with any prefix length. kernel_reconcile_is_settled() returns whether the address is in its
  * desired state.
  */
-bool kernel_reconcile_is_present(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_desired_address *desired_address);
-bool kernel_reconcile_is_settled(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_desired_address *desired_address);
+bool kernel_reconcile_is_address_present(const struct kernel_reconciler *reconciler,
+                                         const struct kernel_desired_address *desired_address);
+bool kernel_reconcile_is_in_desired_state(const struct kernel_reconciler *reconciler,
+                                          const struct kernel_desired_address *desired_address);
 
 /*
  * Whether this is a virtual address: it has regha's tag, or it matched a desired address in the
  * last comparison.
  */
-bool kernel_reconcile_is_virtual(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_observed_entry *entry);
+bool kernel_reconcile_is_virtual_address(const struct kernel_reconciler *reconciler,
+                                         const struct kernel_observed_address *entry);
 
 #endif

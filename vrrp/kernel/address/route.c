@@ -18,13 +18,13 @@
  * Maximum number of dumps when purging routes. One dump finds all routes unless another program
  * changes the table concurrently.
  */
-#define PURGE_ROUNDS_MAX 3
+#define REMOVAL_ROUNDS_MAX 3
 
-static const struct rtmsg local_route = {
+static const struct rtmsg local_route_header = {
     .rtm_family = AF_INET,
     .rtm_dst_len = 32,
     .rtm_table = RT_TABLE_LOCAL,
-    .rtm_protocol = KERNEL_ADDRESS_PROTOCOL,
+    .rtm_protocol = KERNEL_ADDRESS_TAG_PROTOCOL,
     .rtm_scope = RT_SCOPE_HOST,
     .rtm_type = RTN_LOCAL,
 };
@@ -33,18 +33,18 @@ static const struct rtmsg local_route = {
  * NLM_F_APPEND lets the route coexist with the kernel's own local route if the address already
  * exists.
  */
-int kernel_route_build_request(struct nl_msg *message, const struct kernel_change *change,
+int kernel_route_build_request(struct nl_msg *message, const struct kernel_address_change *change,
                                uint32_t sequence, uint32_t port)
 {
-    const bool is_add = change->kind == KERNEL_CHANGE_ROUTE;
+    const bool is_add = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE;
     const int flags = NLM_F_REQUEST | (sequence != 0 ? NLM_F_ACK : 0) |
                       (is_add ? NLM_F_CREATE | NLM_F_APPEND : 0);
     const int length = (int)address_size_bytes(&change->address);
 
     if (nlmsg_put(message, port, sequence, is_add ? RTM_NEWROUTE : RTM_DELROUTE,
-                  sizeof(local_route), flags) == NULL)
+                  sizeof(local_route_header), flags) == NULL)
         return -EMSGSIZE;
-    memcpy(nlmsg_data(nlmsg_hdr(message)), &local_route, sizeof(local_route));
+    memcpy(nlmsg_data(nlmsg_hdr(message)), &local_route_header, sizeof(local_route_header));
     if (nla_put(message, RTA_DST, length, change->address.bytes) < 0 ||
         nla_put(message, RTA_PREFSRC, length, change->address.bytes) < 0 ||
         nla_put_u32(message, RTA_OIF, change->ifindex) < 0)
@@ -55,9 +55,9 @@ int kernel_route_build_request(struct nl_msg *message, const struct kernel_chang
 /* State of a route dump in progress. */
 struct route_dump {
     const struct kernel_route_filter *filter;
-    void (*handle)(void *owner, struct nlmsghdr *message);
+    void (*callback)(void *owner, struct nlmsghdr *message);
     void *owner;
-    bool done;
+    bool is_done;
 };
 
 static void handle_dump_message(void *owner, struct nlmsghdr *message)
@@ -65,11 +65,11 @@ static void handle_dump_message(void *owner, struct nlmsghdr *message)
     struct route_dump *route_dump = owner;
     const struct rtmsg *route = nlmsg_data(message);
 
-    route_dump->done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
+    route_dump->is_done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
     if (message->nlmsg_type == RTM_NEWROUTE && nlmsg_datalen(message) >= (int)sizeof(*route) &&
         route->rtm_family == route_dump->filter->family &&
         route->rtm_protocol == route_dump->filter->protocol && route->rtm_type == RTN_LOCAL)
-        route_dump->handle(route_dump->owner, message);
+        route_dump->callback(route_dump->owner, message);
 }
 
 /* Requests a route dump that the kernel filters, because a host may have a million other routes. */
@@ -89,22 +89,22 @@ static int request_dump(struct nl_sock *dump_socket, const struct kernel_route_f
     return is_sent ? 0 : -EIO;
 }
 
-int kernel_route_visit(const struct kernel_route_filter *filter,
-                       void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
+int kernel_route_for_each(const struct kernel_route_filter *filter,
+                          void (*callback)(void *owner, struct nlmsghdr *message), void *owner)
 {
-    struct route_dump route_dump = {filter, handle, owner, false};
+    struct route_dump route_dump = {filter, callback, owner, false};
     struct err err;
     struct nl_sock *dump_socket =
         kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, &err);
     int r = dump_socket == NULL ? -EIO : request_dump(dump_socket, filter);
 
-    while (r >= 0 && !route_dump.done)
+    while (r >= 0 && !route_dump.is_done)
         r = kernel_netlink_receive(dump_socket, handle_dump_message, &route_dump);
     kernel_netlink_close(dump_socket);
     return r < 0 ? r : 0;
 }
 
-struct purge {
+struct route_removal {
     struct nl_sock *remove_socket;
     int removed_count;
 };
@@ -112,26 +112,27 @@ struct purge {
 /* The dump message of a route is reused as the request that removes it. */
 static void remove_route(void *owner, struct nlmsghdr *message)
 {
-    struct purge *purge = owner;
+    struct route_removal *route_removal = owner;
 
     message->nlmsg_type = RTM_DELROUTE;
     message->nlmsg_flags = NLM_F_REQUEST;
     message->nlmsg_seq = 0;
-    purge->removed_count += nl_sendto(purge->remove_socket, message, message->nlmsg_len) > 0;
+    route_removal->removed_count +=
+        nl_sendto(route_removal->remove_socket, message, message->nlmsg_len) > 0;
 }
 
 /* Returns the number of routes removed. */
-static int purge_once(struct nl_sock *remove_socket)
+static int remove_placeholders_once(struct nl_sock *remove_socket)
 {
-    static const struct kernel_route_filter regha_routes = {AF_INET, KERNEL_ADDRESS_PROTOCOL,
-                                                            RT_TABLE_LOCAL};
-    struct purge purge = {.remove_socket = remove_socket};
-    const int r = kernel_route_visit(&regha_routes, remove_route, &purge);
+    static const struct kernel_route_filter regha_route_filter = {
+        AF_INET, KERNEL_ADDRESS_TAG_PROTOCOL, RT_TABLE_LOCAL};
+    struct route_removal route_removal = {.remove_socket = remove_socket};
+    const int r = kernel_route_for_each(&regha_route_filter, remove_route, &route_removal);
 
-    return r < 0 ? r : purge.removed_count;
+    return r < 0 ? r : route_removal.removed_count;
 }
 
-int kernel_route_purge(void)
+int kernel_route_remove_placeholders(void)
 {
     struct err err;
     struct nl_sock *remove_socket =
@@ -141,8 +142,8 @@ int kernel_route_purge(void)
 
     if (remove_socket == NULL)
         return -EIO;
-    for (int round = 0; round < PURGE_ROUNDS_MAX && found_count > 0; round++) {
-        found_count = purge_once(remove_socket);
+    for (int round = 0; round < REMOVAL_ROUNDS_MAX && found_count > 0; round++) {
+        found_count = remove_placeholders_once(remove_socket);
         removed_count += found_count > 0 ? found_count : 0;
     }
     kernel_netlink_close(remove_socket);

@@ -29,7 +29,7 @@ struct nlmsghdr;
  * route, and any other kind removes it. With `sequence` 0 the kernel replies only on failure.
  * Returns 0 or -EMSGSIZE.
  */
-int kernel_route_build_request(struct nl_msg *message, const struct kernel_change *change,
+int kernel_route_build_request(struct nl_msg *message, const struct kernel_address_change *change,
                                uint32_t sequence, uint32_t port);
 
 struct kernel_route_filter {
@@ -41,13 +41,13 @@ struct kernel_route_filter {
  * Passes each matching local route to `handle`, as a message with a complete rtmsg. Returns 0 or a
  * negative errno.
  */
-int kernel_route_visit(const struct kernel_route_filter *filter,
-                       void (*handle)(void *owner, struct nlmsghdr *message), void *owner);
+int kernel_route_for_each(const struct kernel_route_filter *filter,
+                          void (*callback)(void *owner, struct nlmsghdr *message), void *owner);
 
 /*
  * Removes all temporary local routes that regha added in place of addresses. Returns their count,
  * or a negative errno.
  */
-int kernel_route_purge(void);
+int kernel_route_remove_placeholders(void);
 
 #endif

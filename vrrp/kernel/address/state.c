@@ -3,16 +3,17 @@
 
 #include <stdlib.h>
 
-#define OBSERVED_SIZE_MIN 64
+#define ADDRESS_TABLE_SIZE_MIN 64
 
 bool kernel_state_reserve_address(struct kernel_state *state)
 {
-    const size_t size = state->observed.size == 0 ? OBSERVED_SIZE_MIN : 2 * state->observed.size;
-    struct kernel_observed_entry *old_entries = state->observed.entries;
+    const size_t size =
+        state->observed.size == 0 ? ADDRESS_TABLE_SIZE_MIN : 2 * state->observed.size;
+    struct kernel_observed_address *old_entries = state->observed.entries;
 
     if (!kernel_observed_is_full(&state->observed))
         return true;
-    struct kernel_observed_entry *entries = calloc(size, sizeof(*entries));
+    struct kernel_observed_address *entries = calloc(size, sizeof(*entries));
     if (entries == NULL)
         return false;
     kernel_observed_rehash(&state->observed, entries, size);

@@ -11,11 +11,11 @@
 
 struct kernel_state {
     struct kernel_links links;
-    struct kernel_observed observed;
+    struct kernel_observed_addresses observed;
     struct kernel_desired desired;
-    struct kernel_reconcile reconcile; /* Compares `observed` with `desired`. */
+    struct kernel_reconciler reconciler; /* Compares `observed` with `desired`. */
     /* Load-balanced ports whose rules are installed; written by share/share.c. */
-    struct kernel_share_goals shared_ports;
+    struct kernel_lb_goals lb_ports;
 };
 
 /* Ensures capacity for one more observed address. Returns false if out of memory. */

@@ -9,58 +9,59 @@
 #include "base/log.h"
 #include "base/macro.h"
 #include "vrrp/kernel/breaker/rules.h"
-#include "vrrp/kernel/clients/challenge.h"
+#include "vrrp/kernel/clients/challenge_ack.h"
 #include "vrrp/kernel/netlink/netlink.h"
 #include "vrrp/kernel/netlink/nft.h"
 #include "vrrp/kernel/netlink/nft_query.h"
 #include "vrrp/kernel/netlink/sockets.h"
-#include "vrrp/kernel/netlink/text.h"
+#include "vrrp/kernel/netlink/string_builder.h"
 
-#define SURVEY_INTERVAL_NS (10 * NS_PER_S)
+#define CONNECTION_SCAN_INTERVAL_NS (10 * NS_PER_S)
 /*
  * Delay of the next socket count after a peer was cut off, so that the storage requests that were
  * stalled get the CPU first.
  */
-#define SURVEY_DELAY_AFTER_CUT_NS (1 * NS_PER_S)
+#define CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS (1 * NS_PER_S)
 /*
  * Maximum number of forwarded connections that are sent a challenge segment when a peer is cut off.
  */
-#define CHALLENGE_MAX 256
+#define FORWARDED_CONNECTION_RESETS_MAX 256
 
 struct kernel_breaker {
     struct kernel_breaker_params params;
     struct loop *loop;
     struct kernel_nft *nft;
     struct nl_sock *query_socket; /* Netlink socket, used only to update nftables set elements. */
-    struct raw_sockets raw;
+    struct raw_sockets raw_sockets;
     struct kernel_breaker_goal goal;
     /* Per peer: when the nftables set element that blocks it expires. */
-    struct monotime cut_until[KERNEL_BREAKER_PEERS_MAX];
+    struct monotime blocked_until[KERNEL_BREAKER_PEERS_MAX];
     /* Per peer: it was just cut off, and its sockets must be destroyed. */
-    bool newly_cut[KERNEL_BREAKER_PEERS_MAX];
+    bool is_newly_blocked[KERNEL_BREAKER_PEERS_MAX];
     bool is_counting_sockets[KERNEL_BREAKER_PEERS_MAX]; /* The peer's sockets are being counted. */
     bool has_table; /* The nftables table for the current peers is installed. */
     bool
         has_logged_destroy_unsupported; /* The warning that sockets cannot be destroyed has been logged. */
     struct kernel_breaker_status status;
-    struct kernel_breaker_status last_sent;
+    struct kernel_breaker_status last_sent_status;
     struct loop_timer expiry_timer; /* Fires when the earliest nftables set element expires. */
-    struct loop_timer survey_timer;
+    struct loop_timer connection_scan_timer;
 };
 
 const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_breaker *breaker)
 {
-    return &breaker->last_sent;
+    return &breaker->last_sent_status;
 }
 
 static void report_status(struct kernel_breaker *breaker, struct monotime now)
 {
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        breaker->status.peers[i].open = !monotime_reached(breaker->cut_until[i], now);
-    if (memcmp(&breaker->status, &breaker->last_sent, sizeof(breaker->status)) == 0)
+        breaker->status.peers[i].is_breaker_open =
+            !monotime_reached(breaker->blocked_until[i], now);
+    if (memcmp(&breaker->status, &breaker->last_sent_status, sizeof(breaker->status)) == 0)
         return;
-    breaker->last_sent = breaker->status;
-    breaker->params.on_change(breaker->params.owner, &breaker->last_sent);
+    breaker->last_sent_status = breaker->status;
+    breaker->params.on_change(breaker->params.owner, &breaker->last_sent_status);
 }
 
 /* Matches a connection from this host to the peer, or from the peer to the same port here. */
@@ -68,14 +69,14 @@ static bool is_peer_socket(const struct kernel_socket *socket,
                            const struct kernel_breaker_peer *peer)
 {
     return (socket->remote_port == peer->port || socket->local_port == peer->port) &&
-           address_is_same(&socket->remote, &peer->address);
+           address_is_same(&socket->remote_address, &peer->address);
 }
 
 static void handle_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_breaker *breaker = owner;
 
-    if (socket->user == breaker->params.exempt_user)
+    if (socket->uid == breaker->params.exempt_uid)
         return;
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
         struct kernel_breaker_peer_status *peer_status = &breaker->status.peers[i];
@@ -85,14 +86,14 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
         /*
          * Count connections in both directions, because storage servers send requests over either.
          */
-        if (breaker->is_counting_sockets[i] && peer_status->sockets < UINT16_MAX)
-            peer_status->sockets++;
-        if (breaker->newly_cut[i])
+        if (breaker->is_counting_sockets[i] && peer_status->socket_count < UINT16_MAX)
+            peer_status->socket_count++;
+        if (breaker->is_newly_blocked[i])
             peer_status->destroyed_sockets += kernel_sockets_destroy(socket) == 0;
     }
 }
 
-static void log_cut_ended(const struct kernel_breaker_peer *peer)
+static void log_peer_unblocked(const struct kernel_breaker_peer *peer)
 {
     char text[ADDRESS_TEXT_BYTES];
 
@@ -104,17 +105,17 @@ static void log_cut_ended(const struct kernel_breaker_peer *peer)
  * Logs each peer that was just cut off, with the time since reghad's request (typically 1 to 9 ms).
  * Storage reads are stalled during that time.
  */
-static void log_cut(const struct kernel_breaker *breaker, struct monotime started_at)
+static void log_blocked_peers(const struct kernel_breaker *breaker, struct monotime started_at)
 {
     const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
     char text[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        if (breaker->newly_cut[i])
+        if (breaker->is_newly_blocked[i])
             log_warning("connections to a storage peer are cut",
                         "address=%s port=%u sockets=%u us=%lld",
                         address_format_host(&breaker->goal.peers[i].address, text),
-                        breaker->goal.peers[i].port, breaker->status.peers[i].sockets,
+                        breaker->goal.peers[i].port, breaker->status.peers[i].socket_count,
                         (long long)(elapsed_ns / NS_PER_US));
 }
 
@@ -141,20 +142,20 @@ static int check_destroy_support(struct kernel_breaker *breaker)
  * Counts each peer's sockets, and destroys those of peers that were just cut off. A peer that is
  * already cut off keeps its earlier count.
  */
-static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
+static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struct monotime now)
 {
     int r = check_destroy_support(breaker);
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
         breaker->is_counting_sockets[i] =
-            breaker->newly_cut[i] || monotime_reached(breaker->cut_until[i], now);
+            breaker->is_newly_blocked[i] || monotime_reached(breaker->blocked_until[i], now);
         if (breaker->is_counting_sockets[i])
-            breaker->status.peers[i].sockets = 0;
+            breaker->status.peers[i].socket_count = 0;
     }
     if (r == 0)
-        r = kernel_sockets_visit(KERNEL_SOCKETS_OPEN, handle_socket, breaker);
-    log_cut(breaker, now);
-    breaker->status.supported = r == 0 && breaker->has_table;
+        r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN, handle_socket, breaker);
+    log_blocked_peers(breaker, now);
+    breaker->status.is_supported = r == 0 && breaker->has_table;
     if (r != 0 && breaker->status.error == 0)
         breaker->status.error = -r;
 }
@@ -163,19 +164,20 @@ static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
  * Sends a challenge segment to each client that reaches the peer through this host. A waiting
  * client sends nothing by itself; its response to the challenge hits the reset rule.
  */
-static void challenge_forwarded(struct kernel_breaker *breaker,
-                                const struct kernel_breaker_peer *peer, struct monotime now)
+static void reset_forwarded_connections(struct kernel_breaker *breaker,
+                                        const struct kernel_breaker_peer *peer, struct monotime now)
 {
-    const char *const command = kernel_breaker_rules_list_forwarded(peer->address.family);
-    struct kernel_challenge_connection paths[CHALLENGE_MAX];
+    const char *const command = kernel_breaker_rules_list_forwarded_command(peer->address.family);
+    struct kernel_challenge_ack_target connections[FORWARDED_CONNECTION_RESETS_MAX];
     char text[ADDRESS_TEXT_BYTES];
     int error;
 
     if (!breaker->has_table || kernel_nft_run(breaker->nft, command, now) < 0)
         return;
-    const size_t count = kernel_breaker_rules_parse_forwarded(kernel_nft_output(breaker->nft), peer,
-                                                              paths, CHALLENGE_MAX);
-    const size_t sent_count = kernel_challenge_send(&breaker->raw, paths, count, &error);
+    const size_t count = kernel_breaker_rules_parse_forwarded(
+        kernel_nft_output(breaker->nft), peer, connections, FORWARDED_CONNECTION_RESETS_MAX);
+    const size_t sent_count =
+        kernel_challenge_ack_provoke(&breaker->raw_sockets, connections, count, &error);
     if (error != 0)
         log_warning("some forwarded connections wait for their own keepalive",
                     "address=%s connections=%zu sent=%zu error=\"%s\"",
@@ -186,19 +188,20 @@ static void challenge_forwarded(struct kernel_breaker *breaker,
                  "address=%s connections=%zu", address_format_host(&peer->address, text), count);
 }
 
-static void challenge_newly_cut(struct kernel_breaker *breaker, struct monotime now)
+static void reset_forwarded_to_blocked_peers(struct kernel_breaker *breaker, struct monotime now)
 {
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        if (breaker->newly_cut[i])
-            challenge_forwarded(breaker, &breaker->goal.peers[i], now);
-    memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
+        if (breaker->is_newly_blocked[i])
+            reset_forwarded_connections(breaker, &breaker->goal.peers[i], now);
+    memset(breaker->is_newly_blocked, 0, sizeof(breaker->is_newly_blocked));
 }
 
 /*
  * Finds out which peers other hosts reach through this host. The nftables set is listed once per
  * family, because nft's output can be read only once.
  */
-static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struct monotime now)
+static void detect_forwarded_traffic(struct kernel_breaker *breaker, uint8_t family,
+                                     struct monotime now)
 {
     const char *output = NULL;
 
@@ -206,12 +209,12 @@ static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struc
         if (breaker->goal.peers[i].address.family != family)
             continue;
         if (output == NULL &&
-            kernel_nft_run(breaker->nft, kernel_breaker_rules_list_peers(family), now) < 0)
+            kernel_nft_run(breaker->nft, kernel_breaker_rules_list_peers_command(family), now) < 0)
             return;
         if (output == NULL)
             output = kernel_nft_output(breaker->nft);
         breaker->status.peers[i].has_forwarded_traffic =
-            kernel_breaker_rules_is_listed(output, &breaker->goal.peers[i]);
+            kernel_breaker_rules_is_peer_listed(output, &breaker->goal.peers[i]);
     }
 }
 
@@ -219,17 +222,17 @@ static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struc
  * Updates the set of blocked peers directly over netlink, which is faster than libnftables. On
  * failure the caller falls back to install_with_nft().
  */
-static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
+static bool update_blocked_peer_set(struct kernel_breaker *breaker, struct monotime now)
 {
     struct kernel_nft_element elements[KERNEL_BREAKER_PEERS_MAX];
-    const struct kernel_nft_elements change = {
+    const struct kernel_nft_set_update change = {
         .family = NFPROTO_INET,
         .table = KERNEL_BREAKER_RULES_TABLE,
-        .sets = kernel_breaker_rules_sets,
-        .set_count = ARRAY_SIZE(kernel_breaker_rules_sets),
+        .sets = kernel_breaker_rules_blocked_set_names,
+        .set_count = ARRAY_SIZE(kernel_breaker_rules_blocked_set_names),
         .elements = elements,
-        .element_count =
-            kernel_breaker_rules_cut_elements(&breaker->goal, breaker->cut_until, now, elements),
+        .element_count = kernel_breaker_rules_build_blocked_elements(
+            &breaker->goal, breaker->blocked_until, now, elements),
     };
 
     return breaker->has_table && kernel_nft_elements_replace(breaker->query_socket, &change) == 0;
@@ -239,13 +242,14 @@ static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
  * Installs the set of blocked peers with libnftables, together with the table if it is missing, in
  * one transaction.
  */
-static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
+static int install_with_libnftables(struct kernel_breaker *breaker, struct monotime now)
 {
-    char *commands = kernel_breaker_rules_elements(&breaker->goal, breaker->cut_until, now);
+    char *commands =
+        kernel_breaker_rules_format_blocked_peers(&breaker->goal, breaker->blocked_until, now);
 
     if (!breaker->has_table) {
-        char *table = kernel_breaker_rules_table(&breaker->goal, breaker->params.exempt_user);
-        char *table_and_elements = kernel_text_join(table, commands);
+        char *table = kernel_breaker_rules_format_table(&breaker->goal, breaker->params.exempt_uid);
+        char *table_and_elements = kernel_string_builder_concat(table, commands);
 
         free(table);
         free(commands);
@@ -264,21 +268,21 @@ static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
 static void install_rules(struct kernel_breaker *breaker, struct monotime now)
 {
     const bool had_table = breaker->has_table;
-    int r = update_elements(breaker, now) ? 0 : install_with_nft(breaker, now);
+    int r = update_blocked_peer_set(breaker, now) ? 0 : install_with_libnftables(breaker, now);
 
     if (r < 0 && had_table)
-        r = install_with_nft(breaker, now);
+        r = install_with_libnftables(breaker, now);
     breaker->status.error = -r;
     if (r == 0) {
-        kernel_nft_mark_accepted(breaker->nft);
+        kernel_nft_reset_rejection_log(breaker->nft);
         return;
     }
     /*
      * Report no peer as blocked. Any set elements that remain in the kernel expire by themselves.
      */
-    memset(breaker->cut_until, 0, sizeof(breaker->cut_until));
-    memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
-    breaker->status.supported = false;
+    memset(breaker->blocked_until, 0, sizeof(breaker->blocked_until));
+    memset(breaker->is_newly_blocked, 0, sizeof(breaker->is_newly_blocked));
+    breaker->status.is_supported = false;
 }
 
 static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
@@ -286,33 +290,33 @@ static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
     struct monotime earliest_expiry = MONOTIME_NEVER;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        if (!monotime_reached(breaker->cut_until[i], now))
-            earliest_expiry = monotime_min(earliest_expiry, breaker->cut_until[i]);
+        if (!monotime_reached(breaker->blocked_until[i], now))
+            earliest_expiry = monotime_min(earliest_expiry, breaker->blocked_until[i]);
     /* On -ENOMEM, the status is updated later. */
     (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, earliest_expiry);
 }
 
-static void survey_connections(struct kernel_breaker *breaker, struct monotime now)
+static void scan_connections(struct kernel_breaker *breaker, struct monotime now)
 {
-    visit_sockets(breaker, now);
-    challenge_newly_cut(breaker, now);
-    find_forwarded(breaker, AF_INET, now);
-    find_forwarded(breaker, AF_INET6, now);
+    count_and_destroy_peer_sockets(breaker, now);
+    reset_forwarded_to_blocked_peers(breaker, now);
+    detect_forwarded_traffic(breaker, AF_INET, now);
+    detect_forwarded_traffic(breaker, AF_INET6, now);
     /* If the timer cannot be set (-ENOMEM), the socket count resumes when the peers change. */
-    (void)loop_timer_set(breaker->loop, &breaker->survey_timer,
-                         monotime_add(now, SURVEY_INTERVAL_NS));
+    (void)loop_timer_set(breaker->loop, &breaker->connection_scan_timer,
+                         monotime_add(now, CONNECTION_SCAN_INTERVAL_NS));
 }
 
 /*
  * Resets the connections of peers that were just cut off. The rest of the periodic status refresh
  * is postponed, because storage reads are stalled until this is done.
  */
-static void survey_newly_cut(struct kernel_breaker *breaker, struct monotime now)
+static void reset_newly_blocked_connections(struct kernel_breaker *breaker, struct monotime now)
 {
-    visit_sockets(breaker, now);
-    challenge_newly_cut(breaker, now);
-    (void)loop_timer_set(breaker->loop, &breaker->survey_timer,
-                         monotime_add(now, SURVEY_DELAY_AFTER_CUT_NS));
+    count_and_destroy_peer_sockets(breaker, now);
+    reset_forwarded_to_blocked_peers(breaker, now);
+    (void)loop_timer_set(breaker->loop, &breaker->connection_scan_timer,
+                         monotime_add(now, CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS));
 }
 
 static bool are_same_peers(const struct kernel_breaker_goal *a, const struct kernel_breaker_goal *b)
@@ -334,7 +338,7 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
 {
     const struct kernel_breaker_goal old_goal = breaker->goal;
     const struct kernel_breaker_status old_status = breaker->status;
-    struct monotime cut_until[KERNEL_BREAKER_PEERS_MAX] = {{0}};
+    struct monotime blocked_until[KERNEL_BREAKER_PEERS_MAX] = {{0}};
 
     /* Clear the padding too, because the status is compared with memcmp(). */
     memset(breaker->status.peers, 0, sizeof(breaker->status.peers));
@@ -350,10 +354,10 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
                 continue;
             peer_status->destroyed_sockets = old_status.peers[old_index].destroyed_sockets;
             peer_status->has_forwarded_traffic = old_status.peers[old_index].has_forwarded_traffic;
-            cut_until[i] = breaker->cut_until[old_index];
+            blocked_until[i] = breaker->blocked_until[old_index];
         }
     }
-    memcpy(breaker->cut_until, cut_until, sizeof(cut_until));
+    memcpy(breaker->blocked_until, blocked_until, sizeof(blocked_until));
     breaker->has_table = false;
 }
 
@@ -361,35 +365,36 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
  * Updates until when each peer is blocked. Returns true if any peer is blocked now or was blocked
  * before.
  */
-static bool update_cuts(struct kernel_breaker *breaker, struct monotime now)
+static bool update_block_deadlines(struct kernel_breaker *breaker, struct monotime now)
 {
-    bool is_any_cut = false;
+    bool is_any_blocked = false;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
-        const bool was_cut = !monotime_reached(breaker->cut_until[i], now);
-        const bool is_open =
-            breaker->goal.peers[i].open && kernel_breaker_rules_may_cut(&breaker->goal.peers[i]);
+        const bool was_blocked = !monotime_reached(breaker->blocked_until[i], now);
+        const bool is_breaker_open = breaker->goal.peers[i].is_breaker_open &&
+                                     kernel_breaker_rules_can_block(&breaker->goal.peers[i]);
 
-        is_any_cut |= was_cut || is_open;
-        breaker->newly_cut[i] = is_open && !was_cut;
-        breaker->cut_until[i] =
-            is_open ? monotime_add(now, KERNEL_BREAKER_LIFETIME_NS) : (struct monotime){0};
-        if (was_cut && !is_open)
-            log_cut_ended(&breaker->goal.peers[i]);
+        is_any_blocked |= was_blocked || is_breaker_open;
+        breaker->is_newly_blocked[i] = is_breaker_open && !was_blocked;
+        breaker->blocked_until[i] = is_breaker_open
+                                        ? monotime_add(now, KERNEL_BREAKER_BLOCK_LIFETIME_NS)
+                                        : (struct monotime){0};
+        if (was_blocked && !is_breaker_open)
+            log_peer_unblocked(&breaker->goal.peers[i]);
     }
-    return is_any_cut;
+    return is_any_blocked;
 }
 
 static void remove_table(struct kernel_breaker *breaker, struct monotime now)
 {
     /* kernel_nft_run() logs a failure. */
     if (breaker->nft != NULL)
-        (void)kernel_nft_run(breaker->nft, kernel_breaker_rules_removal(), now);
+        (void)kernel_nft_run(breaker->nft, kernel_breaker_rules_removal_commands(), now);
     breaker->has_table = false;
     kernel_nft_close(breaker->nft);
     breaker->nft = NULL;
     loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
-    loop_timer_cancel(breaker->loop, &breaker->survey_timer);
+    loop_timer_cancel(breaker->loop, &breaker->connection_scan_timer);
 }
 
 static void handle_table_lost(void *owner, struct monotime now)
@@ -399,7 +404,7 @@ static void handle_table_lost(void *owner, struct monotime now)
     bool was_removed;
 
     /* Ignore the return value, which is always true in this callback. */
-    (void)kernel_nft_consume_loss(breaker->nft, &was_removed);
+    (void)kernel_nft_consume_table_loss(breaker->nft, &was_removed);
     if (was_removed)
         log_warning(
             "another program removed the rules of the circuit breaker, they are restored" LOG_ID(
@@ -445,41 +450,41 @@ void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel
     const int r = open_nft(breaker);
     if (r < 0) {
         breaker->status.error = -r;
-        breaker->status.supported = false;
+        breaker->status.is_supported = false;
         report_status(breaker, now);
         return;
     }
-    if (update_cuts(breaker, now) || !breaker->has_table)
+    if (update_block_deadlines(breaker, now) || !breaker->has_table)
         install_rules(breaker, now);
-    bool any_newly_cut = false;
+    bool is_any_newly_blocked = false;
     for (size_t i = 0; i < goal->peer_count; i++)
-        any_newly_cut |= breaker->newly_cut[i];
+        is_any_newly_blocked |= breaker->is_newly_blocked[i];
     if (peers_changed)
-        survey_connections(breaker, now);
-    else if (any_newly_cut)
-        survey_newly_cut(breaker, now);
+        scan_connections(breaker, now);
+    else if (is_any_newly_blocked)
+        reset_newly_blocked_connections(breaker, now);
     schedule_expiry(breaker, now);
     report_status(breaker, now);
 }
 
-static void handle_expiry(struct loop_timer *timer, struct monotime now)
+static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_breaker *breaker = timer->owner;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        if (breaker->cut_until[i].ns != 0 && monotime_reached(breaker->cut_until[i], now)) {
-            breaker->cut_until[i] = (struct monotime){0};
-            log_cut_ended(&breaker->goal.peers[i]);
+        if (breaker->blocked_until[i].ns != 0 && monotime_reached(breaker->blocked_until[i], now)) {
+            breaker->blocked_until[i] = (struct monotime){0};
+            log_peer_unblocked(&breaker->goal.peers[i]);
         }
     schedule_expiry(breaker, now);
     report_status(breaker, now);
 }
 
-static void handle_survey(struct loop_timer *timer, struct monotime now)
+static void handle_connection_scan_timer(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_breaker *breaker = timer->owner;
 
-    survey_connections(breaker, now);
+    scan_connections(breaker, now);
     report_status(breaker, now);
 }
 
@@ -492,9 +497,10 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
         return err_set(err, ENOMEM, "no memory for the circuit breaker");
     breaker->params = *params;
     breaker->loop = loop;
-    loop_timer_init(&breaker->expiry_timer, "breaker lapse", handle_expiry, breaker);
-    loop_timer_init(&breaker->survey_timer, "breaker sockets", handle_survey, breaker);
-    raw_sockets_open(&breaker->raw);
+    loop_timer_init(&breaker->expiry_timer, "breaker lapse", handle_expiry_timer, breaker);
+    loop_timer_init(&breaker->connection_scan_timer, "breaker sockets",
+                    handle_connection_scan_timer, breaker);
+    raw_sockets_open(&breaker->raw_sockets);
     breaker->query_socket = kernel_nft_query_open(err);
     if (breaker->query_socket == NULL) {
         kernel_breaker_close(breaker);
@@ -509,20 +515,20 @@ void kernel_breaker_close(struct kernel_breaker *breaker)
     if (breaker == NULL)
         return;
     loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
-    loop_timer_cancel(breaker->loop, &breaker->survey_timer);
+    loop_timer_cancel(breaker->loop, &breaker->connection_scan_timer);
     kernel_nft_close(breaker->nft);
     kernel_netlink_close(breaker->query_socket);
-    raw_sockets_close(&breaker->raw);
+    raw_sockets_close(&breaker->raw_sockets);
     free(breaker);
 }
 
-void kernel_breaker_remove(struct kernel_breaker *breaker, struct monotime now)
+void kernel_breaker_remove_table(struct kernel_breaker *breaker, struct monotime now)
 {
     remove_table(breaker, now);
 }
 
-void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *query_socket,
-                                 struct monotime now)
+void kernel_breaker_remove_stale_table(struct kernel_breaker *breaker, struct nl_sock *query_socket,
+                                       struct monotime now)
 {
     if (breaker->nft != NULL ||
         kernel_nft_query_table_exists(query_socket, NFPROTO_INET, KERNEL_BREAKER_RULES_TABLE) != 1)

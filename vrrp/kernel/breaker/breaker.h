@@ -35,7 +35,7 @@ struct kernel_breaker;
 struct nl_sock;
 
 struct kernel_breaker_params {
-    uid_t exempt_user; /* reghad's user, whose connections are never reset. */
+    uid_t exempt_uid; /* reghad's user, whose connections are never reset. */
     void *owner;
     void (*on_change)(void *owner, const struct kernel_breaker_status *status);
 };
@@ -56,13 +56,13 @@ void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel
 const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_breaker *breaker);
 
 /* Removes the table for an orderly shutdown. */
-void kernel_breaker_remove(struct kernel_breaker *breaker, struct monotime now);
+void kernel_breaker_remove_table(struct kernel_breaker *breaker, struct monotime now);
 
 /*
  * Removes the inactive nftables table of a killed regha-net. Does nothing if peers are being
  * watched. `query_socket` comes from kernel_nft_query_open().
  */
-void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *query_socket,
-                                 struct monotime now);
+void kernel_breaker_remove_stale_table(struct kernel_breaker *breaker, struct nl_sock *query_socket,
+                                       struct monotime now);
 
 #endif

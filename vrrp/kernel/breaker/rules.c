@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "vrrp/kernel/netlink/text.h"
+#include "vrrp/kernel/netlink/string_builder.h"
 
 #define TABLE "inet " KERNEL_BREAKER_RULES_TABLE
 #define REMOVE_TABLE_COMMANDS                                                                      \
@@ -15,52 +15,52 @@
  * Size of the nftables set of connections that peers opened through this host while they were
  * blocked.
  */
-#define SINCE_SET_SIZE 16384
+#define OPENED_WHILE_BLOCKED_SET_SIZE 16384
 
 /*
  * Size of the nftables set of forwarded connections to peers that had traffic in the last two
  * minutes.
  */
-#define PASSING_SET_SIZE 4096
-#define ELEMENT_BYTES    160 /* Maximum length of one set element as text. */
+#define FORWARDED_CONNECTION_SET_SIZE 4096
+#define SET_ELEMENT_TEXT_BYTES        160 /* Maximum length of one set element as text. */
 
-const char *kernel_breaker_rules_removal(void)
+const char *kernel_breaker_rules_removal_commands(void)
 {
     return REMOVE_TABLE_COMMANDS;
 }
 
-const char *kernel_breaker_rules_list_peers(uint8_t family)
+const char *kernel_breaker_rules_list_peers_command(uint8_t family)
 {
     return family == AF_INET6 ? "list set " TABLE " through_6\n" : "list set " TABLE " through_4\n";
 }
 
-const char *kernel_breaker_rules_list_forwarded(uint8_t family)
+const char *kernel_breaker_rules_list_forwarded_command(uint8_t family)
 {
     return family == AF_INET6 ? "list set " TABLE " passing_6\n" : "list set " TABLE " passing_4\n";
 }
 
-static bool may_cut_ipv4(const uint8_t bytes[])
+static bool can_block_ipv4(const uint8_t bytes[])
 {
     return bytes[0] != 0 && bytes[0] != 127 && bytes[0] < 224;
 }
 
-static bool may_cut_ipv6(const struct in6_addr *ipv6)
+static bool can_block_ipv6(const struct in6_addr *ipv6)
 {
     return !IN6_IS_ADDR_UNSPECIFIED(ipv6) && !IN6_IS_ADDR_LOOPBACK(ipv6) &&
            !IN6_IS_ADDR_MULTICAST(ipv6) && !IN6_IS_ADDR_LINKLOCAL(ipv6) &&
            !IN6_IS_ADDR_V4MAPPED(ipv6);
 }
 
-bool kernel_breaker_rules_may_cut(const struct kernel_breaker_peer *peer)
+bool kernel_breaker_rules_can_block(const struct kernel_breaker_peer *peer)
 {
     struct in6_addr ipv6;
 
     if (peer->port == 0)
         return false;
     if (peer->address.family == AF_INET)
-        return may_cut_ipv4(peer->address.bytes);
+        return can_block_ipv4(peer->address.bytes);
     memcpy(&ipv6, peer->address.bytes, sizeof(ipv6));
-    return peer->address.family == AF_INET6 && may_cut_ipv6(&ipv6);
+    return peer->address.family == AF_INET6 && can_block_ipv6(&ipv6);
 }
 
 /* Formats a peer in nft syntax: "192.0.2.11 . 9000". */
@@ -85,36 +85,37 @@ static int peer_ip_version(const struct kernel_breaker_peer *peer)
  */
 static void write_forward_rules(FILE *file, int ip_version)
 {
-    const char *const ip = ip_version == 6 ? "ip6" : "ip";
+    const char *const ip_keyword = ip_version == 6 ? "ip6" : "ip";
 
     fprintf(file,
             "add rule " TABLE " forward %s daddr . tcp dport @watched_%d "
             "update @through_%d { %s daddr . tcp dport } "
             "update @passing_%d { %s saddr . tcp sport . %s daddr . tcp dport }\n",
-            ip, ip_version, ip_version, ip, ip_version, ip, ip);
-    fprintf(file, "add rule " TABLE " forward %s daddr . tcp dport @cut_%d goto cut\n", ip,
+            ip_keyword, ip_version, ip_version, ip_keyword, ip_version, ip_keyword, ip_keyword);
+    fprintf(file, "add rule " TABLE " forward %s daddr . tcp dport @cut_%d goto cut\n", ip_keyword,
             ip_version);
     fprintf(
         file,
         "add rule " TABLE " forward %s saddr . tcp dport @cut_%d "
         "tcp flags & (syn | ack) == syn update @since_%d { %s saddr . tcp sport . tcp dport }\n",
-        ip, ip_version, ip_version, ip);
+        ip_keyword, ip_version, ip_version, ip_keyword);
     fprintf(file,
             "add rule " TABLE " forward %s daddr . tcp sport @cut_%d "
             "%s daddr . tcp dport . tcp sport != @since_%d goto cut\n",
-            ip, ip_version, ip, ip_version);
+            ip_keyword, ip_version, ip_keyword, ip_version);
     fprintf(file,
             "add rule " TABLE " forward %s saddr . tcp dport @cut_%d "
             "%s saddr . tcp sport . tcp dport != @since_%d goto cut\n",
-            ip, ip_version, ip, ip_version);
-    fprintf(file, "add rule " TABLE " forward %s daddr . tcp sport @cut_%d accept\n", ip,
+            ip_keyword, ip_version, ip_keyword, ip_version);
+    fprintf(file, "add rule " TABLE " forward %s daddr . tcp sport @cut_%d accept\n", ip_keyword,
             ip_version);
     fprintf(file,
             "add rule " TABLE " forward %s daddr . tcp sport @watched_%d "
             "delete @since_%d { %s daddr . tcp dport . tcp sport } "
             "update @through_%d { %s daddr . tcp sport } "
             "update @passing_%d { %s saddr . tcp sport . %s daddr . tcp dport }\n",
-            ip, ip_version, ip_version, ip, ip_version, ip, ip_version, ip, ip);
+            ip_keyword, ip_version, ip_version, ip_keyword, ip_version, ip_keyword, ip_version,
+            ip_keyword, ip_keyword);
 }
 
 /*
@@ -124,19 +125,19 @@ static void write_forward_rules(FILE *file, int ip_version)
  */
 static void write_notrack_rules(FILE *file, int ip_version)
 {
-    const char *const ip = ip_version == 6 ? "ip6" : "ip";
+    const char *const ip_keyword = ip_version == 6 ? "ip6" : "ip";
 
     fprintf(file,
             "add rule " TABLE " untracked %s saddr . tcp sport @cut_%d notrack\n"
             "add rule " TABLE " untracked %s saddr . tcp dport @cut_%d notrack\n",
-            ip, ip_version, ip, ip_version);
+            ip_keyword, ip_version, ip_keyword, ip_version);
 }
 
 /*
  * Writes all chains. The chain `local` handles packets sent by this host; it accepts loopback
  * traffic, so that this host's own addresses are never blocked.
  */
-static void write_rules(FILE *file, uid_t exempt_user)
+static void write_rules(FILE *file, uid_t exempt_uid)
 {
     fputs("add chain " TABLE " cut\n"
           "add rule " TABLE " cut tcp flags rst accept\n"
@@ -144,7 +145,7 @@ static void write_rules(FILE *file, uid_t exempt_user)
           "add chain " TABLE " local\n"
           "add rule " TABLE " local meta oifname \"lo\" accept\n",
           file);
-    fprintf(file, "add rule " TABLE " local meta skuid %lu accept\n", (unsigned long)exempt_user);
+    fprintf(file, "add rule " TABLE " local meta skuid %lu accept\n", (unsigned long)exempt_uid);
     fputs("add rule " TABLE " local goto cut\n"
           "add chain " TABLE " output { type filter hook output priority 0; policy accept; }\n"
           "add rule " TABLE " output ip daddr . tcp dport @cut_4 goto local\n"
@@ -181,76 +182,79 @@ static void write_sets(FILE *file, int ip_version)
     fprintf(file,
             "add set " TABLE " since_%d { type ipv%d_addr . inet_service . inet_service; size %d; "
             "flags dynamic,timeout; timeout 10m; }\n",
-            ip_version, ip_version, SINCE_SET_SIZE);
+            ip_version, ip_version, OPENED_WHILE_BLOCKED_SET_SIZE);
     fprintf(file,
             "add set " TABLE " passing_%d { type ipv%d_addr . inet_service . ipv%d_addr . "
             "inet_service; size %d; flags dynamic,timeout; timeout 2m; }\n",
-            ip_version, ip_version, ip_version, PASSING_SET_SIZE);
+            ip_version, ip_version, ip_version, FORWARDED_CONNECTION_SET_SIZE);
 }
 
-char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t exempt_user)
+char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, uid_t exempt_uid)
 {
-    struct kernel_text text;
+    struct kernel_string_builder text;
     char peer[ADDRESS_TEXT_BYTES + 10];
 
-    if (!kernel_text_begin(&text))
+    if (!kernel_string_builder_begin(&text))
         return NULL;
     fputs(REMOVE_TABLE_COMMANDS "add table " TABLE "\n", text.file);
     write_sets(text.file, 4);
     write_sets(text.file, 6);
-    write_rules(text.file, exempt_user);
+    write_rules(text.file, exempt_uid);
     for (size_t i = 0; i < goal->peer_count; i++)
-        if (kernel_breaker_rules_may_cut(&goal->peers[i]))
+        if (kernel_breaker_rules_can_block(&goal->peers[i]))
             fprintf(text.file, "add element " TABLE " watched_%d { %s }\n",
                     peer_ip_version(&goal->peers[i]),
                     format_peer(&goal->peers[i], peer, sizeof(peer)));
-    return kernel_text_end(&text);
+    return kernel_string_builder_finish(&text);
 }
 
-char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
-                                    const struct monotime *cut_until, struct monotime now)
+char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal *goal,
+                                                const struct monotime *blocked_until,
+                                                struct monotime now)
 {
-    struct kernel_text text;
+    struct kernel_string_builder text;
     char peer[ADDRESS_TEXT_BYTES + 10];
 
-    if (!kernel_text_begin(&text))
+    if (!kernel_string_builder_begin(&text))
         return NULL;
     fputs("flush set " TABLE " cut_4\n"
           "flush set " TABLE " cut_6\n",
           text.file);
     for (size_t i = 0; i < goal->peer_count; i++) {
-        const int64_t remaining_ms = monotime_since(now, cut_until[i]) / NS_PER_MS;
+        const int64_t remaining_ms = monotime_since(now, blocked_until[i]) / NS_PER_MS;
 
-        if (remaining_ms > 0 && kernel_breaker_rules_may_cut(&goal->peers[i]))
+        if (remaining_ms > 0 && kernel_breaker_rules_can_block(&goal->peers[i]))
             fprintf(text.file, "add element " TABLE " cut_%d { %s timeout %lldms }\n",
                     peer_ip_version(&goal->peers[i]),
                     format_peer(&goal->peers[i], peer, sizeof(peer)), (long long)remaining_ms);
     }
-    return kernel_text_end(&text);
+    return kernel_string_builder_finish(&text);
 }
 
-const char *const kernel_breaker_rules_sets[2] = {"cut_4", "cut_6"};
+const char *const kernel_breaker_rules_blocked_set_names[2] = {"cut_4", "cut_6"};
 
-size_t kernel_breaker_rules_cut_elements(const struct kernel_breaker_goal *goal,
-                                         const struct monotime *cut_until, struct monotime now,
-                                         struct kernel_nft_element *elements)
+size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_goal *goal,
+                                                   const struct monotime *blocked_until,
+                                                   struct monotime now,
+                                                   struct kernel_nft_element *elements)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < goal->peer_count; i++) {
         const struct kernel_breaker_peer *peer = &goal->peers[i];
-        const int64_t remaining_ms = monotime_since(now, cut_until[i]) / NS_PER_MS;
+        const int64_t remaining_ms = monotime_since(now, blocked_until[i]) / NS_PER_MS;
 
-        if (remaining_ms <= 0 || !kernel_breaker_rules_may_cut(peer))
+        if (remaining_ms <= 0 || !kernel_breaker_rules_can_block(peer))
             continue;
-        elements[count].set = kernel_breaker_rules_sets[peer_ip_version(peer) == 6];
+        elements[count].set = kernel_breaker_rules_blocked_set_names[peer_ip_version(peer) == 6];
         elements[count].timeout_ms = remaining_ms;
         kernel_nft_elements_set_key(&elements[count++], &peer->address, peer->port);
     }
     return count;
 }
 
-bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_breaker_peer *peer)
+bool kernel_breaker_rules_is_peer_listed(const char *listing,
+                                         const struct kernel_breaker_peer *peer)
 {
     char text[ADDRESS_TEXT_BYTES + 10];
     const size_t length = strlen(format_peer(peer, text, sizeof(text)));
@@ -263,9 +267,10 @@ bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_bre
 }
 
 /* Parses one element such as "192.0.2.2 . 40000 . 192.0.2.11 . 9000 expires 1m". */
-static bool parse_element(const char *text, struct kernel_challenge_connection *path)
+static bool parse_connection_element(const char *text,
+                                     struct kernel_challenge_ack_target *connection)
 {
-    char element[ELEMENT_BYTES], target[ADDRESS_TEXT_BYTES], peer[ADDRESS_TEXT_BYTES];
+    char element[SET_ELEMENT_TEXT_BYTES], target[ADDRESS_TEXT_BYTES], peer[ADDRESS_TEXT_BYTES];
     const size_t length = strcspn(text, ",}");
     unsigned target_port, peer_port;
 
@@ -276,33 +281,34 @@ static bool parse_element(const char *text, struct kernel_challenge_connection *
     if (sscanf(element, " %49[0-9a-f:.] . %5u . %49[0-9a-f:.] . %5u", target, &target_port, peer,
                &peer_port) != 4)
         return false;
-    path->target_port = (uint16_t)target_port;
-    path->peer_port = (uint16_t)peer_port;
+    connection->target_port = (uint16_t)target_port;
+    connection->peer_port = (uint16_t)peer_port;
     return target_port <= UINT16_MAX && peer_port <= UINT16_MAX &&
-           address_parse(target, &path->target) == 0 && address_parse(peer, &path->peer) == 0 &&
-           path->target.family == path->peer.family;
+           address_parse(target, &connection->target) == 0 &&
+           address_parse(peer, &connection->peer) == 0 &&
+           connection->target.family == connection->peer.family;
 }
 
-static bool involves_peer(const struct kernel_challenge_connection *path,
+static bool involves_peer(const struct kernel_challenge_ack_target *connection,
                           const struct kernel_breaker_peer *peer)
 {
-    return (path->peer_port == peer->port || path->target_port == peer->port) &&
-           address_is_same(&path->peer, &peer->address);
+    return (connection->peer_port == peer->port || connection->target_port == peer->port) &&
+           address_is_same(&connection->peer, &peer->address);
 }
 
 size_t kernel_breaker_rules_parse_forwarded(const char *listing,
                                             const struct kernel_breaker_peer *peer,
-                                            struct kernel_challenge_connection ret_paths[],
+                                            struct kernel_challenge_ack_target ret_connections[],
                                             size_t size)
 {
     size_t count = 0;
 
     for (const char *cursor = strpbrk(listing, "{,"); cursor != NULL && count < size;
          cursor = strpbrk(cursor + 1, "{,")) {
-        struct kernel_challenge_connection path;
+        struct kernel_challenge_ack_target connection;
 
-        if (parse_element(cursor + 1, &path) && involves_peer(&path, peer))
-            ret_paths[count++] = path;
+        if (parse_connection_element(cursor + 1, &connection) && involves_peer(&connection, peer))
+            ret_connections[count++] = connection;
     }
     return count;
 }

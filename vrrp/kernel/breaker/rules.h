@@ -19,7 +19,7 @@
 #include <sys/types.h>
 
 #include "base/monotime.h"
-#include "vrrp/kernel/clients/challenge.h"
+#include "vrrp/kernel/clients/challenge_ack.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/nft_elements.h"
 
@@ -30,40 +30,43 @@
  * host. Loopback addresses are excluded, and so are link-local ones, which are ambiguous without an
  * interface.
  */
-bool kernel_breaker_rules_may_cut(const struct kernel_breaker_peer *peer);
+bool kernel_breaker_rules_can_block(const struct kernel_breaker_peer *peer);
 
 /*
  * Returns nft commands that replace the table with a new one for these peers, with no peer blocked.
  * Returns NULL if out of memory.
  */
-char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t exempt_user);
+char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, uid_t exempt_uid);
 
 /*
  * Returns nft commands that block each peer until its time in `cut_until[]`, and unblock the peers
  * whose time has passed. Returns NULL if out of memory.
  */
-char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
-                                    const struct monotime *cut_until, struct monotime now);
+char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal *goal,
+                                                const struct monotime *blocked_until,
+                                                struct monotime now);
 
 /*
  * Like kernel_breaker_rules_elements(), but fills in `elements`, which needs space for all peers.
  * Returns their count.
  */
-size_t kernel_breaker_rules_cut_elements(const struct kernel_breaker_goal *goal,
-                                         const struct monotime *cut_until, struct monotime now,
-                                         struct kernel_nft_element *elements);
-extern const char *const kernel_breaker_rules_sets[2];
+size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_goal *goal,
+                                                   const struct monotime *blocked_until,
+                                                   struct monotime now,
+                                                   struct kernel_nft_element *elements);
+extern const char *const kernel_breaker_rules_blocked_set_names[2];
 
 /*
  * The first function returns the nft command that lists the peers that other hosts reach through
  * this host. The second returns the command that lists those forwarded connections. nft 1.0.6 can
  * run only one list command at a time.
  */
-const char *kernel_breaker_rules_list_peers(uint8_t family);
-const char *kernel_breaker_rules_list_forwarded(uint8_t family);
+const char *kernel_breaker_rules_list_peers_command(uint8_t family);
+const char *kernel_breaker_rules_list_forwarded_command(uint8_t family);
 
 /* Whether the peer appears in the output of the kernel_breaker_rules_list_peers() command. */
-bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_breaker_peer *peer);
+bool kernel_breaker_rules_is_peer_listed(const char *listing,
+                                         const struct kernel_breaker_peer *peer);
 
 /*
  * Extracts the peer's connections from the output of the kernel_breaker_rules_list_forwarded()
@@ -72,10 +75,10 @@ bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_bre
  */
 size_t kernel_breaker_rules_parse_forwarded(const char *listing,
                                             const struct kernel_breaker_peer *peer,
-                                            struct kernel_challenge_connection ret_paths[],
+                                            struct kernel_challenge_ack_target ret_connections[],
                                             size_t size);
 
 /* Returns commands that remove the table, whether or not it exists. */
-const char *kernel_breaker_rules_removal(void);
+const char *kernel_breaker_rules_removal_commands(void);
 
 #endif

@@ -25,7 +25,7 @@ struct kernel_stale_clients;
  * Connections to the load-balanced ports in `shared_ports` are never challenged, because they
  * survive when the address moves.
  */
-int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared_ports,
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *lb_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err);
 
 /*
@@ -35,8 +35,8 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals
 void kernel_stale_clients_close(struct kernel_stale_clients *clients);
 
 /* Records that a virtual address was added to this host (`was_added`) or removed from it. */
-void kernel_stale_clients_record_move(struct kernel_stale_clients *clients,
-                                      const struct address *address, bool was_added,
-                                      struct monotime now);
+void kernel_stale_clients_record_address_move(struct kernel_stale_clients *clients,
+                                              const struct address *address, bool was_added,
+                                              struct monotime now);
 
 #endif

@@ -47,13 +47,13 @@ int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *param
 void kernel_guard_close(struct kernel_guard *guard); /* Accepts NULL. Leaves the rules installed. */
 
 /* Updates the self-fencing table if virtual routers or interfaces have changed. */
-void kernel_guard_update(struct kernel_guard *guard, struct monotime now);
+void kernel_guard_update_table(struct kernel_guard *guard, struct monotime now);
 
 /* Removes the table for an orderly shutdown. */
-void kernel_guard_remove(struct kernel_guard *guard);
+void kernel_guard_remove_table(struct kernel_guard *guard);
 
 /* Whether the installed self-fencing rules cover this virtual router's addresses. */
-bool kernel_guard_protects(const struct kernel_guard *guard, const struct kernel_goal *goal);
+bool kernel_guard_protects_router(const struct kernel_guard *guard, const struct kernel_goal *goal);
 
 /* Returns how often the rules were restored after another program removed them. */
 uint64_t kernel_guard_rebuild_count(const struct kernel_guard *guard);

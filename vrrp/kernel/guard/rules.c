@@ -6,21 +6,21 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "vrrp/kernel/netlink/text.h"
+#include "vrrp/kernel/netlink/string_builder.h"
 
 /*
  * Timers in Debian's kernel tick every 4 ms and expire late. Self-fencing must not be late, so its
  * timeouts are rounded down to a tick.
  */
-#define TICK_MS 4
+#define KERNEL_TIMER_TICK_MS 4
 /* How long the kernel remembers that an advert was sent without regha's firewall mark. */
-#define UNMARKED_TIMEOUT_S 10
+#define UNMARKED_ADVERT_TIMEOUT_S 10
 
 #define REMOVE_TABLE_COMMANDS                                                                      \
     "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"                                              \
     "delete table netdev " KERNEL_GUARD_RULES_TABLE "\n"
 
-const char *kernel_guard_rules_removal(void)
+const char *kernel_guard_rules_removal_commands(void)
 {
     return REMOVE_TABLE_COMMANDS;
 }
@@ -34,7 +34,8 @@ static bool is_safe_name(const char *name)
     return name[0] != '\0' && name[strspn(name, safe_chars)] == '\0';
 }
 
-bool kernel_guard_rules_covers(const struct kernel_links *links, const struct kernel_goal *goal)
+bool kernel_guard_rules_apply_to_router(const struct kernel_links *links,
+                                        const struct kernel_goal *goal)
 {
     return goal->guard_ns > 0 && is_safe_name(goal->interface) &&
            kernel_link_find(links, goal->interface) != NULL;
@@ -45,45 +46,46 @@ static int ip_version(const struct kernel_goal *goal)
     return goal->family == AF_INET6 ? 6 : 4;
 }
 
-static uint32_t advert_mark(const struct kernel_goal *goal)
+static uint32_t advert_fwmark(const struct kernel_goal *goal)
 {
-    return KERNEL_GUARD_MARK | (goal->family == AF_INET6 ? KERNEL_GUARD_MARK_IPV6 : 0U) |
+    return KERNEL_ADVERT_MARK_BASE | (goal->family == AF_INET6 ? KERNEL_ADVERT_MARK_IPV6_BIT : 0U) |
            goal->vrid;
 }
 
 int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal)
 {
-    const int64_t rounded_ms = goal->guard_ns / NS_PER_MS / TICK_MS * TICK_MS;
+    const int64_t rounded_ms =
+        goal->guard_ns / NS_PER_MS / KERNEL_TIMER_TICK_MS * KERNEL_TIMER_TICK_MS;
 
-    return MAX(rounded_ms, TICK_MS);
+    return MAX(rounded_ms, KERNEL_TIMER_TICK_MS);
 }
 
 /* A virtual router's chains are named by family, VRID and interface index, for example "4_51_2". */
-#define NAME_BYTES 24
+#define CHAIN_SUFFIX_BYTES 24
 
 static const char *format_chain_suffix(const struct kernel_goal *goal, uint32_t ifindex,
-                                       char name[NAME_BYTES])
+                                       char name[CHAIN_SUFFIX_BYTES])
 {
-    snprintf(name, NAME_BYTES, "%d_%u_%u", ip_version(goal), goal->vrid, ifindex);
+    snprintf(name, CHAIN_SUFFIX_BYTES, "%d_%u_%u", ip_version(goal), goal->vrid, ifindex);
     return name;
 }
 
-static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
+static void write_router_chains(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
     const char *const table = "netdev " KERNEL_GUARD_RULES_TABLE;
-    char alive_set[KERNEL_GUARD_RULES_NAME_BYTES], chain_suffix[NAME_BYTES];
+    char advert_set_name[KERNEL_GUARD_RULES_SET_NAME_BYTES], chain_suffix[CHAIN_SUFFIX_BYTES];
 
-    kernel_guard_rules_alive_set(goal, alive_set);
+    kernel_guard_rules_advert_set_name(goal, advert_set_name);
     format_chain_suffix(goal, ifindex, chain_suffix);
     fprintf(file, "add set %s %s { typeof meta oif; size 1024; flags dynamic,timeout; }\n", table,
-            alive_set);
+            advert_set_name);
     fprintf(file, "add chain %s check_%s\n", table, chain_suffix);
     /*
      * "oif and 0 or N" evaluates to N, the virtual router's own interface, whichever interface the
      * packet leaves by. It is needed because nft cannot look up a constant in a set.
      */
     fprintf(file, "add rule %s check_%s meta oif and 0 or %u @%s accept\n", table, chain_suffix,
-            ifindex, alive_set);
+            ifindex, advert_set_name);
     fprintf(file, "add rule %s check_%s drop\n", table, chain_suffix);
     fprintf(file, "add chain %s advert_%s\n", table, chain_suffix);
     /*
@@ -91,14 +93,14 @@ static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t if
      * and 3.
      */
     fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
-            table, chain_suffix, alive_set, (long long)kernel_guard_rules_timeout_ms(goal));
+            table, chain_suffix, advert_set_name, (long long)kernel_guard_rules_timeout_ms(goal));
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
-            advert_mark(goal), chain_suffix);
+            advert_fwmark(goal), chain_suffix);
     fprintf(file, "add chain %s pulse_%s\n", table, chain_suffix);
     fprintf(file, "add rule %s pulse_%s jump advert_%s\n", table, chain_suffix, chain_suffix);
     fprintf(file, "add rule %s pulse_%s drop\n", table, chain_suffix);
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto pulse_%s }\n", table, ifindex,
-            advert_mark(goal) | KERNEL_GUARD_MARK_PULSE, chain_suffix);
+            advert_fwmark(goal) | KERNEL_ADVERT_MARK_KEEPALIVE_BIT, chain_suffix);
 }
 
 /*
@@ -107,13 +109,13 @@ static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t if
  */
 static void write_unmarked_advert_rule(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
-    char chain_suffix[NAME_BYTES];
+    char chain_suffix[CHAIN_SUFFIX_BYTES];
 
     fprintf(file,
             "add rule netdev " KERNEL_GUARD_RULES_TABLE " unmarked_%d meta oif %u @th,8,8 %u "
-            "@th,16,8 != 0 update @" KERNEL_GUARD_RULES_UNMARKED_SET
+            "@th,16,8 != 0 update @" KERNEL_GUARD_RULES_UNMARKED_ADVERT_SET
             " { meta oif timeout %ds } goto advert_%s\n",
-            ip_version(goal), ifindex, goal->vrid, UNMARKED_TIMEOUT_S,
+            ip_version(goal), ifindex, goal->vrid, UNMARKED_ADVERT_TIMEOUT_S,
             format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
@@ -138,10 +140,10 @@ static void write_na_target_rule(FILE *file, const struct address *address, uint
  * that leaves by another interface, such as an asymmetrically routed reply, cannot mislead hosts on
  * the virtual router's link.
  */
-static void write_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
-                          const struct address *address)
+static void write_guarded_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
+                                  const struct address *address)
 {
-    char chain_suffix[NAME_BYTES], text[ADDRESS_TEXT_BYTES];
+    char chain_suffix[CHAIN_SUFFIX_BYTES], text[ADDRESS_TEXT_BYTES];
 
     format_chain_suffix(goal, ifindex, chain_suffix);
     fprintf(file,
@@ -164,28 +166,31 @@ static void write_egress_chain(FILE *file, const struct kernel_link_entry *link)
  * Writes an interface's egress chain. Every outgoing packet traverses it, and unrelated packets
  * leave it after two lookups.
  */
-static void write_interface(FILE *file, const struct kernel_link_entry *link)
+static void write_interface_rules(FILE *file, const struct kernel_link_entry *link)
 {
     const unsigned ifindex = link->link.ifindex;
-    const char *const rule = "add rule netdev " KERNEL_GUARD_RULES_TABLE;
+    const char *const rule_prefix = "add rule netdev " KERNEL_GUARD_RULES_TABLE;
 
     write_egress_chain(file, link);
-    fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule, ifindex);
-    fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule, ifindex);
-    fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule, ifindex, KERNEL_SHARE_MARK_REPLY);
-    fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule,
+    fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule_prefix, ifindex);
+    fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule_prefix, ifindex);
+    fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule_prefix, ifindex,
+            KERNEL_LB_MARK_REPLY);
+    fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule_prefix,
             ifindex);
-    fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule,
+    fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule_prefix,
             ifindex);
-    fprintf(file, "%s out_%u meta protocol ip fib saddr type local goto local_4\n", rule, ifindex);
+    fprintf(file, "%s out_%u meta protocol ip fib saddr type local goto local_4\n", rule_prefix,
+            ifindex);
     /*
      * Check link-local sources without a FIB lookup: a macvlan's link-local address does not count
      * as local on the parent, and such packets are never forwarded.
      */
-    fprintf(file, "%s out_%u ip6 saddr fe80::/10 goto local_6\n", rule, ifindex);
-    fprintf(file, "%s out_%u meta protocol ip6 fib saddr type local goto local_6\n", rule, ifindex);
-    fprintf(file, "%s out_%u meta protocol arp goto local_arp\n", rule, ifindex);
-    fprintf(file, "%s local_arp meta oif and 0 or %u . arp saddr ip vmap @guarded_4\n", rule,
+    fprintf(file, "%s out_%u ip6 saddr fe80::/10 goto local_6\n", rule_prefix, ifindex);
+    fprintf(file, "%s out_%u meta protocol ip6 fib saddr type local goto local_6\n", rule_prefix,
+            ifindex);
+    fprintf(file, "%s out_%u meta protocol arp goto local_arp\n", rule_prefix, ifindex);
+    fprintf(file, "%s local_arp meta oif and 0 or %u . arp saddr ip vmap @guarded_4\n", rule_prefix,
             ifindex);
 }
 
@@ -194,7 +199,7 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
  * address on any interface, so a second interface on the same switch could otherwise announce a
  * fenced address.
  */
-static void write_other_interface(FILE *file, const struct kernel_link_entry *link)
+static void write_arp_only_interface_rules(FILE *file, const struct kernel_link_entry *link)
 {
     write_egress_chain(file, link);
     fprintf(file,
@@ -204,7 +209,8 @@ static void write_other_interface(FILE *file, const struct kernel_link_entry *li
 }
 
 /* Whether a virtual router with self-fencing is on this interface. */
-static bool is_guarded(const struct kernel_desired *desired, const struct kernel_link_entry *link)
+static bool has_self_fencing_router(const struct kernel_desired *desired,
+                                    const struct kernel_link_entry *link)
 {
     for (size_t i = 0; i < desired->goal_count; i++)
         if (desired->goals[i].goal.guard_ns > 0 &&
@@ -218,7 +224,7 @@ static bool is_guarded(const struct kernel_desired *desired, const struct kernel
  * without an IPv4 address, such as those of containers, are skipped because they are created and
  * deleted frequently.
  */
-static bool answers_arp(const struct kernel_link_entry *link)
+static bool may_answer_arp(const struct kernel_link_entry *link)
 {
     return link->had_ipv4 && link->link.uses_arp && is_safe_name(link->link.name);
 }
@@ -228,11 +234,11 @@ static bool answers_arp(const struct kernel_link_entry *link)
  * virtual MAC address (RFC 9568 section 6.4.2). Otherwise packets that a switch floods would be
  * forwarded twice.
  */
-static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
-                         const struct kernel_link_entry *device)
+static void write_macvlan_ingress_chain(FILE *file, const struct kernel_goal *goal,
+                                        uint32_t ifindex, const struct kernel_link_entry *device)
 {
     const unsigned device_ifindex = device->link.ifindex;
-    char chain_suffix[NAME_BYTES];
+    char chain_suffix[CHAIN_SUFFIX_BYTES];
 
     fprintf(file,
             "add chain netdev " KERNEL_GUARD_RULES_TABLE
@@ -251,7 +257,8 @@ struct guarded_address {
     const struct kernel_desired_address *desired_address;
 };
 
-static int compare_hosts(const struct guarded_address *left, const struct guarded_address *right)
+static int compare_interface_and_address(const struct guarded_address *left,
+                                         const struct guarded_address *right)
 {
     const struct address *address = &left->desired_address->address;
 
@@ -267,24 +274,24 @@ static int compare_hosts(const struct guarded_address *left, const struct guarde
 static int compare_guarded_addresses(const void *left, const void *right)
 {
     const struct guarded_address *a = left, *b = right;
-    const int order = compare_hosts(a, b);
+    const int order = compare_interface_and_address(a, b);
 
     return order != 0 ? order : a->desired_address < b->desired_address ? -1 : 1;
 }
 
 /* Writes each address only once, because nft rejects the whole table for a duplicate. */
-static void write_addresses(FILE *file, struct guarded_address *addresses, size_t count)
+static void write_guarded_addresses(FILE *file, struct guarded_address *addresses, size_t count)
 {
     qsort(addresses, count, sizeof(*addresses), compare_guarded_addresses);
     for (size_t i = 0; i < count; i++)
-        if (i == 0 || compare_hosts(&addresses[i - 1], &addresses[i]) != 0)
-            write_address(file, addresses[i].goal, addresses[i].ifindex,
-                          &addresses[i].desired_address->address);
+        if (i == 0 || compare_interface_and_address(&addresses[i - 1], &addresses[i]) != 0)
+            write_guarded_address(file, addresses[i].goal, addresses[i].ifindex,
+                                  &addresses[i].desired_address->address);
 }
 
 /* Returns false if out of memory. */
-static bool write_routers(FILE *file, const struct kernel_desired *desired,
-                          const struct kernel_links *links)
+static bool write_all_router_rules(FILE *file, const struct kernel_desired *desired,
+                                   const struct kernel_links *links)
 {
     struct guarded_address *addresses = calloc(desired->address_count + 1, sizeof(*addresses));
     size_t count = 0;
@@ -292,29 +299,30 @@ static bool write_routers(FILE *file, const struct kernel_desired *desired,
     if (addresses == NULL)
         return false;
     for (size_t i = 0; i < desired->goal_count; i++) {
-        const struct kernel_desired_goal *entry = &desired->goals[i];
+        const struct kernel_desired_router *entry = &desired->goals[i];
         const struct kernel_goal *goal = &entry->goal;
 
-        if (!kernel_guard_rules_covers(links, goal))
+        if (!kernel_guard_rules_apply_to_router(links, goal))
             continue;
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
-        write_router(file, goal, ifindex);
+        write_router_chains(file, goal, ifindex);
         write_unmarked_advert_rule(file, goal, ifindex);
-        const struct kernel_link_entry *device = kernel_link_find_for_goal(links, goal);
+        const struct kernel_link_entry *device = kernel_link_find_router_device(links, goal);
         if (goal->virtual_mac && device != NULL)
-            write_device(file, goal, ifindex, device);
-        for (size_t j = entry->first_address; j < entry->first_address + goal->address_count; j++)
+            write_macvlan_ingress_chain(file, goal, ifindex, device);
+        for (size_t j = entry->first_address_index;
+             j < entry->first_address_index + goal->address_count; j++)
             addresses[count++] = (struct guarded_address){ifindex, goal, &desired->addresses[j]};
     }
-    write_addresses(file, addresses, count);
+    write_guarded_addresses(file, addresses, count);
     free(addresses);
     return true;
 }
 
-char *kernel_guard_rules_table(const struct kernel_desired *desired,
-                               const struct kernel_links *links)
+char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
+                                      const struct kernel_links *links)
 {
-    static const char head[] = REMOVE_TABLE_COMMANDS
+    static const char table_preamble[] = REMOVE_TABLE_COMMANDS
         "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"
         "add map netdev " KERNEL_GUARD_RULES_TABLE
         " adverts { typeof meta oif . meta mark : verdict; }\n"
@@ -329,54 +337,55 @@ char *kernel_guard_rules_table(const struct kernel_desired *desired,
         "add rule netdev " KERNEL_GUARD_RULES_TABLE
         " local_6 meta oif . ip6 saddr vmap @guarded_6\n"
         "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_arp\n"
-        "add set netdev " KERNEL_GUARD_RULES_TABLE " " KERNEL_GUARD_RULES_UNMARKED_SET
+        "add set netdev " KERNEL_GUARD_RULES_TABLE " " KERNEL_GUARD_RULES_UNMARKED_ADVERT_SET
         " { typeof meta oif; size 1024; flags dynamic,timeout; }\n"
         "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_4\n"
         "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_6\n";
-    struct kernel_text text;
+    struct kernel_string_builder text;
     bool has_guarded_link = false;
 
     for (size_t i = 0; i < links->count && !has_guarded_link; i++)
-        has_guarded_link = is_guarded(desired, &links->entries[i]);
-    if (!kernel_text_begin(&text))
+        has_guarded_link = has_self_fencing_router(desired, &links->entries[i]);
+    if (!kernel_string_builder_begin(&text))
         return NULL;
-    fputs(has_guarded_link ? head : "", text.file);
+    fputs(has_guarded_link ? table_preamble : "", text.file);
     for (size_t i = 0; i < links->count && has_guarded_link; i++) {
         const struct kernel_link_entry *link = &links->entries[i];
 
-        if (is_guarded(desired, link))
-            write_interface(text.file, link);
-        else if (answers_arp(link))
-            write_other_interface(text.file, link);
+        if (has_self_fencing_router(desired, link))
+            write_interface_rules(text.file, link);
+        else if (may_answer_arp(link))
+            write_arp_only_interface_rules(text.file, link);
     }
-    const bool is_complete = !has_guarded_link || write_routers(text.file, desired, links);
-    char *table = kernel_text_end(&text);
+    const bool is_complete = !has_guarded_link || write_all_router_rules(text.file, desired, links);
+    char *table = kernel_string_builder_finish(&text);
     if (is_complete)
         return table;
     free(table);
     return NULL;
 }
 
-const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
-                                         char name[KERNEL_GUARD_RULES_NAME_BYTES])
+const char *kernel_guard_rules_advert_set_name(const struct kernel_goal *goal,
+                                               char name[KERNEL_GUARD_RULES_SET_NAME_BYTES])
 {
-    snprintf(name, KERNEL_GUARD_RULES_NAME_BYTES, "alive_%d_%u", ip_version(goal), goal->vrid);
+    snprintf(name, KERNEL_GUARD_RULES_SET_NAME_BYTES, "alive_%d_%u", ip_version(goal), goal->vrid);
     return name;
 }
 
-char *kernel_guard_rules_grace(const struct kernel_desired *desired,
-                               const struct kernel_links *links,
-                               const struct kernel_guard_rules_grace_source *source)
+char *
+kernel_guard_rules_format_grace_periods(const struct kernel_desired *desired,
+                                        const struct kernel_links *links,
+                                        const struct kernel_guard_grace_period_callback *source)
 {
-    struct kernel_text text;
+    struct kernel_string_builder text;
 
-    if (!kernel_text_begin(&text))
+    if (!kernel_string_builder_begin(&text))
         return NULL;
     for (size_t i = 0; i < desired->goal_count; i++) {
         const struct kernel_goal *goal = &desired->goals[i].goal;
-        char name[KERNEL_GUARD_RULES_NAME_BYTES];
+        char name[KERNEL_GUARD_RULES_SET_NAME_BYTES];
 
-        if (!goal->should_own || !kernel_guard_rules_covers(links, goal))
+        if (!goal->should_own || !kernel_guard_rules_apply_to_router(links, goal))
             continue;
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
         const int64_t remaining_ms = source->remaining_ms(source->owner, goal, ifindex);
@@ -388,40 +397,40 @@ char *kernel_guard_rules_grace(const struct kernel_desired *desired,
             fprintf(text.file,
                     "add element netdev " KERNEL_GUARD_RULES_TABLE
                     " %s { %u timeout %lldms expires %lldms }\n",
-                    kernel_guard_rules_alive_set(goal, name), ifindex,
+                    kernel_guard_rules_advert_set_name(goal, name), ifindex,
                     (long long)kernel_guard_rules_timeout_ms(goal), (long long)remaining_ms);
     }
-    return kernel_text_end(&text);
+    return kernel_string_builder_finish(&text);
 }
 
-static uint32_t valid_s(const struct kernel_desired *desired)
+static uint32_t rules_lifetime_s(const struct kernel_desired *desired)
 {
-    return KERNEL_GUARD_RULES_VALID_S * kernel_reconcile_lifetime_factor(desired->address_count);
+    return KERNEL_GUARD_RULES_LIFETIME_S * kernel_reconcile_lifetime_factor(desired->address_count);
 }
 
-char *kernel_guard_rules_refresh(const struct kernel_desired *desired,
-                                 const struct kernel_links *links)
+char *kernel_guard_rules_format_refresh(const struct kernel_desired *desired,
+                                        const struct kernel_links *links)
 {
-    struct kernel_text text;
+    struct kernel_string_builder text;
 
-    if (!kernel_text_begin(&text))
+    if (!kernel_string_builder_begin(&text))
         return NULL;
     fputs("flush set netdev " KERNEL_GUARD_RULES_TABLE " guarding\n", text.file);
     for (size_t i = 0; i < links->count; i++) {
         const struct kernel_link_entry *link = &links->entries[i];
 
-        if (answers_arp(link) || is_guarded(desired, link))
+        if (may_answer_arp(link) || has_self_fencing_router(desired, link))
             fprintf(text.file,
                     "add element netdev " KERNEL_GUARD_RULES_TABLE " guarding { %u timeout %us }\n",
-                    link->link.ifindex, valid_s(desired));
+                    link->link.ifindex, rules_lifetime_s(desired));
     }
-    return kernel_text_end(&text);
+    return kernel_string_builder_finish(&text);
 }
 
 /* The key is the interface index in host byte order. */
-size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
-                                           const struct kernel_links *links,
-                                           struct kernel_nft_element *elements)
+size_t kernel_guard_rules_build_refresh_elements(const struct kernel_desired *desired,
+                                                 const struct kernel_links *links,
+                                                 struct kernel_nft_element *elements)
 {
     size_t count = 0;
 
@@ -429,11 +438,11 @@ size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
         const struct kernel_link_entry *link = &links->entries[i];
         struct kernel_nft_element *element = &elements[count];
 
-        if (!answers_arp(link) && !is_guarded(desired, link))
+        if (!may_answer_arp(link) && !has_self_fencing_router(desired, link))
             continue;
-        *element = (struct kernel_nft_element){.set = KERNEL_GUARD_RULES_GUARDING_SET,
+        *element = (struct kernel_nft_element){.set = KERNEL_GUARD_RULES_ENABLED_LINK_SET,
                                                .key_bytes = sizeof(link->link.ifindex),
-                                               .timeout_ms = valid_s(desired) * 1000};
+                                               .timeout_ms = rules_lifetime_s(desired) * 1000};
         memcpy(element->key, &link->link.ifindex, sizeof(link->link.ifindex));
         count++;
     }

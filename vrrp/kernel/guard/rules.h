@@ -28,34 +28,34 @@
  * period), or the host would answer for those addresses again. The value is scaled like the address
  * lifetime.
  */
-#define KERNEL_GUARD_RULES_VALID_S    14
-#define KERNEL_GUARD_RULES_REFRESH_NS (3 * NS_PER_S)
+#define KERNEL_GUARD_RULES_LIFETIME_S          14
+#define KERNEL_GUARD_RULES_REFRESH_INTERVAL_NS (3 * NS_PER_S)
 
 /*
  * Returns nft commands that replace the self-fencing table. Returns "" if no virtual router uses
  * self-fencing, and NULL if out of memory.
  */
-char *kernel_guard_rules_table(const struct kernel_desired *desired,
-                               const struct kernel_links *links);
+char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
+                                      const struct kernel_links *links);
 
 /*
  * kernel_guard_rules_alive_set() returns the name of the nftables set of interfaces on which this
  * VRID recently sent an advert.
  */
-#define KERNEL_GUARD_RULES_NAME_BYTES 16
-const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
-                                         char name[KERNEL_GUARD_RULES_NAME_BYTES]);
+#define KERNEL_GUARD_RULES_SET_NAME_BYTES 16
+const char *kernel_guard_rules_advert_set_name(const struct kernel_goal *goal,
+                                               char name[KERNEL_GUARD_RULES_SET_NAME_BYTES]);
 
 /*
  * Name of the nftables set of interfaces that recently sent adverts without regha's firewall mark.
  * Such adverts still keep the addresses unblocked.
  */
-#define KERNEL_GUARD_RULES_UNMARKED_SET "unmarked"
+#define KERNEL_GUARD_RULES_UNMARKED_ADVERT_SET "unmarked"
 
 /* Returns the self-fencing timeout: how long after an advert the addresses stay unblocked. */
 int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal);
 
-struct kernel_guard_rules_grace_source {
+struct kernel_guard_grace_period_callback {
     void *owner;
     /*
      * Returns how many more milliseconds the addresses may be used on this interface without an
@@ -68,31 +68,33 @@ struct kernel_guard_rules_grace_source {
  * Returns nft commands that keep the addresses of recently advertising Active routers unblocked.
  * Run them in the same transaction that installs a new table.
  */
-char *kernel_guard_rules_grace(const struct kernel_desired *desired,
-                               const struct kernel_links *links,
-                               const struct kernel_guard_rules_grace_source *source);
+char *
+kernel_guard_rules_format_grace_periods(const struct kernel_desired *desired,
+                                        const struct kernel_links *links,
+                                        const struct kernel_guard_grace_period_callback *source);
 
 /* Returns commands that extend the validity of the rules. */
-char *kernel_guard_rules_refresh(const struct kernel_desired *desired,
-                                 const struct kernel_links *links);
+char *kernel_guard_rules_format_refresh(const struct kernel_desired *desired,
+                                        const struct kernel_links *links);
 
 /*
  * kernel_guard_rules_refresh_elements() builds the same refresh as kernel_guard_rules_refresh(),
  * but as elements of the nftables set named here. `elements` needs space for one entry per link.
  * Returns the number of elements.
  */
-#define KERNEL_GUARD_RULES_GUARDING_SET "guarding"
-size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
-                                           const struct kernel_links *links,
-                                           struct kernel_nft_element *elements);
+#define KERNEL_GUARD_RULES_ENABLED_LINK_SET "guarding"
+size_t kernel_guard_rules_build_refresh_elements(const struct kernel_desired *desired,
+                                                 const struct kernel_links *links,
+                                                 struct kernel_nft_element *elements);
 
 /* Returns commands that remove the table, whether or not it exists. */
-const char *kernel_guard_rules_removal(void);
+const char *kernel_guard_rules_removal_commands(void);
 
 /*
  * Whether self-fencing can be applied to this virtual router: it is enabled, the interface exists,
  * and nft can parse the interface's name.
  */
-bool kernel_guard_rules_covers(const struct kernel_links *links, const struct kernel_goal *goal);
+bool kernel_guard_rules_apply_to_router(const struct kernel_links *links,
+                                        const struct kernel_goal *goal);
 
 #endif

@@ -11,7 +11,7 @@
 #include <netlink/netlink.h>
 #include <netlink/socket.h>
 
-static void set_buffer(const struct nl_sock *socket, int receive_bytes)
+static void set_socket_options(const struct nl_sock *socket, int receive_buffer_bytes)
 {
     const int fd = nl_socket_get_fd(socket);
     const int enable = 1;
@@ -20,13 +20,15 @@ static void set_buffer(const struct nl_sock *socket, int receive_bytes)
      * Try to exceed the system's buffer limit, because a burst of events overflows a small buffer
      * and forces another full dump.
      */
-    if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_bytes, sizeof(receive_bytes)) < 0)
-        (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
+    if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_buffer_bytes,
+                   sizeof(receive_buffer_bytes)) < 0)
+        (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes,
+                         sizeof(receive_buffer_bytes));
     /* Omit the copy of the request from replies. Older kernels still send it, which is harmless. */
     (void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &enable, sizeof(enable));
 }
 
-struct nl_sock *kernel_netlink_open(int protocol, int receive_bytes, struct err *err)
+struct nl_sock *kernel_netlink_open(int protocol, int receive_buffer_bytes, struct err *err)
 {
     struct nl_sock *socket = nl_socket_alloc();
 
@@ -42,7 +44,7 @@ struct nl_sock *kernel_netlink_open(int protocol, int receive_bytes, struct err 
         nl_socket_free(socket);
         return NULL;
     }
-    set_buffer(socket, receive_bytes);
+    set_socket_options(socket, receive_buffer_bytes);
     return socket;
 }
 
@@ -104,7 +106,7 @@ static void handle_ack(void *owner, struct nlmsghdr *message)
         *result = ((const struct nlmsgerr *)nlmsg_data(message))->error;
 }
 
-int kernel_netlink_call(struct nl_sock *socket, struct nl_msg *message, bool is_complete)
+int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message, bool is_complete)
 {
     int result = -EAGAIN;
 

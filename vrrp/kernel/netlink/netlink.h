@@ -22,7 +22,7 @@ struct nl_sock;
  * Opens a socket for `protocol` (NETLINK_*) with a receive buffer of `receive_bytes`. Returns NULL
  * and `err` on failure.
  */
-struct nl_sock *kernel_netlink_open(int protocol, int receive_bytes, struct err *err);
+struct nl_sock *kernel_netlink_open(int protocol, int receive_buffer_bytes, struct err *err);
 void kernel_netlink_close(struct nl_sock *socket); /* Accepts NULL. */
 
 int kernel_netlink_fd(const struct nl_sock *socket);
@@ -44,6 +44,6 @@ struct nl_msg *kernel_netlink_new_request(int type, int flags, const void *heade
  * errno. If building the request failed (`message` is NULL or `is_complete` is false), it returns
  * -ENOMEM.
  */
-int kernel_netlink_call(struct nl_sock *socket, struct nl_msg *message, bool is_complete);
+int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message, bool is_complete);
 
 #endif

@@ -26,28 +26,29 @@
 #define LOG_INTERVAL_NS      (60 * 60 * NS_PER_S)
 
 /* The libnftables context is freed after being idle this long, because it caches 1 MB or more. */
-#define IDLE_NS (500 * NS_PER_MS)
+#define CONTEXT_IDLE_TIMEOUT_NS (500 * NS_PER_MS)
 
-#define TASK_NAME_BYTES 16
+#define PROCESS_NAME_BYTES 16
 
 struct kernel_nft {
     struct kernel_nft_params params;
     struct loop *loop;
     struct nl_sock *event_socket;
     struct loop_io io;
-    struct loop_timer loss_timer; /* Reports a removal that was read outside the event callback. */
+    struct loop_timer
+        table_loss_timer;         /* Reports a removal that was read outside the event callback. */
     struct loop_timer idle_timer; /* Frees the context when it is idle. */
     struct nft_ctx *context;      /* NULL while freed. */
-    bool is_replacing;            /* Set while this process is replacing the whole table. */
+    bool is_replacing_table;      /* Set while this process is replacing the whole table. */
     /*
      * Part of the table was removed, but the end-of-transaction event, which names the responsible
      * program, has not been read yet.
      */
     bool has_pending_removal;
-    bool is_lost;    /* Another program removed part of the table. */
-    bool is_overrun; /* Netlink events were lost. */
-    char task_name[TASK_NAME_BYTES];
-    struct log_limit failure_log;
+    bool is_table_lost;   /* Another program removed part of the table. */
+    bool has_lost_events; /* Netlink events were lost. */
+    char process_name[PROCESS_NAME_BYTES];
+    struct log_limit failure_log_limit;
     bool rejection_logged; /* A rejection has already been logged. */
 };
 
@@ -55,14 +56,14 @@ struct kernel_nft {
  * Event numbers of `nft destroy`, from linux/netfilter/nf_tables.h of Linux 6.3; older headers lack
  * them. The command removes tables, chains, rules and sets like `nft delete`.
  */
-#define DESTROY_TABLE 26U
-#define DESTROY_SET   29U
+#define NFT_EVENT_DESTROY_TABLE 26U
+#define NFT_EVENT_DESTROY_SET   29U
 
 /*
  * Records a delete event if it concerns this table. The table's name is the first attribute of
  * every kind of delete event.
  */
-static void handle_removal(struct kernel_nft *nft, struct nlmsghdr *message)
+static void handle_delete_event(struct kernel_nft *nft, struct nlmsghdr *message)
 {
     const struct nfgenmsg *header = nlmsg_data(message);
     struct nlattr *attributes[NFTA_TABLE_NAME + 1];
@@ -84,12 +85,12 @@ static void handle_transaction_end(struct kernel_nft *nft, struct nlmsghdr *mess
     const bool is_own_transaction =
         nlmsg_parse(message, sizeof(struct nfgenmsg), attributes, NFTA_GEN_PROC_NAME, NULL) == 0 &&
         attributes[NFTA_GEN_PROC_NAME] != NULL &&
-        nla_strcmp(attributes[NFTA_GEN_PROC_NAME], nft->task_name) == 0;
+        nla_strcmp(attributes[NFTA_GEN_PROC_NAME], nft->process_name) == 0;
 
     if (!is_own_transaction)
-        nft->is_lost |= nft->has_pending_removal;
-    else if (nft->is_replacing)
-        nft->is_lost = false;
+        nft->is_table_lost |= nft->has_pending_removal;
+    else if (nft->is_replacing_table)
+        nft->is_table_lost = false;
     nft->has_pending_removal = false;
 }
 
@@ -100,8 +101,9 @@ static void handle_event(void *owner, struct nlmsghdr *message)
     if (kind == NFT_MSG_NEWGEN)
         handle_transaction_end(owner, message);
     if (kind == NFT_MSG_DELTABLE || kind == NFT_MSG_DELCHAIN || kind == NFT_MSG_DELRULE ||
-        kind == NFT_MSG_DELSET || (kind >= DESTROY_TABLE && kind <= DESTROY_SET))
-        handle_removal(owner, message);
+        kind == NFT_MSG_DELSET ||
+        (kind >= NFT_EVENT_DESTROY_TABLE && kind <= NFT_EVENT_DESTROY_SET))
+        handle_delete_event(owner, message);
 }
 
 /*
@@ -110,16 +112,16 @@ static void handle_event(void *owner, struct nlmsghdr *message)
  */
 static bool read_events(struct kernel_nft *nft)
 {
-    bool has_overrun = false;
+    bool has_lost_events = false;
     int count;
 
     do {
         count = kernel_netlink_receive(nft->event_socket, handle_event, nft);
-        has_overrun |= count == -ENOBUFS;
+        has_lost_events |= count == -ENOBUFS;
     } while (count >= 0 || count == -ENOBUFS || count == -EINTR);
-    nft->is_lost |= nft->has_pending_removal;
+    nft->is_table_lost |= nft->has_pending_removal;
     nft->has_pending_removal = false;
-    return has_overrun;
+    return has_lost_events;
 }
 
 static int open_context(struct kernel_nft *nft)
@@ -140,16 +142,17 @@ static int open_context(struct kernel_nft *nft)
 static void log_rejection(struct kernel_nft *nft, struct monotime now)
 {
     const char *error_text = nft_ctx_get_error_buffer(nft->context);
-    char first_line[120], quoted[240];
-    uint64_t suppressed;
+    char first_line[120], quoted_line[240];
+    uint64_t suppressed_count;
 
     snprintf(first_line, sizeof(first_line), "%.*s", (int)strcspn(error_text, "\n"), error_text);
     if (nft->rejection_logged ||
-        !log_limit_allows(&nft->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+        !log_limit_allows(&nft->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         return;
     nft->rejection_logged = true;
     log_err(nft->params.rejection_message, "reason=\"%s\" suppressed=%llu",
-            log_quote(first_line, quoted, sizeof(quoted)), (unsigned long long)suppressed);
+            log_quote(first_line, quoted_line, sizeof(quoted_line)),
+            (unsigned long long)suppressed_count);
 }
 
 /*
@@ -159,17 +162,17 @@ static void log_rejection(struct kernel_nft *nft, struct monotime now)
  */
 static void read_own_events(struct kernel_nft *nft)
 {
-    const bool was_lost = nft->is_lost;
+    const bool was_lost = nft->is_table_lost;
 
     if (read_events(nft))
-        nft->is_lost = was_lost;
+        nft->is_table_lost = was_lost;
 }
 
 int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime now)
 {
     int r = open_context(nft);
 
-    nft->is_overrun |= read_events(nft);
+    nft->has_lost_events |= read_events(nft);
     if (r == 0 && nft_run_cmd_from_buffer(nft->context, commands) != 0) {
         log_rejection(nft, now);
         r = -EIO;
@@ -179,23 +182,24 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
      * Free the libnftables context when it is idle, unless the table is owned: an owned table is
      * deleted when the context's socket closes.
      */
-    if (!nft->params.is_owned)
-        (void)loop_timer_set(nft->loop, &nft->idle_timer, monotime_add(now, IDLE_NS));
-    if (nft->is_lost || nft->is_overrun)
+    if (!nft->params.has_owner_flag)
+        (void)loop_timer_set(nft->loop, &nft->idle_timer,
+                             monotime_add(now, CONTEXT_IDLE_TIMEOUT_NS));
+    if (nft->is_table_lost || nft->has_lost_events)
         /* If the timer cannot be set (-ENOMEM), the removal is reported with the next event. */
-        (void)loop_timer_set(nft->loop, &nft->loss_timer, now);
+        (void)loop_timer_set(nft->loop, &nft->table_loss_timer, now);
     return r;
 }
 
-int kernel_nft_replace(struct kernel_nft *nft, const char *commands, struct monotime now)
+int kernel_nft_replace_table(struct kernel_nft *nft, const char *commands, struct monotime now)
 {
-    nft->is_replacing = true;
+    nft->is_replacing_table = true;
     const int r = kernel_nft_run(nft, commands, now);
-    nft->is_replacing = false;
+    nft->is_replacing_table = false;
     return r;
 }
 
-void kernel_nft_mark_accepted(struct kernel_nft *nft)
+void kernel_nft_reset_rejection_log(struct kernel_nft *nft)
 {
     nft->rejection_logged = false;
 }
@@ -205,20 +209,20 @@ const char *kernel_nft_output(const struct kernel_nft *nft)
     return nft->context != NULL ? nft_ctx_get_output_buffer(nft->context) : "";
 }
 
-bool kernel_nft_consume_loss(struct kernel_nft *nft, bool *ret_certain)
+bool kernel_nft_consume_table_loss(struct kernel_nft *nft, bool *ret_removal_seen)
 {
-    const bool may_be_lost = nft->is_lost || nft->is_overrun;
+    const bool may_be_lost = nft->is_table_lost || nft->has_lost_events;
 
-    *ret_certain = nft->is_lost;
-    nft->is_lost = nft->is_overrun = false;
+    *ret_removal_seen = nft->is_table_lost;
+    nft->is_table_lost = nft->has_lost_events = false;
     return may_be_lost;
 }
 
-static void handle_loss(struct loop_timer *timer, struct monotime now)
+static void report_table_loss(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_nft *nft = timer->owner;
 
-    if (nft->is_lost || nft->is_overrun)
+    if (nft->is_table_lost || nft->has_lost_events)
         nft->params.on_table_lost(nft->params.owner, now);
 }
 
@@ -229,7 +233,7 @@ static void free_context(struct kernel_nft *nft)
     nft->context = NULL;
 }
 
-static void handle_idle(struct loop_timer *timer, struct monotime now)
+static void handle_idle_timer(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
     free_context(timer->owner);
@@ -241,11 +245,11 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
     struct kernel_nft *nft = io->owner;
 
     (void)events;
-    nft->is_overrun |= read_events(nft);
-    handle_loss(&nft->loss_timer, now);
+    nft->has_lost_events |= read_events(nft);
+    report_table_loss(&nft->table_loss_timer, now);
 }
 
-static int subscribe(struct kernel_nft *nft, struct err *err)
+static int subscribe_to_events(struct kernel_nft *nft, struct err *err)
 {
     nft->event_socket = kernel_netlink_open(NETLINK_NETFILTER, RECEIVE_BUFFER_BYTES, err);
     if (nft->event_socket == NULL)
@@ -273,10 +277,10 @@ int kernel_nft_open(struct loop *loop, const struct kernel_nft_params *params,
         return err_set(err, ENOMEM, "no memory for the packet filter");
     nft->params = *params;
     nft->loop = loop;
-    loop_timer_init(&nft->loss_timer, "nftables loss", handle_loss, nft);
-    loop_timer_init(&nft->idle_timer, "nftables rest", handle_idle, nft);
-    (void)prctl(PR_GET_NAME, nft->task_name); /* Fails only for a bad pointer. */
-    const int r = subscribe(nft, err);
+    loop_timer_init(&nft->table_loss_timer, "nftables loss", report_table_loss, nft);
+    loop_timer_init(&nft->idle_timer, "nftables rest", handle_idle_timer, nft);
+    (void)prctl(PR_GET_NAME, nft->process_name); /* Fails only for a bad pointer. */
+    const int r = subscribe_to_events(nft, err);
     if (r < 0) {
         kernel_nft_close(nft);
         return r;
@@ -289,7 +293,7 @@ void kernel_nft_close(struct kernel_nft *nft)
 {
     if (nft == NULL)
         return;
-    loop_timer_cancel(nft->loop, &nft->loss_timer);
+    loop_timer_cancel(nft->loop, &nft->table_loss_timer);
     loop_timer_cancel(nft->loop, &nft->idle_timer);
     loop_io_stop(nft->loop, &nft->io);
     kernel_netlink_close(nft->event_socket);

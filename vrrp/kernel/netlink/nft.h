@@ -24,7 +24,7 @@ struct kernel_nft_params {
      * The table has `flags owner`: it exists until this handle is closed, and no other program can
      * remove it.
      */
-    bool is_owned;
+    bool has_owner_flag;
     const char *rejection_message; /* Log message for rejected commands. */
     void *owner;
     /* Called from the event loop when another program may have removed part of the table. */
@@ -46,13 +46,13 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
  * Like kernel_nft_run(), for commands that replace the whole table. Removals that another program
  * made earlier are no longer reported, because the new table repairs them.
  */
-int kernel_nft_replace(struct kernel_nft *nft, const char *commands, struct monotime now);
+int kernel_nft_replace_table(struct kernel_nft *nft, const char *commands, struct monotime now);
 
 /*
  * Records that the kernel accepted the table, so that the next rejection is logged again. Do not
  * call it after merely removing the table, which succeeds even if the rules are unsupported.
  */
-void kernel_nft_mark_accepted(struct kernel_nft *nft);
+void kernel_nft_reset_rejection_log(struct kernel_nft *nft);
 
 /*
  * Returns the output of the last kernel_nft_run(). It can be fetched only once, and is valid until
@@ -65,6 +65,6 @@ const char *kernel_nft_output(const struct kernel_nft *nft);
  * `*ret_certain` is true if a removal was seen. It is false if netlink events were lost, which
  * happens while a very large ruleset is loaded.
  */
-bool kernel_nft_consume_loss(struct kernel_nft *nft, bool *ret_certain);
+bool kernel_nft_consume_table_loss(struct kernel_nft *nft, bool *ret_removal_seen);
 
 #endif

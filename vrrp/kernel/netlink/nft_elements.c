@@ -18,10 +18,10 @@
 
 #include "vrrp/kernel/netlink/netlink.h"
 #include "vrrp/kernel/netlink/nft_query.h"
-#include "vrrp/kernel/netlink/text.h"
+#include "vrrp/kernel/netlink/string_builder.h"
 
 /* nftables pads each part of a concatenated key to a multiple of this size. */
-#define WORD_BYTES 4
+#define KEY_FIELD_ALIGNMENT_BYTES 4
 
 void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struct address *address,
                                  uint16_t port)
@@ -32,12 +32,12 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
     memset(element->key, 0, sizeof(element->key));
     memcpy(element->key, address->bytes, bytes);
     memcpy(element->key + bytes, &port_be, sizeof(port_be));
-    element->key_bytes = bytes + WORD_BYTES;
+    element->key_bytes = bytes + KEY_FIELD_ALIGNMENT_BYTES;
 }
 
 /* NLM_F_ACK makes the kernel acknowledge each command. Returns NULL if out of memory. */
-static struct nl_msg *new_set_message(const struct kernel_nft_elements *change, int kind, int flags,
-                                      const char *set)
+static struct nl_msg *new_set_message(const struct kernel_nft_set_update *change, int kind,
+                                      int flags, const char *set)
 {
     struct nl_msg *message =
         kernel_nft_query_new_message(kind, NLM_F_ACK | flags, change->family, change->table);
@@ -48,7 +48,7 @@ static struct nl_msg *new_set_message(const struct kernel_nft_elements *change, 
     return NULL;
 }
 
-static struct nl_msg *new_element_message(const struct kernel_nft_elements *change,
+static struct nl_msg *new_element_message(const struct kernel_nft_set_update *change,
                                           const struct kernel_nft_element *element)
 {
     struct nl_msg *message =
@@ -57,14 +57,16 @@ static struct nl_msg *new_element_message(const struct kernel_nft_elements *chan
 
     if (message == NULL)
         return NULL;
-    struct nlattr *list = nla_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS | NLA_F_NESTED);
-    struct nlattr *item = list ? nla_nest_start(message, NFTA_LIST_ELEM | NLA_F_NESTED) : NULL;
-    struct nlattr *key = item ? nla_nest_start(message, NFTA_SET_ELEM_KEY | NLA_F_NESTED) : NULL;
+    struct nlattr *list_attr = nla_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS | NLA_F_NESTED);
+    struct nlattr *element_attr =
+        list_attr ? nla_nest_start(message, NFTA_LIST_ELEM | NLA_F_NESTED) : NULL;
+    struct nlattr *key =
+        element_attr ? nla_nest_start(message, NFTA_SET_ELEM_KEY | NLA_F_NESTED) : NULL;
     if (key == NULL ||
         nla_put(message, NFTA_DATA_VALUE, (int)element->key_bytes, element->key) < 0 ||
         nla_nest_end(message, key) < 0 ||
         nla_put(message, NFTA_SET_ELEM_TIMEOUT, sizeof(timeout), &timeout) < 0 ||
-        nla_nest_end(message, item) < 0 || nla_nest_end(message, list) < 0) {
+        nla_nest_end(message, element_attr) < 0 || nla_nest_end(message, list_attr) < 0) {
         nlmsg_free(message);
         return NULL;
     }
@@ -96,12 +98,12 @@ static struct nl_msg *new_batch_message(int kind)
     return NULL;
 }
 
-uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, uint32_t sequence,
+uint8_t *kernel_nft_elements_encode(const struct kernel_nft_set_update *change, uint32_t sequence,
                                     size_t *ret_length)
 {
-    struct kernel_text text;
+    struct kernel_string_builder text;
 
-    if (!kernel_text_begin(&text))
+    if (!kernel_string_builder_begin(&text))
         return NULL;
     bool is_complete = append_message(text.file, new_batch_message(NFNL_MSG_BATCH_BEGIN), sequence);
     for (size_t i = 0; i < change->set_count; i++)
@@ -111,7 +113,7 @@ uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, ui
         is_complete &= append_message(text.file, new_element_message(change, &change->elements[i]),
                                       ++sequence);
     is_complete &= append_message(text.file, new_batch_message(NFNL_MSG_BATCH_END), ++sequence);
-    uint8_t *bytes = (uint8_t *)kernel_text_end(&text);
+    uint8_t *bytes = (uint8_t *)kernel_string_builder_finish(&text);
     if (bytes != NULL && is_complete) {
         *ret_length = text.length;
         return bytes;
@@ -121,7 +123,7 @@ uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, ui
 }
 
 /* The acknowledgements of one transaction. */
-struct acks {
+struct transaction_acks {
     /* Range of the commands' sequence numbers; each command is acknowledged once. */
     uint32_t first_sequence, last_sequence;
     size_t accepted_count;
@@ -130,23 +132,25 @@ struct acks {
 
 static void handle_ack(void *owner, struct nlmsghdr *message)
 {
-    struct acks *acks = owner;
+    struct transaction_acks *transaction_acks = owner;
 
     if (message->nlmsg_type != NLMSG_ERROR ||
         nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) ||
-        message->nlmsg_seq - acks->first_sequence > acks->last_sequence - acks->first_sequence)
+        message->nlmsg_seq - transaction_acks->first_sequence >
+            transaction_acks->last_sequence - transaction_acks->first_sequence)
         return;
     const int error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
-    acks->accepted_count += error == 0;
-    if (error != 0 && acks->error == 0)
-        acks->error = error;
+    transaction_acks->accepted_count += error == 0;
+    if (error != 0 && transaction_acks->error == 0)
+        transaction_acks->error = error;
 }
 
-int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_elements *change)
+int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_set_update *change)
 {
     const size_t command_count = change->set_count + change->element_count;
     const uint32_t sequence = nl_socket_use_seq(socket);
-    struct acks acks = {sequence, sequence + (uint32_t)command_count + 1, 0, 0};
+    struct transaction_acks transaction_acks = {sequence, sequence + (uint32_t)command_count + 1, 0,
+                                                0};
     size_t length;
     uint8_t *bytes = kernel_nft_elements_encode(change, sequence, &length);
     int count;
@@ -160,9 +164,9 @@ int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_
     free(bytes);
     /* The kernel replies synchronously, so no acknowledgement can arrive later. */
     do
-        count = kernel_netlink_receive(socket, handle_ack, &acks);
+        count = kernel_netlink_receive(socket, handle_ack, &transaction_acks);
     while (count >= 0);
-    if (send_result < 0 || acks.error != 0)
-        return send_result < 0 ? -EIO : acks.error;
-    return acks.accepted_count == command_count ? 0 : -EIO;
+    if (send_result < 0 || transaction_acks.error != 0)
+        return send_result < 0 ? -EIO : transaction_acks.error;
+    return transaction_acks.accepted_count == command_count ? 0 : -EIO;
 }

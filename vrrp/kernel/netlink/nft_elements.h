@@ -27,7 +27,7 @@ struct kernel_nft_element {
     int64_t timeout_ms;
 };
 
-struct kernel_nft_elements {
+struct kernel_nft_set_update {
     uint8_t family; /* NFPROTO_* */
     const char *table;
     const char *const *sets; /* Names of the nftables sets to flush. */
@@ -44,13 +44,13 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
  * Applies the change atomically. Returns 0, or a negative errno with nothing changed. `socket`
  * comes from kernel_nft_query_open().
  */
-int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_elements *change);
+int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_set_update *change);
 
 /*
  * Encodes the transaction, with netlink sequence numbers that start at `sequence`. Returns a buffer
  * that the caller frees, or NULL if out of memory.
  */
-uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, uint32_t sequence,
+uint8_t *kernel_nft_elements_encode(const struct kernel_nft_set_update *change, uint32_t sequence,
                                     size_t *ret_length);
 
 #endif

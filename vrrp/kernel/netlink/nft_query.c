@@ -29,11 +29,11 @@ struct nl_sock *kernel_nft_query_open(struct err *err)
  */
 static void drain_replies(struct nl_sock *socket)
 {
-    struct kernel_nft_query_search discard_search = {.done = true};
+    struct kernel_nft_query_state finished_query = {.is_done = true};
     int count;
 
     do
-        count = kernel_netlink_receive(socket, kernel_nft_query_handle_message, &discard_search);
+        count = kernel_netlink_receive(socket, kernel_nft_query_handle_message, &finished_query);
     while (count >= 0 || count == -ENOBUFS);
 }
 
@@ -53,17 +53,17 @@ struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family,
 
 /* Runs the query and frees `message`; NULL means that allocating it failed. */
 static int run_query(struct nl_sock *socket, struct nl_msg *message,
-                     struct kernel_nft_query_search *search)
+                     struct kernel_nft_query_state *query)
 {
     if (message == NULL)
         return -ENOMEM;
     drain_replies(socket);
     int r = nl_send_auto(socket, message) < 0 ? -EIO : 0;
-    search->sequence = nlmsg_hdr(message)->nlmsg_seq;
+    query->sequence = nlmsg_hdr(message)->nlmsg_seq;
     nlmsg_free(message);
-    while (r >= 0 && !search->done)
-        r = kernel_netlink_receive(socket, kernel_nft_query_handle_message, search);
-    return r < 0 ? r : search->error;
+    while (r >= 0 && !query->is_done)
+        r = kernel_netlink_receive(socket, kernel_nft_query_handle_message, query);
+    return r < 0 ? r : query->error;
 }
 
 static uint64_t read_be64(struct nlattr *attribute)
@@ -76,7 +76,7 @@ static uint64_t read_be64(struct nlattr *attribute)
 }
 
 /* The key is an interface index in host byte order; times are in network byte order. */
-static void read_element(struct nlattr *element, struct kernel_nft_query_search *search)
+static void read_element(struct nlattr *element, struct kernel_nft_query_state *query)
 {
     struct nlattr *attrs[NFTA_SET_ELEM_EXPIRATION + 1], *key[NFTA_DATA_VALUE + 1];
     uint32_t ifindex;
@@ -86,62 +86,63 @@ static void read_element(struct nlattr *element, struct kernel_nft_query_search 
         nla_parse_nested(key, NFTA_DATA_VALUE, attrs[NFTA_SET_ELEM_KEY], NULL) < 0 ||
         key[NFTA_DATA_VALUE] == NULL || nla_len(key[NFTA_DATA_VALUE]) < (int)sizeof(ifindex))
         return;
-    if (search->handle != NULL)
-        search->handle(search->owner, nla_data(key[NFTA_DATA_VALUE]),
-                       (size_t)nla_len(key[NFTA_DATA_VALUE]));
+    if (query->handle != NULL)
+        query->handle(query->owner, nla_data(key[NFTA_DATA_VALUE]),
+                      (size_t)nla_len(key[NFTA_DATA_VALUE]));
     memcpy(&ifindex, nla_data(key[NFTA_DATA_VALUE]), sizeof(ifindex));
-    if (search->key != KERNEL_NFT_QUERY_ANY_KEY && search->key != ifindex)
+    if (query->key != KERNEL_NFT_QUERY_ANY_KEY && query->key != ifindex)
         return;
-    search->remaining_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_EXPIRATION]);
-    search->timeout_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_TIMEOUT]);
+    query->remaining_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_EXPIRATION]);
+    query->timeout_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_TIMEOUT]);
 }
 
 /*
  * Adds the handle of a table or rule to the fingerprint. A rule's handle is unique in its table,
  * and a table's handle in the network namespace.
  */
-static void hash_handle(struct kernel_nft_query_search *search, struct nlmsghdr *message, int type)
+static void add_handle_to_fingerprint(struct kernel_nft_query_state *query,
+                                      struct nlmsghdr *message, int type)
 {
     struct nlattr *attrs[NFTA_TABLE_HANDLE + 1];
 
     _Static_assert((int)NFTA_TABLE_HANDLE > (int)NFTA_RULE_HANDLE, "there is room for both");
     if (nlmsg_parse(message, sizeof(struct nfgenmsg), attrs, NFTA_TABLE_HANDLE, NULL) == 0)
-        search->fingerprint = fnv64_round(search->fingerprint, read_be64(attrs[type]));
+        query->fingerprint = fnv64_round(query->fingerprint, read_be64(attrs[type]));
 }
 
-static void parse_counter(struct kernel_nft_query_search *search, struct nlmsghdr *message)
+static void parse_counter(struct kernel_nft_query_state *query, struct nlmsghdr *message)
 {
     struct nlattr *data = nlmsg_find_attr(message, sizeof(struct nfgenmsg), NFTA_OBJ_DATA);
     struct nlattr *attrs[NFTA_COUNTER_PACKETS + 1];
 
     if (data == NULL || nla_parse_nested(attrs, NFTA_COUNTER_PACKETS, data, NULL) < 0)
         return;
-    search->counter.packets = read_be64(attrs[NFTA_COUNTER_PACKETS]);
-    search->counter.bytes = read_be64(attrs[NFTA_COUNTER_BYTES]);
+    query->counter.packets = read_be64(attrs[NFTA_COUNTER_PACKETS]);
+    query->counter.bytes = read_be64(attrs[NFTA_COUNTER_BYTES]);
 }
 
 void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message)
 {
     struct nlattr *attrs[NFTA_SET_ELEM_LIST_ELEMENTS + 1];
-    struct kernel_nft_query_search *search = owner;
+    struct kernel_nft_query_state *query = owner;
     struct nlattr *element;
     int remaining_bytes;
 
-    if (search->done || message->nlmsg_seq != search->sequence)
+    if (query->is_done || message->nlmsg_seq != query->sequence)
         return;
     if (message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR) {
-        search->done = true;
+        query->is_done = true;
         if (message->nlmsg_type == NLMSG_ERROR &&
             nlmsg_datalen(message) >= (int)sizeof(struct nlmsgerr))
-            search->error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
+            query->error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
         return;
     }
     if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWTABLE))
-        hash_handle(search, message, NFTA_TABLE_HANDLE);
+        add_handle_to_fingerprint(query, message, NFTA_TABLE_HANDLE);
     if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWRULE))
-        hash_handle(search, message, NFTA_RULE_HANDLE);
+        add_handle_to_fingerprint(query, message, NFTA_RULE_HANDLE);
     if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWOBJ))
-        parse_counter(search, message);
+        parse_counter(query, message);
     if (message->nlmsg_type != (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWSETELEM) ||
         nlmsg_parse(message, sizeof(struct nfgenmsg), attrs, NFTA_SET_ELEM_LIST_ELEMENTS, NULL) <
             0 ||
@@ -150,11 +151,11 @@ void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message)
     remaining_bytes = nla_len(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]);
     for (element = nla_data(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]); nla_ok(element, remaining_bytes);
          element = nla_next(element, &remaining_bytes))
-        read_element(element, search);
+        read_element(element, query);
 }
 
-static int dump_set(struct nl_sock *socket, const struct kernel_nft_query_object *set,
-                    struct kernel_nft_query_search *search)
+static int dump_set(struct nl_sock *socket, const struct kernel_nft_object_id *set,
+                    struct kernel_nft_query_state *query)
 {
     struct nl_msg *message =
         kernel_nft_query_new_message(NFT_MSG_GETSETELEM, NLM_F_DUMP, set->family, set->table);
@@ -163,21 +164,21 @@ static int dump_set(struct nl_sock *socket, const struct kernel_nft_query_object
         nlmsg_free(message);
         message = NULL;
     }
-    return run_query(socket, message, search);
+    return run_query(socket, message, query);
 }
 
-int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
-                          kernel_nft_query_key_handler *handle, void *owner)
+int kernel_nft_query_set_keys(struct nl_sock *socket, const struct kernel_nft_object_id *set,
+                              kernel_nft_query_key_handler *handle, void *owner)
 {
-    struct kernel_nft_query_search search = {.handle = handle, .owner = owner};
+    struct kernel_nft_query_state query = {.handle = handle, .owner = owner};
 
-    return dump_set(socket, set, &search);
+    return dump_set(socket, set, &query);
 }
 
-int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
+int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_object_id *counter,
                              struct kernel_nft_query_counter *ret_counter)
 {
-    struct kernel_nft_query_search search = {0};
+    struct kernel_nft_query_state query = {0};
     struct nl_msg *message =
         kernel_nft_query_new_message(NFT_MSG_GETOBJ, NLM_F_ACK, counter->family, counter->table);
 
@@ -186,50 +187,50 @@ int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_que
         nlmsg_free(message);
         message = NULL;
     }
-    const int r = run_query(socket, message, &search);
-    *ret_counter = search.counter;
+    const int r = run_query(socket, message, &query);
+    *ret_counter = query.counter;
     return r;
 }
 
-int64_t kernel_nft_query_remaining_ms(struct nl_sock *socket,
-                                      const struct kernel_nft_query_set *set, uint32_t key,
-                                      int64_t *ret_age_ms)
+int64_t kernel_nft_query_element_remaining_ms(struct nl_sock *socket,
+                                              const struct kernel_nft_set_id *set, uint32_t key,
+                                              int64_t *ret_age_ms)
 {
-    const struct kernel_nft_query_object object = {NFPROTO_NETDEV, set->table, set->name};
-    struct kernel_nft_query_search search = {.key = key};
-    const int r = dump_set(socket, &object, &search);
+    const struct kernel_nft_object_id object = {NFPROTO_NETDEV, set->table, set->name};
+    struct kernel_nft_query_state query = {.key = key};
+    const int r = dump_set(socket, &object, &query);
 
     if (r < 0)
         return r;
     if (ret_age_ms != NULL)
         *ret_age_ms =
-            search.timeout_ms > search.remaining_ms ? search.timeout_ms - search.remaining_ms : 0;
-    return search.remaining_ms;
+            query.timeout_ms > query.remaining_ms ? query.timeout_ms - query.remaining_ms : 0;
+    return query.remaining_ms;
 }
 
 int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table)
 {
-    struct kernel_nft_query_search search = {0};
+    struct kernel_nft_query_state query = {0};
     const int r = run_query(
-        socket, kernel_nft_query_new_message(NFT_MSG_GETTABLE, NLM_F_ACK, family, table), &search);
+        socket, kernel_nft_query_new_message(NFT_MSG_GETTABLE, NLM_F_ACK, family, table), &query);
 
     return r == -ENOENT ? 0 : r < 0 ? r : 1;
 }
 
-int kernel_nft_query_fingerprint(struct nl_sock *socket, const char *table,
-                                 uint64_t *ret_fingerprint)
+int kernel_nft_query_table_fingerprint(struct nl_sock *socket, const char *table,
+                                       uint64_t *ret_fingerprint)
 {
-    struct kernel_nft_query_search search = {.fingerprint = FNV64_INIT};
+    struct kernel_nft_query_state query = {.fingerprint = FNV64_INIT};
     int r = run_query(
         socket, kernel_nft_query_new_message(NFT_MSG_GETTABLE, NLM_F_ACK, NFPROTO_NETDEV, table),
-        &search);
+        &query);
 
-    search.done = false;
+    query.is_done = false;
     if (r == 0)
         r = run_query(
             socket,
             kernel_nft_query_new_message(NFT_MSG_GETRULE, NLM_F_DUMP, NFPROTO_NETDEV, table),
-            &search);
-    *ret_fingerprint = search.fingerprint;
+            &query);
+    *ret_fingerprint = query.fingerprint;
     return r;
 }

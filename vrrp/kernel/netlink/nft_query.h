@@ -23,7 +23,7 @@ struct nl_sock *kernel_nft_query_open(struct err *err);
 
 #define KERNEL_NFT_QUERY_ANY_KEY UINT32_MAX
 
-struct kernel_nft_query_set {
+struct kernel_nft_set_id {
     const char *table; /* A table of the netdev family. */
     const char *name;
 };
@@ -34,9 +34,9 @@ struct kernel_nft_query_set {
  * negative errno. If not NULL, `ret_age_ms` receives the time since the element was added or
  * updated.
  */
-int64_t kernel_nft_query_remaining_ms(struct nl_sock *socket,
-                                      const struct kernel_nft_query_set *set, uint32_t key,
-                                      int64_t *ret_age_ms);
+int64_t kernel_nft_query_element_remaining_ms(struct nl_sock *socket,
+                                              const struct kernel_nft_set_id *set, uint32_t key,
+                                              int64_t *ret_age_ms);
 
 /* Whether the table exists in `family` (NFPROTO_*). Returns 1, 0 or a negative errno. */
 int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table);
@@ -45,11 +45,11 @@ int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const 
  * Computes a hash of the handles of a netdev table and its rules, which changes if any of them is
  * removed or recreated. Returns 0 or a negative errno.
  */
-int kernel_nft_query_fingerprint(struct nl_sock *socket, const char *table,
-                                 uint64_t *ret_fingerprint);
+int kernel_nft_query_table_fingerprint(struct nl_sock *socket, const char *table,
+                                       uint64_t *ret_fingerprint);
 
 /* Identifies an nftables set or counter. */
-struct kernel_nft_query_object {
+struct kernel_nft_object_id {
     uint8_t family; /* NFPROTO_* */
     const char *table, *name;
 };
@@ -60,15 +60,15 @@ typedef void kernel_nft_query_key_handler(void *owner, const uint8_t *key, size_
  * Passes the key of each element of an nftables set to `handle`. Only elements with a timeout are
  * reported. Returns 0 or a negative errno; some keys may have been passed before a failure.
  */
-int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
-                          kernel_nft_query_key_handler *handle, void *owner);
+int kernel_nft_query_set_keys(struct nl_sock *socket, const struct kernel_nft_object_id *set,
+                              kernel_nft_query_key_handler *handle, void *owner);
 
 struct kernel_nft_query_counter {
     uint64_t packets, bytes;
 };
 
 /* Reads a named nftables counter. Returns 0 or a negative errno. */
-int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
+int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_object_id *counter,
                              struct kernel_nft_query_counter *ret_counter);
 
 /*
@@ -78,14 +78,14 @@ int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_que
 struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family, const char *table);
 
 /* State of a query in progress. It is in the header only for the unit test. */
-struct kernel_nft_query_search {
+struct kernel_nft_query_state {
     uint32_t sequence; /* Messages with another number belong to an earlier query. */
     uint32_t key;
     int64_t remaining_ms;
     int64_t timeout_ms;   /* The element's total timeout, as set when it was added or updated. */
     uint64_t fingerprint; /* Hash of all table and rule handles in the reply. */
     int error;            /* 0, or a negative errno */
-    bool done;
+    bool is_done;
     struct kernel_nft_query_counter counter;
     kernel_nft_query_key_handler *handle; /* Receives every key; may be NULL. */
     void *owner;

@@ -12,9 +12,9 @@
 #include "vrrp/kernel/netlink/netlink.h"
 
 #define RECEIVE_BUFFER_BYTES (256 * 1024)
-#define OPEN_STATES          ((1U << TCP_ESTABLISHED) | (1U << TCP_SYN_SENT) | (1U << TCP_CLOSE_WAIT))
-#define UNCLOSED_STATES                                                                            \
-    (OPEN_STATES | (1U << TCP_FIN_WAIT1) | (1U << TCP_CLOSING) | (1U << TCP_LAST_ACK))
+#define OPEN_TCP_STATES      ((1U << TCP_ESTABLISHED) | (1U << TCP_SYN_SENT) | (1U << TCP_CLOSE_WAIT))
+#define OPEN_OR_CLOSING_TCP_STATES                                                                 \
+    (OPEN_TCP_STATES | (1U << TCP_FIN_WAIT1) | (1U << TCP_CLOSING) | (1U << TCP_LAST_ACK))
 
 /*
  * The legacy sock_diag request, which lists both address families in one dump. That saves time for
@@ -32,10 +32,10 @@ struct destroy_request {
 };
 
 /* State of a request in progress. */
-struct exchange {
+struct diag_query {
     struct nl_sock *socket;
     /* A second netlink socket, to destroy TCP sockets while the first one is reading the dump. */
-    struct nl_sock *destroy_socket;
+    struct nl_sock *destroy_netlink_socket;
     uint32_t sequence;
     bool is_done;
     int error;
@@ -57,40 +57,41 @@ static struct address read_address(uint8_t family, const __be32 bytes[4])
     return address_from_bytes(family, &ipv6);
 }
 
-static void handle_socket(const struct exchange *exchange, const struct inet_diag_msg *diag_message)
+static void handle_socket(const struct diag_query *diag_query,
+                          const struct inet_diag_msg *diag_message)
 {
     const struct kernel_socket socket = {
-        .local = read_address(diag_message->idiag_family, diag_message->id.idiag_src),
-        .remote = read_address(diag_message->idiag_family, diag_message->id.idiag_dst),
+        .local_address = read_address(diag_message->idiag_family, diag_message->id.idiag_src),
+        .remote_address = read_address(diag_message->idiag_family, diag_message->id.idiag_dst),
         .unacked_bytes = diag_message->idiag_wqueue,
         .retransmits = diag_message->idiag_retrans,
         .remote_port = ntohs(diag_message->id.idiag_dport),
         .local_port = ntohs(diag_message->id.idiag_sport),
-        .user = diag_message->idiag_uid,
+        .uid = diag_message->idiag_uid,
         .family = diag_message->idiag_family,
         .id = diag_message->id,
-        .destroy_socket = exchange->destroy_socket,
+        .destroy_netlink_socket = diag_query->destroy_netlink_socket,
     };
 
-    exchange->handle(exchange->owner, &socket);
+    diag_query->handle(diag_query->owner, &socket);
 }
 
 static void handle_message(void *owner, struct nlmsghdr *message)
 {
-    struct exchange *exchange = owner;
+    struct diag_query *diag_query = owner;
     const void *body = NLMSG_DATA(message);
 
-    if (message->nlmsg_seq != exchange->sequence)
+    if (message->nlmsg_seq != diag_query->sequence)
         return; /* Belongs to an earlier request that failed. */
     if (message->nlmsg_type == NLMSG_DONE) {
-        exchange->is_done = true;
+        diag_query->is_done = true;
     } else if (message->nlmsg_type == NLMSG_ERROR &&
                message->nlmsg_len >= NLMSG_LENGTH(sizeof(struct nlmsgerr))) {
-        exchange->is_done = true;
-        exchange->error = ((const struct nlmsgerr *)body)->error;
-    } else if (message->nlmsg_type == TCPDIAG_GETSOCK && exchange->handle != NULL &&
+        diag_query->is_done = true;
+        diag_query->error = ((const struct nlmsgerr *)body)->error;
+    } else if (message->nlmsg_type == TCPDIAG_GETSOCK && diag_query->handle != NULL &&
                message->nlmsg_len >= NLMSG_LENGTH(sizeof(struct inet_diag_msg))) {
-        handle_socket(exchange, body);
+        handle_socket(diag_query, body);
     }
 }
 
@@ -98,62 +99,64 @@ static void handle_message(void *owner, struct nlmsghdr *message)
  * Sends the request and reads the reply. The kernel replies synchronously, so there is no need to
  * wait.
  */
-static int run_request(struct exchange *exchange, struct nlmsghdr *request)
+static int run_request(struct diag_query *diag_query, struct nlmsghdr *request)
 {
     int count = 0;
 
-    exchange->sequence = nl_socket_use_seq(exchange->socket);
-    request->nlmsg_seq = exchange->sequence;
-    if (send(kernel_netlink_fd(exchange->socket), request, request->nlmsg_len, 0) < 0)
+    diag_query->sequence = nl_socket_use_seq(diag_query->socket);
+    request->nlmsg_seq = diag_query->sequence;
+    if (send(kernel_netlink_fd(diag_query->socket), request, request->nlmsg_len, 0) < 0)
         return -errno;
-    while (!exchange->is_done && count >= 0) {
-        count = kernel_netlink_receive(exchange->socket, handle_message, exchange);
+    while (!diag_query->is_done && count >= 0) {
+        count = kernel_netlink_receive(diag_query->socket, handle_message, diag_query);
         if (count == -EINTR)
             count = 0;
     }
-    return exchange->is_done ? exchange->error : count;
+    return diag_query->is_done ? diag_query->error : count;
 }
 
-int kernel_sockets_visit(enum kernel_sockets_states states,
-                         void (*handle)(void *owner, const struct kernel_socket *socket),
-                         void *owner)
+int kernel_sockets_for_each(enum kernel_sockets_state_filter states,
+                            void (*handle)(void *owner, const struct kernel_socket *socket),
+                            void *owner)
 {
     struct list_request request = {
         .header = {.nlmsg_len = sizeof(request),
                    .nlmsg_type = TCPDIAG_GETSOCK,
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        .body = {.idiag_states = states == KERNEL_SOCKETS_OPEN ? OPEN_STATES : UNCLOSED_STATES},
+        .body = {.idiag_states =
+                     states == KERNEL_SOCKETS_OPEN ? OPEN_TCP_STATES : OPEN_OR_CLOSING_TCP_STATES},
     };
     struct err err;
-    struct exchange exchange = {
+    struct diag_query diag_query = {
         .socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
-        .destroy_socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
+        .destroy_netlink_socket =
+            kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
         .handle = handle,
         .owner = owner,
     };
-    const int r = exchange.socket == NULL || exchange.destroy_socket == NULL
+    const int r = diag_query.socket == NULL || diag_query.destroy_netlink_socket == NULL
                       ? -EIO
-                      : run_request(&exchange, &request.header);
+                      : run_request(&diag_query, &request.header);
 
-    kernel_netlink_close(exchange.socket);
-    kernel_netlink_close(exchange.destroy_socket);
+    kernel_netlink_close(diag_query.socket);
+    kernel_netlink_close(diag_query.destroy_netlink_socket);
     return r;
 }
 
 int kernel_sockets_destroy(const struct kernel_socket *socket)
 {
-    struct exchange exchange = {.socket = socket->destroy_socket};
+    struct diag_query diag_query = {.socket = socket->destroy_netlink_socket};
     struct destroy_request request = {
         .header = {.nlmsg_len = sizeof(request),
                    .nlmsg_type = SOCK_DESTROY,
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK},
         .body = {.sdiag_family = socket->family,
                  .sdiag_protocol = IPPROTO_TCP,
-                 .idiag_states = OPEN_STATES,
+                 .idiag_states = OPEN_TCP_STATES,
                  .id = socket->id},
     };
 
-    return run_request(&exchange, &request.header);
+    return run_request(&diag_query, &request.header);
 }
 
 /*
@@ -166,11 +169,12 @@ int kernel_sockets_check_destroy_support(void)
     const struct kernel_socket dummy_socket = {
         .family = AF_INET,
         .id = {.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}},
-        .destroy_socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
+        .destroy_netlink_socket =
+            kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
     };
     const int r =
-        dummy_socket.destroy_socket == NULL ? -EIO : kernel_sockets_destroy(&dummy_socket);
+        dummy_socket.destroy_netlink_socket == NULL ? -EIO : kernel_sockets_destroy(&dummy_socket);
 
-    kernel_netlink_close(dummy_socket.destroy_socket);
+    kernel_netlink_close(dummy_socket.destroy_netlink_socket);
     return r == -ENOENT ? 0 : r;
 }

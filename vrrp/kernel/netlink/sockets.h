@@ -16,31 +16,31 @@
 struct nl_sock;
 
 struct kernel_socket {
-    struct address local;
-    struct address remote; /* An IPv4 address if an IPv6 socket has an IPv4 peer. */
+    struct address local_address;
+    struct address remote_address; /* An IPv4 address if an IPv6 socket has an IPv4 peer. */
     uint16_t remote_port;
     uint16_t local_port;
     uint32_t unacked_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
     uint8_t retransmits;    /* Consecutive retransmissions or window probes. */
-    uid_t user;
-    uint8_t family;                 /* Address family of the socket itself. */
-    struct inet_diag_sockid id;     /* Identifies the socket to the kernel. */
-    struct nl_sock *destroy_socket; /* Netlink socket for kernel_sockets_destroy(). */
+    uid_t uid;
+    uint8_t family;                         /* Address family of the socket itself. */
+    struct inet_diag_sockid id;             /* Identifies the socket to the kernel. */
+    struct nl_sock *destroy_netlink_socket; /* Netlink socket for kernel_sockets_destroy(). */
 };
 
-enum kernel_sockets_states {
+enum kernel_sockets_state_filter {
     KERNEL_SOCKETS_OPEN, /* Connected or connecting. */
     /* Connected, connecting, or closed locally with the FIN not yet acknowledged. */
-    KERNEL_SOCKETS_UNCLOSED,
+    KERNEL_SOCKETS_OPEN_OR_CLOSING,
 };
 
 /*
  * Passes each TCP socket in these states to `handle`, which may destroy it. Returns 0 or a negative
  * errno; some sockets may have been passed before a failure.
  */
-int kernel_sockets_visit(enum kernel_sockets_states states,
-                         void (*handle)(void *owner, const struct kernel_socket *socket),
-                         void *owner);
+int kernel_sockets_for_each(enum kernel_sockets_state_filter states,
+                            void (*handle)(void *owner, const struct kernel_socket *socket),
+                            void *owner);
 
 /* Returns 0, -ENOENT if the socket no longer exists, or another negative errno. */
 int kernel_sockets_destroy(const struct kernel_socket *socket);

@@ -6,15 +6,16 @@
 #include <string.h>
 #include <sys/socket.h>
 
-bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex, char name[IFNAMSIZ])
+bool kernel_vmac_device_format_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex,
+                                    char name[IFNAMSIZ])
 {
-    const int length = snprintf(name, IFNAMSIZ, KERNEL_DEVICE_NAME_FORMAT,
+    const int length = snprintf(name, IFNAMSIZ, KERNEL_MACVLAN_NAME_FORMAT,
                                 family == AF_INET6 ? 6U : 4U, vrid, parent_ifindex);
 
     return length > 0 && length < IFNAMSIZ;
 }
 
-bool kernel_device_is_ours(const struct kernel_observe_link *link)
+bool kernel_vmac_device_is_ours(const struct kernel_link_info *link)
 {
     const uint8_t family = link->mac[4] == 0x02 ? AF_INET6 : AF_INET;
     uint8_t mac[KERNEL_MAC_BYTES];
@@ -22,16 +23,16 @@ bool kernel_device_is_ours(const struct kernel_observe_link *link)
 
     kernel_message_virtual_mac(family, link->mac[5], mac);
     return link->macvlan_mode == MACVLAN_MODE_VEPA && memcmp(mac, link->mac, sizeof(mac)) == 0 &&
-           kernel_device_name(family, link->mac[5], link->parent_ifindex, name) &&
+           kernel_vmac_device_format_name(family, link->mac[5], link->parent_ifindex, name) &&
            strcmp(name, link->name) == 0;
 }
 
-enum kernel_device_state kernel_device_state(const struct kernel_observe_link *link)
+enum kernel_vmac_device_state kernel_vmac_device_state(const struct kernel_link_info *link)
 {
-    if (!link->enabled)
-        return KERNEL_DEVICE_DOWN;
-    if (link->sysctls.arp_ignore != KERNEL_DEVICE_ARP_IGNORE ||
-        link->sysctls.rp_filter != KERNEL_DEVICE_RP_FILTER)
-        return KERNEL_DEVICE_MISCONFIGURED;
-    return KERNEL_DEVICE_READY;
+    if (!link->is_admin_up)
+        return KERNEL_VMAC_DEVICE_DOWN;
+    if (link->sysctls.arp_ignore != KERNEL_VMAC_DEVICE_ARP_IGNORE ||
+        link->sysctls.rp_filter != KERNEL_VMAC_DEVICE_RP_FILTER)
+        return KERNEL_VMAC_DEVICE_MISCONFIGURED;
+    return KERNEL_VMAC_DEVICE_READY;
 }

@@ -16,28 +16,29 @@
 #ifndef VRRP_KERNEL_VMAC_DEVICE_H
 #define VRRP_KERNEL_VMAC_DEVICE_H
 
-#include "vrrp/kernel/address/observe.h"
+#include "vrrp/kernel/address/observer.h"
 
 /* Sysctl values for regha's macvlan devices. */
-#define KERNEL_DEVICE_ARP_IGNORE 1 /* Do not answer ARP for addresses of other interfaces. */
+#define KERNEL_VMAC_DEVICE_ARP_IGNORE 1 /* Do not answer ARP for addresses of other interfaces. */
 /* Loose mode, because the route to the source uses the parent interface. */
-#define KERNEL_DEVICE_RP_FILTER 2
+#define KERNEL_VMAC_DEVICE_RP_FILTER 2
 
 /*
  * Builds a name such as "rg4-51-2": family, VRID and the parent's index in hexadecimal. Returns
  * false if it is too long.
  */
-bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex, char name[IFNAMSIZ]);
+bool kernel_vmac_device_format_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex,
+                                    char name[IFNAMSIZ]);
 
 /* Whether regha-net created the device. */
-bool kernel_device_is_ours(const struct kernel_observe_link *link);
+bool kernel_vmac_device_is_ours(const struct kernel_link_info *link);
 
-enum kernel_device_state {
-    KERNEL_DEVICE_READY,
-    KERNEL_DEVICE_DOWN, /* Newly created; it is fully configured before it is brought up. */
-    KERNEL_DEVICE_MISCONFIGURED, /* Another program changed its sysctls. */
+enum kernel_vmac_device_state {
+    KERNEL_VMAC_DEVICE_READY,
+    KERNEL_VMAC_DEVICE_DOWN, /* Newly created; it is fully configured before it is brought up. */
+    KERNEL_VMAC_DEVICE_MISCONFIGURED, /* Another program changed its sysctls. */
 };
 
-enum kernel_device_state kernel_device_state(const struct kernel_observe_link *link);
+enum kernel_vmac_device_state kernel_vmac_device_state(const struct kernel_link_info *link);
 
 #endif

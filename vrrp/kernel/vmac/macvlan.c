@@ -18,7 +18,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "vrrp/kernel/address/observe.h"
+#include "vrrp/kernel/address/observer.h"
 #include "vrrp/kernel/netlink/netlink.h"
 #include "vrrp/kernel/vmac/device.h"
 #include "vrrp/kernel/vmac/saved_sysctls.h"
@@ -100,7 +100,7 @@ static int request_create_macvlan(struct link_requester *requester,
         nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 &&
         append_macvlan_info(message);
 
-    return kernel_netlink_call(requester->socket, message, is_complete);
+    return kernel_netlink_send_and_wait(requester->socket, message, is_complete);
 }
 
 static int request_link_up(struct link_requester *requester, uint32_t ifindex)
@@ -110,39 +110,42 @@ static int request_link_up(struct link_requester *requester, uint32_t ifindex)
                                      .ifi_flags = IFF_UP,
                                      .ifi_change = IFF_UP};
 
-    return kernel_netlink_call(requester->socket, new_link_message(RTM_SETLINK, 0, &header), true);
+    return kernel_netlink_send_and_wait(requester->socket,
+                                        new_link_message(RTM_SETLINK, 0, &header), true);
 }
 
 static int request_remove_link(struct link_requester *requester, uint32_t ifindex)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
 
-    return kernel_netlink_call(requester->socket, new_link_message(RTM_DELLINK, 0, &header), true);
+    return kernel_netlink_send_and_wait(requester->socket,
+                                        new_link_message(RTM_DELLINK, 0, &header), true);
 }
 
 /* Starts a message that changes the settings of one address family. */
-static struct nl_msg *begin_af_spec_message(uint32_t ifindex, int family, struct nlattr *nests[2])
+static struct nl_msg *begin_af_spec_message(uint32_t ifindex, int family,
+                                            struct nlattr *nested_attrs[2])
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
     struct nl_msg *message = new_link_message(RTM_SETLINK, 0, &header);
 
     if (message == NULL)
         return NULL;
-    nests[0] = nla_nest_start(message, IFLA_AF_SPEC);
-    nests[1] = nests[0] != NULL ? nla_nest_start(message, family) : NULL;
-    if (nests[1] != NULL)
+    nested_attrs[0] = nla_nest_start(message, IFLA_AF_SPEC);
+    nested_attrs[1] = nested_attrs[0] != NULL ? nla_nest_start(message, family) : NULL;
+    if (nested_attrs[1] != NULL)
         return message;
     nlmsg_free(message);
     return NULL;
 }
 
-static void end_af_spec_message(struct nl_msg *message, struct nlattr *nests[2])
+static void end_af_spec_message(struct nl_msg *message, struct nlattr *nested_attrs[2])
 {
-    nla_nest_end(message, nests[1]);
-    nla_nest_end(message, nests[0]);
+    nla_nest_end(message, nested_attrs[1]);
+    nla_nest_end(message, nested_attrs[0]);
 }
 
-static bool append_sysctls(struct nl_msg *message, const struct kernel_observe_sysctls *sysctls)
+static bool append_sysctls(struct nl_msg *message, const struct kernel_link_sysctls *sysctls)
 {
     struct nlattr *values = nla_nest_start(message, IFLA_INET_CONF);
 
@@ -158,15 +161,15 @@ static bool append_sysctls(struct nl_msg *message, const struct kernel_observe_s
 
 /* Sets arp_ignore and arp_announce on an interface, and rp_filter if its value is not 0. */
 static int request_set_sysctls(struct link_requester *requester, uint32_t ifindex,
-                               const struct kernel_observe_sysctls *sysctls)
+                               const struct kernel_link_sysctls *sysctls)
 {
-    struct nlattr *nests[2];
-    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET, nests);
+    struct nlattr *nested_attrs[2];
+    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET, nested_attrs);
     const bool is_complete = message != NULL && append_sysctls(message, sysctls);
 
     if (is_complete)
-        end_af_spec_message(message, nests);
-    return kernel_netlink_call(requester->socket, message, is_complete);
+        end_af_spec_message(message, nested_attrs);
+    return kernel_netlink_send_and_wait(requester->socket, message, is_complete);
 }
 
 /*
@@ -174,14 +177,14 @@ static int request_set_sysctls(struct link_requester *requester, uint32_t ifinde
  */
 static int request_disable_addr_gen(struct link_requester *requester, uint32_t ifindex)
 {
-    struct nlattr *nests[2];
-    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET6, nests);
+    struct nlattr *nested_attrs[2];
+    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET6, nested_attrs);
     const bool is_complete = message != NULL && nla_put_u8(message, IFLA_INET6_ADDR_GEN_MODE,
                                                            IN6_ADDR_GEN_MODE_NONE) == 0;
 
     if (is_complete)
-        end_af_spec_message(message, nests);
-    return kernel_netlink_call(requester->socket, message, is_complete);
+        end_af_spec_message(message, nested_attrs);
+    return kernel_netlink_send_and_wait(requester->socket, message, is_complete);
 }
 
 /* Adds the route to link-local neighbours (RFC 4291 section 2.5.6) if it is missing. */
@@ -192,7 +195,7 @@ static int request_disable_addr_gen(struct link_requester *requester, uint32_t i
  */
 static int request_link_local_route(struct link_requester *requester, uint32_t ifindex)
 {
-    static const uint8_t link_local[16] = {0xfe, 0x80};
+    static const uint8_t link_local_prefix[16] = {0xfe, 0x80};
     struct rtmsg header = {.rtm_family = AF_INET6,
                            .rtm_dst_len = 64,
                            .rtm_table = RT_TABLE_MAIN,
@@ -201,24 +204,24 @@ static int request_link_local_route(struct link_requester *requester, uint32_t i
                            .rtm_type = RTN_UNICAST};
     struct nl_msg *message =
         nlmsg_alloc_simple(RTM_NEWROUTE, NLM_F_REQUEST | NLM_F_ACK | NLM_F_CREATE);
-    const bool is_complete = message != NULL &&
-                             nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
-                             nla_put(message, RTA_DST, sizeof(link_local), link_local) == 0 &&
-                             nla_put_u32(message, RTA_OIF, ifindex) == 0 &&
-                             nla_put_u32(message, RTA_PRIORITY, ROUTE_METRIC) == 0;
-    const int r = kernel_netlink_call(requester->socket, message, is_complete);
+    const bool is_complete =
+        message != NULL && nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
+        nla_put(message, RTA_DST, sizeof(link_local_prefix), link_local_prefix) == 0 &&
+        nla_put_u32(message, RTA_OIF, ifindex) == 0 &&
+        nla_put_u32(message, RTA_PRIORITY, ROUTE_METRIC) == 0;
+    const int r = kernel_netlink_send_and_wait(requester->socket, message, is_complete);
 
     return r == -EEXIST ? 0 : r;
 }
 
 /* State of the macvlan manager. */
 
-#define RETRY_NS      NS_PER_S
-#define ROUNDS_MAX    8 /* Limit on reconciliation rounds per call. */
-#define BOOT_ID_PATH  "/proc/sys/kernel/random/boot_id"
-#define BOOT_ID_BYTES 64
+#define RETRY_DELAY_NS       NS_PER_S
+#define RECONCILE_ROUNDS_MAX 8 /* Limit on reconciliation rounds per call. */
+#define BOOT_ID_PATH         "/proc/sys/kernel/random/boot_id"
+#define BOOT_ID_BYTES        64
 
-struct kernel_macvlan {
+struct kernel_macvlan_manager {
     struct kernel_macvlan_params params;
     struct link_requester *requester;
     bool is_outdated;    /* Virtual routers or links have changed since the last reconciliation. */
@@ -230,7 +233,7 @@ struct kernel_macvlan {
     struct monotime retry_at; /* When to retry failed steps. */
     /* After a failure, the earliest time to retry removing unused devices and restoring sysctls. */
     struct monotime cleanup_not_before;
-    struct log_limit failure_log, sysctl_failure_log;
+    struct log_limit failure_log_limit, sysctl_failure_log_limit;
 };
 
 /* Saving and loading the original sysctl values. */
@@ -239,32 +242,33 @@ struct kernel_macvlan {
  * Writes the original values to the file; it is called before any sysctl is changed. The file is on
  * a tmpfs, so it lasts until reboot, like the sysctl changes.
  */
-static int save_sysctls(struct kernel_macvlan *macvlan, struct err *err)
+static int save_sysctls(struct kernel_macvlan_manager *macvlan, struct err *err)
 {
-    const struct file_replace_params target = {.path = macvlan->params.path, .mode = 0600};
+    const struct file_replace_params target = {.path = macvlan->params.saved_sysctls_path,
+                                               .mode = 0600};
     const size_t length =
         kernel_saved_sysctls_format(&macvlan->saved_sysctls, macvlan->boot_id, macvlan->text);
 
     if (macvlan->saved_sysctls.count == 0) {
-        if (unlink(macvlan->params.path) < 0 && errno != ENOENT)
-            return err_set_from_errno(err, "cannot remove %s", macvlan->params.path);
+        if (unlink(macvlan->params.saved_sysctls_path) < 0 && errno != ENOENT)
+            return err_set_from_errno(err, "cannot remove %s", macvlan->params.saved_sysctls_path);
         return 0;
     }
     const int r = file_replace(AT_FDCWD, &target, macvlan->text, length);
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", target.path, strerror(-r)) : 0;
 }
 
-static void load_sysctls(struct kernel_macvlan *macvlan)
+static void load_sysctls(struct kernel_macvlan_manager *macvlan)
 {
     struct file file;
     struct err err;
 
-    if (file_read(macvlan->params.path, KERNEL_SAVED_SYSCTLS_BYTES, &file, &err) < 0)
+    if (file_read(macvlan->params.saved_sysctls_path, KERNEL_SAVED_SYSCTLS_BYTES, &file, &err) < 0)
         return;
     if (!kernel_saved_sysctls_parse(&macvlan->saved_sysctls, macvlan->boot_id, file.bytes))
         log_info("former values of sysctls are of another boot, and ignored" LOG_ID(
                      "what sysctls were is of another boot, and is forgotten"),
-                 "file=%s", macvlan->params.path);
+                 "file=%s", macvlan->params.saved_sysctls_path);
     file_free(&file);
 }
 
@@ -280,9 +284,9 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
 }
 
 int kernel_macvlan_open(const struct kernel_macvlan_params *params,
-                        struct kernel_macvlan **ret_macvlan, struct err *err)
+                        struct kernel_macvlan_manager **ret_macvlan, struct err *err)
 {
-    struct kernel_macvlan *macvlan = calloc(1, sizeof(*macvlan));
+    struct kernel_macvlan_manager *macvlan = calloc(1, sizeof(*macvlan));
 
     if (macvlan == NULL)
         return err_set(err, ENOMEM, "no memory for virtual MAC addresses");
@@ -300,7 +304,7 @@ int kernel_macvlan_open(const struct kernel_macvlan_params *params,
     return 0;
 }
 
-void kernel_macvlan_close(struct kernel_macvlan *macvlan)
+void kernel_macvlan_close(struct kernel_macvlan_manager *macvlan)
 {
     if (macvlan == NULL)
         return;
@@ -310,11 +314,11 @@ void kernel_macvlan_close(struct kernel_macvlan *macvlan)
 
 /* Sysctls of the parent interface. */
 
-static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
-                          struct err *err)
+static int set_parent_arp_sysctls(struct kernel_macvlan_manager *macvlan,
+                                  const struct kernel_link_info *link, struct err *err)
 {
-    const struct kernel_observe_sysctls required_sysctls =
-        kernel_saved_sysctls_required(&link->sysctls);
+    const struct kernel_link_sysctls required_sysctls =
+        kernel_saved_sysctls_required_values(&link->sysctls);
 
     if (kernel_saved_sysctls_is_same(&required_sysctls, &link->sysctls))
         return 0;
@@ -323,7 +327,8 @@ static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_ob
             return err_set(err, ENOSPC, "too many interfaces with virtual MAC addresses");
         const int r = save_sysctls(macvlan, err);
         if (r < 0) {
-            kernel_saved_sysctls_forget(&macvlan->saved_sysctls, macvlan->saved_sysctls.count - 1);
+            kernel_saved_sysctls_remove_entry(&macvlan->saved_sysctls,
+                                              macvlan->saved_sysctls.count - 1);
             return r;
         }
     }
@@ -343,18 +348,18 @@ static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_ob
  * Restores an interface's original sysctls, if the interface still exists, and removes its saved
  * entry.
  */
-static int restore_interface(struct kernel_macvlan *macvlan, const struct kernel_state *state,
-                             size_t position, struct err *err)
+static int restore_interface_sysctls(struct kernel_macvlan_manager *macvlan,
+                                     const struct kernel_state *state, size_t position,
+                                     struct err *err)
 {
     const struct kernel_saved_sysctls_entry *saved_entry =
         &macvlan->saved_sysctls.entries[position];
     const struct kernel_link_entry *entry =
-        kernel_link_by_index(&state->links, saved_entry->ifindex);
+        kernel_link_find_by_index(&state->links, saved_entry->ifindex);
 
     if (entry != NULL) {
-        const struct kernel_observe_sysctls restored_sysctls =
-            kernel_saved_sysctls_values_to_restore(&saved_entry->original_values,
-                                                   &entry->link.sysctls);
+        const struct kernel_link_sysctls restored_sysctls = kernel_saved_sysctls_values_to_restore(
+            &saved_entry->original_values, &entry->link.sysctls);
         const int r =
             request_set_sysctls(macvlan->requester, saved_entry->ifindex, &restored_sysctls);
         if (r < 0 && r != -ENODEV)
@@ -365,24 +370,25 @@ static int restore_interface(struct kernel_macvlan *macvlan, const struct kernel
                  "interface=%s arp_ignore=%u arp_announce=%u", entry->link.name,
                  restored_sysctls.arp_ignore, restored_sysctls.arp_announce);
     }
-    kernel_saved_sysctls_forget(&macvlan->saved_sysctls, position);
+    kernel_saved_sysctls_remove_entry(&macvlan->saved_sysctls, position);
     return save_sysctls(macvlan, err);
 }
 
 /* Creating, configuring and removing devices. */
 
-static void warn_sysctl(struct kernel_macvlan *macvlan, const char *path)
+static void log_sysctl_failure(struct kernel_macvlan_manager *macvlan, const char *path)
 {
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    if (log_limit_allows(&macvlan->sysctl_failure_log, NS_PER_S, macvlan->now, &suppressed))
+    if (log_limit_allows(&macvlan->sysctl_failure_log_limit, NS_PER_S, macvlan->now,
+                         &suppressed_count))
         log_warning("a sysctl of the virtual MAC address's device cannot be set",
                     "sysctl=%s error=\"%s\" suppressed=%llu", path, strerror(errno),
-                    (unsigned long long)suppressed);
+                    (unsigned long long)suppressed_count);
 }
 
-static bool write_sysctl(struct kernel_macvlan *macvlan, const char *device, const char *name,
-                         const char *value)
+static bool write_sysctl(struct kernel_macvlan_manager *macvlan, const char *device,
+                         const char *name, const char *value)
 {
     char path[128];
 
@@ -392,7 +398,7 @@ static bool write_sysctl(struct kernel_macvlan *macvlan, const char *device, con
         return false; /* The kernel has no IPv6. */
     if (fd >= 0 && write(fd, value, strlen(value)) >= 0)
         return true;
-    warn_sysctl(macvlan, path);
+    log_sysctl_failure(macvlan, path);
     return false;
 }
 
@@ -400,20 +406,20 @@ static bool write_sysctl(struct kernel_macvlan *macvlan, const char *device, con
  * Copies the parent's IPv6 forwarding setting to the device, so that both send the same Router flag
  * to neighbours (RFC 4861 section 7.2.4).
  */
-static bool sync_forwarding(struct kernel_macvlan *macvlan,
-                            const struct kernel_observe_link *device,
-                            const struct kernel_observe_link *parent)
+static bool copy_ipv6_forwarding_from_parent(struct kernel_macvlan_manager *macvlan,
+                                             const struct kernel_link_info *device,
+                                             const struct kernel_link_info *parent)
 {
-    return write_sysctl(macvlan, device->name, "forwarding", parent->is_router ? "1" : "0");
+    return write_sysctl(macvlan, device->name, "forwarding", parent->is_ipv6_router ? "1" : "0");
 }
 
 /*
  * Sets the device's IPv6 sysctls. Address autoconfiguration is disabled, because several hosts use
  * the same virtual MAC address. On an IPv4 device, IPv6 is disabled entirely.
  */
-static void set_ipv6_sysctls(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
-                             const struct kernel_observe_link *device,
-                             const struct kernel_observe_link *parent)
+static void set_ipv6_sysctls(struct kernel_macvlan_manager *macvlan, const struct kernel_goal *goal,
+                             const struct kernel_link_info *device,
+                             const struct kernel_link_info *parent)
 {
     if (goal->family != AF_INET6) {
         (void)write_sysctl(macvlan, device->name, "disable_ipv6",
@@ -422,18 +428,19 @@ static void set_ipv6_sysctls(struct kernel_macvlan *macvlan, const struct kernel
     }
     (void)write_sysctl(macvlan, device->name, "accept_ra", "0");
     (void)write_sysctl(macvlan, device->name, "autoconf", "0");
-    (void)sync_forwarding(macvlan, device, parent);
+    (void)copy_ipv6_forwarding_from_parent(macvlan, device, parent);
 }
 
 /*
  * Restores the IPv6 forwarding setting and the link-local route, which can change while the device
  * is up. A sysctl that cannot be set is not retried.
  */
-static int maintain_ipv6(struct kernel_macvlan *macvlan, struct kernel_link_entry *device,
-                         const struct kernel_observe_link *parent)
+static int reconcile_ipv6_settings(struct kernel_macvlan_manager *macvlan,
+                                   struct kernel_link_entry *device,
+                                   const struct kernel_link_info *parent)
 {
-    if (device->link.is_router != parent->is_router)
-        macvlan->made_changes |= sync_forwarding(macvlan, &device->link, parent);
+    if (device->link.is_ipv6_router != parent->is_ipv6_router)
+        macvlan->made_changes |= copy_ipv6_forwarding_from_parent(macvlan, &device->link, parent);
     if (device->has_link_local_route)
         return 0;
     const int r = request_link_local_route(macvlan->requester, device->link.ifindex);
@@ -442,13 +449,13 @@ static int maintain_ipv6(struct kernel_macvlan *macvlan, struct kernel_link_entr
     return r;
 }
 
-static int configure_device(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
-                            const struct kernel_observe_link *device,
-                            const struct kernel_observe_link *parent)
+static int configure_device(struct kernel_macvlan_manager *macvlan, const struct kernel_goal *goal,
+                            const struct kernel_link_info *device,
+                            const struct kernel_link_info *parent)
 {
-    const struct kernel_observe_sysctls sysctls = {.arp_ignore = KERNEL_DEVICE_ARP_IGNORE,
-                                                   .rp_filter = KERNEL_DEVICE_RP_FILTER};
-    const bool is_down = kernel_device_state(device) == KERNEL_DEVICE_DOWN;
+    const struct kernel_link_sysctls sysctls = {.arp_ignore = KERNEL_VMAC_DEVICE_ARP_IGNORE,
+                                                .rp_filter = KERNEL_VMAC_DEVICE_RP_FILTER};
+    const bool is_down = kernel_vmac_device_state(device) == KERNEL_VMAC_DEVICE_DOWN;
     int r = request_set_sysctls(macvlan->requester, device->ifindex, &sysctls);
 
     if (r == 0 && is_down) {
@@ -462,12 +469,12 @@ static int configure_device(struct kernel_macvlan *macvlan, const struct kernel_
     return r;
 }
 
-static int create_device(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
-                         const struct kernel_observe_link *parent, struct err *err)
+static int create_device(struct kernel_macvlan_manager *macvlan, const struct kernel_goal *goal,
+                         const struct kernel_link_info *parent, struct err *err)
 {
     struct macvlan_spec device = {.parent = parent->ifindex};
 
-    if (!kernel_device_name(goal->family, goal->vrid, parent->ifindex, device.name))
+    if (!kernel_vmac_device_format_name(goal->family, goal->vrid, parent->ifindex, device.name))
         return err_set(err, ENAMETOOLONG, "no name for a device on %s", parent->name);
     kernel_message_virtual_mac(goal->family, goal->vrid, device.mac);
     const int r = request_create_macvlan(macvlan->requester, &device);
@@ -480,26 +487,27 @@ static int create_device(struct kernel_macvlan *macvlan, const struct kernel_goa
     return 0;
 }
 
-static int reconcile_device(struct kernel_macvlan *macvlan, const struct kernel_state *state,
-                            const struct kernel_goal *goal, struct err *err)
+static int reconcile_device(struct kernel_macvlan_manager *macvlan,
+                            const struct kernel_state *state, const struct kernel_goal *goal,
+                            struct err *err)
 {
     const struct kernel_link_entry *parent = kernel_link_find(&state->links, goal->interface);
-    struct kernel_link_entry *device = kernel_link_find_for_goal(&state->links, goal);
+    struct kernel_link_entry *device = kernel_link_find_router_device(&state->links, goal);
 
     if (parent == NULL)
         return 0;
-    int r = prepare_parent(macvlan, &parent->link, err);
+    int r = set_parent_arp_sysctls(macvlan, &parent->link, err);
     if (r < 0)
         return r;
     if (device == NULL) {
         macvlan->made_changes = true;
         return create_device(macvlan, goal, &parent->link, err);
     }
-    if (kernel_device_state(&device->link) != KERNEL_DEVICE_READY) {
+    if (kernel_vmac_device_state(&device->link) != KERNEL_VMAC_DEVICE_READY) {
         macvlan->made_changes = true;
         r = configure_device(macvlan, goal, &device->link, &parent->link);
     } else if (goal->family == AF_INET6) {
-        r = maintain_ipv6(macvlan, device, &parent->link);
+        r = reconcile_ipv6_settings(macvlan, device, &parent->link);
     }
     if (r == -ENODEV || r == -ENETDOWN)
         return 0; /* The device is being removed; the next event will report that. */
@@ -514,14 +522,14 @@ static bool is_device_in_use(const struct kernel_state *state, const struct kern
 {
     for (size_t i = 0; i < state->desired.goal_count; i++) {
         const struct kernel_goal *goal = &state->desired.goals[i].goal;
-        if (goal->virtual_mac && kernel_link_find_for_goal(&state->links, goal) == link)
+        if (goal->virtual_mac && kernel_link_find_router_device(&state->links, goal) == link)
             return true;
     }
     return false;
 }
 
-static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
-                         struct err *err)
+static int remove_device(struct kernel_macvlan_manager *macvlan,
+                         const struct kernel_link_info *link, struct err *err)
 {
     const int r = request_remove_link(macvlan->requester, link->ifindex);
 
@@ -535,15 +543,16 @@ static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_obs
  * Removes the macvlan devices that no virtual router uses, or all of them with `remove_all`.
  * Continues after a failure and returns the last error.
  */
-static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_state *state,
-                            bool remove_all, struct err *err)
+static int remove_unused_devices(struct kernel_macvlan_manager *macvlan,
+                                 const struct kernel_state *state, bool remove_all, struct err *err)
 {
     int r = 0;
 
     for (size_t i = 0; i < state->links.count; i++) {
         const struct kernel_link_entry *entry = &state->links.entries[i];
 
-        if (!kernel_device_is_ours(&entry->link) || (!remove_all && is_device_in_use(state, entry)))
+        if (!kernel_vmac_device_is_ours(&entry->link) ||
+            (!remove_all && is_device_in_use(state, entry)))
             continue;
         macvlan->made_changes = true;
         const int error = remove_device(macvlan, &entry->link, err);
@@ -555,7 +564,7 @@ static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_
 
 static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex)
 {
-    const struct kernel_link_entry *entry = kernel_link_by_index(&state->links, ifindex);
+    const struct kernel_link_entry *entry = kernel_link_find_by_index(&state->links, ifindex);
 
     for (size_t i = 0; entry != NULL && i < state->desired.goal_count; i++) {
         const struct kernel_goal *goal = &state->desired.goals[i].goal;
@@ -569,8 +578,9 @@ static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex
  * Restores the sysctls of parent interfaces that no longer need the changes. Call it after removing
  * the devices, or the parent would briefly answer ARP for their addresses.
  */
-static int restore_unused_parents(struct kernel_macvlan *macvlan, const struct kernel_state *state,
-                                  bool restore_all, struct err *err)
+static int restore_unused_parent_sysctls(struct kernel_macvlan_manager *macvlan,
+                                         const struct kernel_state *state, bool restore_all,
+                                         struct err *err)
 {
     for (size_t i = 0; i < macvlan->saved_sysctls.count;) {
         if (!restore_all && is_macvlan_parent(state, macvlan->saved_sysctls.entries[i].ifindex)) {
@@ -578,92 +588,96 @@ static int restore_unused_parents(struct kernel_macvlan *macvlan, const struct k
             continue;
         }
         macvlan->made_changes = true;
-        const int r = restore_interface(macvlan, state, i, err);
+        const int r = restore_interface_sysctls(macvlan, state, i, err);
         if (r < 0)
             return r;
     }
     return 0;
 }
 
-void kernel_macvlan_mark_outdated(struct kernel_macvlan *macvlan)
+void kernel_macvlan_mark_outdated(struct kernel_macvlan_manager *macvlan)
 {
     macvlan->is_outdated = true;
 }
 
-static void report_failure(struct kernel_macvlan *macvlan, const struct err *err)
+static void log_failure(struct kernel_macvlan_manager *macvlan, const struct err *err)
 {
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    if (log_limit_allows(&macvlan->failure_log, NS_PER_S, macvlan->now, &suppressed))
+    if (log_limit_allows(&macvlan->failure_log_limit, NS_PER_S, macvlan->now, &suppressed_count))
         log_err("a virtual MAC address is not as wanted, trying again",
-                "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed);
+                "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed_count);
 }
 
-static struct monotime log_and_get_retry_time(struct kernel_macvlan *macvlan, const struct err *err)
+static struct monotime log_and_get_retry_time(struct kernel_macvlan_manager *macvlan,
+                                              const struct err *err)
 {
-    report_failure(macvlan, err);
-    return monotime_add(macvlan->now, RETRY_NS);
+    log_failure(macvlan, err);
+    return monotime_add(macvlan->now, RETRY_DELAY_NS);
 }
 
 /*
  * Creates or updates the device of each virtual router. A failure is retried later and does not
  * block the other devices.
  */
-static void reconcile_devices(struct kernel_macvlan *macvlan, const struct kernel_state *state)
+static void reconcile_devices(struct kernel_macvlan_manager *macvlan,
+                              const struct kernel_state *state)
 {
     struct err err;
 
     for (size_t i = 0; i < state->desired.goal_count; i++) {
-        struct kernel_desired_goal *desired_goal = &state->desired.goals[i];
+        struct kernel_desired_router *desired_goal = &state->desired.goals[i];
 
         if (!desired_goal->goal.virtual_mac)
             continue;
-        if (monotime_reached(desired_goal->device_not_before, macvlan->now) &&
+        if (monotime_reached(desired_goal->device_retry_at, macvlan->now) &&
             reconcile_device(macvlan, state, &desired_goal->goal, &err) < 0)
-            desired_goal->device_not_before = log_and_get_retry_time(macvlan, &err);
-        if (!monotime_reached(desired_goal->device_not_before, macvlan->now))
-            macvlan->retry_at = monotime_min(macvlan->retry_at, desired_goal->device_not_before);
+            desired_goal->device_retry_at = log_and_get_retry_time(macvlan, &err);
+        if (!monotime_reached(desired_goal->device_retry_at, macvlan->now))
+            macvlan->retry_at = monotime_min(macvlan->retry_at, desired_goal->device_retry_at);
     }
 }
 
-static void clean_up(struct kernel_macvlan *macvlan, const struct kernel_state *state)
+static void clean_up_unused_devices(struct kernel_macvlan_manager *macvlan,
+                                    const struct kernel_state *state)
 {
     struct err err;
 
     if (monotime_reached(macvlan->cleanup_not_before, macvlan->now) &&
-        (remove_leftovers(macvlan, state, false, &err) < 0 ||
-         restore_unused_parents(macvlan, state, false, &err) < 0))
+        (remove_unused_devices(macvlan, state, false, &err) < 0 ||
+         restore_unused_parent_sysctls(macvlan, state, false, &err) < 0))
         macvlan->cleanup_not_before = log_and_get_retry_time(macvlan, &err);
     if (!monotime_reached(macvlan->cleanup_not_before, macvlan->now))
         macvlan->retry_at = monotime_min(macvlan->retry_at, macvlan->cleanup_not_before);
 }
 
-struct monotime kernel_macvlan_reconcile(struct kernel_macvlan *macvlan, struct monotime now)
+struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *macvlan,
+                                         struct monotime now)
 {
     const struct kernel_state *state = macvlan->params.state;
 
     macvlan->now = now;
     macvlan->is_outdated |= monotime_reached(macvlan->retry_at, now);
-    for (int round = 0; round < ROUNDS_MAX; round++) {
+    for (int round = 0; round < RECONCILE_ROUNDS_MAX; round++) {
         if (!macvlan->is_outdated)
             return macvlan->retry_at;
         macvlan->is_outdated = macvlan->made_changes = false;
         macvlan->retry_at = MONOTIME_NEVER;
         reconcile_devices(macvlan, state);
-        if (state->reconcile.has_all_goals)
-            clean_up(macvlan, state);
+        if (state->reconciler.has_all_goals)
+            clean_up_unused_devices(macvlan, state);
         if (macvlan->made_changes)
             macvlan->params.read_events(macvlan->params.owner);
     }
     return now;
 }
 
-void kernel_macvlan_release(struct kernel_macvlan *macvlan)
+void kernel_macvlan_remove_all(struct kernel_macvlan_manager *macvlan)
 {
     struct err err;
 
-    if (remove_leftovers(macvlan, macvlan->params.state, true, &err) < 0 ||
-        restore_unused_parents(macvlan, macvlan->params.state, true, &err) < 0)
+    if (remove_unused_devices(macvlan, macvlan->params.state, true, &err) < 0 ||
+        restore_unused_parent_sysctls(macvlan, macvlan->params.state, true, &err) < 0)
         log_err("devices or sysctls of virtual MAC addresses are left behind" LOG_ID(
                     "what virtual MAC addresses need is left behind"),
                 "reason=\"%s\"", err.text);

@@ -30,27 +30,28 @@
 #include "base/err.h"
 #include "vrrp/kernel/address/state.h"
 
-struct kernel_macvlan;
+struct kernel_macvlan_manager;
 
 struct kernel_macvlan_params {
     const struct kernel_state *state;
-    const char *path; /* File that stores the original sysctl values. */
+    const char *saved_sysctls_path; /* File that stores the original sysctl values. */
     void *owner;
     void (*read_events)(void *owner); /* Reads the kernel events caused by this module's changes. */
 };
 
 int kernel_macvlan_open(const struct kernel_macvlan_params *params,
-                        struct kernel_macvlan **ret_macvlan, struct err *err);
+                        struct kernel_macvlan_manager **ret_macvlan, struct err *err);
 /* Accepts NULL. Leaves the devices in place. */
-void kernel_macvlan_close(struct kernel_macvlan *macvlan);
+void kernel_macvlan_close(struct kernel_macvlan_manager *macvlan);
 
 /* Call when virtual routers or links may have changed. */
-void kernel_macvlan_mark_outdated(struct kernel_macvlan *macvlan);
+void kernel_macvlan_mark_outdated(struct kernel_macvlan_manager *macvlan);
 
 /* Updates the devices if anything has changed. Returns when to call it again. */
-struct monotime kernel_macvlan_reconcile(struct kernel_macvlan *macvlan, struct monotime now);
+struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *macvlan,
+                                         struct monotime now);
 
 /* Removes regha's macvlan devices and restores the sysctls, for an orderly shutdown. */
-void kernel_macvlan_release(struct kernel_macvlan *macvlan);
+void kernel_macvlan_remove_all(struct kernel_macvlan_manager *macvlan);
 
 #endif

@@ -5,39 +5,42 @@
 #include <string.h>
 
 /* Values from the kernel's Documentation/networking/ip-sysctl. */
-#define ARP_IGNORE_ANY        0 /* Reply for any address of this host. */
-#define ARP_IGNORE_INTERFACE  1 /* Reply only for addresses of the interface. */
-#define ARP_IGNORE_HOST_SCOPE 3 /* Reply for any address that does not have host scope. */
-#define ARP_ANNOUNCE_BEST     2 /* Send requests only from an address of the interface. */
+#define ARP_IGNORE_REPLY_FOR_ANY_ADDRESS   0 /* Reply for any address of this host. */
+#define ARP_IGNORE_REPLY_FOR_OWN_INTERFACE 1 /* Reply only for addresses of the interface. */
+#define ARP_IGNORE_REPLY_UNLESS_HOST_SCOPE                                                         \
+    3 /* Reply for any address that does not have host scope. */
+#define ARP_ANNOUNCE_USE_INTERFACE_ADDRESS                                                         \
+    2 /* Send requests only from an address of the interface. */
 
-struct kernel_observe_sysctls
-kernel_saved_sysctls_required(const struct kernel_observe_sysctls *current)
+struct kernel_link_sysctls
+kernel_saved_sysctls_required_values(const struct kernel_link_sysctls *current_values)
 {
-    struct kernel_observe_sysctls required_values = *current;
+    struct kernel_link_sysctls required_values = *current_values;
 
-    if (current->arp_ignore == ARP_IGNORE_ANY || current->arp_ignore == ARP_IGNORE_HOST_SCOPE)
-        required_values.arp_ignore = ARP_IGNORE_INTERFACE;
-    required_values.arp_announce = ARP_ANNOUNCE_BEST;
+    if (current_values->arp_ignore == ARP_IGNORE_REPLY_FOR_ANY_ADDRESS ||
+        current_values->arp_ignore == ARP_IGNORE_REPLY_UNLESS_HOST_SCOPE)
+        required_values.arp_ignore = ARP_IGNORE_REPLY_FOR_OWN_INTERFACE;
+    required_values.arp_announce = ARP_ANNOUNCE_USE_INTERFACE_ADDRESS;
     return required_values;
 }
 
-struct kernel_observe_sysctls
-kernel_saved_sysctls_values_to_restore(const struct kernel_observe_sysctls *original_values,
-                                       const struct kernel_observe_sysctls *current)
+struct kernel_link_sysctls
+kernel_saved_sysctls_values_to_restore(const struct kernel_link_sysctls *original_values,
+                                       const struct kernel_link_sysctls *current_values)
 {
-    const struct kernel_observe_sysctls required_values =
-        kernel_saved_sysctls_required(original_values);
-    struct kernel_observe_sysctls restored_values = *current;
+    const struct kernel_link_sysctls required_values =
+        kernel_saved_sysctls_required_values(original_values);
+    struct kernel_link_sysctls restored_values = *current_values;
 
-    if (current->arp_ignore == required_values.arp_ignore)
+    if (current_values->arp_ignore == required_values.arp_ignore)
         restored_values.arp_ignore = original_values->arp_ignore;
-    if (current->arp_announce == required_values.arp_announce)
+    if (current_values->arp_announce == required_values.arp_announce)
         restored_values.arp_announce = original_values->arp_announce;
     return restored_values;
 }
 
-bool kernel_saved_sysctls_is_same(const struct kernel_observe_sysctls *a,
-                                  const struct kernel_observe_sysctls *b)
+bool kernel_saved_sysctls_is_same(const struct kernel_link_sysctls *a,
+                                  const struct kernel_link_sysctls *b)
 {
     return a->arp_ignore == b->arp_ignore && a->arp_announce == b->arp_announce;
 }
@@ -52,7 +55,7 @@ kernel_saved_sysctls_find(const struct kernel_saved_sysctls *saved_sysctls, uint
 }
 
 bool kernel_saved_sysctls_save(struct kernel_saved_sysctls *saved_sysctls,
-                               const struct kernel_observe_link *link)
+                               const struct kernel_link_info *link)
 {
     if (kernel_saved_sysctls_find(saved_sysctls, link->ifindex) != NULL)
         return true;
@@ -65,7 +68,7 @@ bool kernel_saved_sysctls_save(struct kernel_saved_sysctls *saved_sysctls,
     return true;
 }
 
-void kernel_saved_sysctls_forget(struct kernel_saved_sysctls *saved_sysctls, size_t position)
+void kernel_saved_sysctls_remove_entry(struct kernel_saved_sysctls *saved_sysctls, size_t position)
 {
     saved_sysctls->entries[position] = saved_sysctls->entries[--saved_sysctls->count];
 }
@@ -89,7 +92,8 @@ size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysc
  * Parses one line of the file. The interface index identifies the interface; the name is only for
  * human readers.
  */
-static bool read_line(struct kernel_saved_sysctls_entry *entry, const char *line, int *ret_length)
+static bool parse_entry_line(struct kernel_saved_sysctls_entry *entry, const char *line,
+                             int *ret_length)
 {
     *entry = (struct kernel_saved_sysctls_entry){0};
     *ret_length = 0;
@@ -102,17 +106,19 @@ static bool read_line(struct kernel_saved_sysctls_entry *entry, const char *line
 bool kernel_saved_sysctls_parse(struct kernel_saved_sysctls *saved_sysctls, const char *boot_id,
                                 const char *text)
 {
-    char head[KERNEL_SAVED_SYSCTLS_LINE_BYTES];
-    const int head_length = snprintf(head, sizeof(head), "boot %.40s\n", boot_id);
+    char boot_id_line[KERNEL_SAVED_SYSCTLS_LINE_BYTES];
+    const int boot_id_line_length =
+        snprintf(boot_id_line, sizeof(boot_id_line), "boot %.40s\n", boot_id);
     int length;
 
     saved_sysctls->count = 0;
-    if (strncmp(text, head, (size_t)head_length) != 0)
+    if (strncmp(text, boot_id_line, (size_t)boot_id_line_length) != 0)
         return false;
-    for (text += head_length; *text != '\0'; text += length + 1) {
+    for (text += boot_id_line_length; *text != '\0'; text += length + 1) {
         struct kernel_saved_sysctls_entry *entry = &saved_sysctls->entries[saved_sysctls->count];
 
-        if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_MAX || !read_line(entry, text, &length)) {
+        if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_MAX ||
+            !parse_entry_line(entry, text, &length)) {
             saved_sysctls->count = 0;
             return false;
         }

@@ -11,7 +11,7 @@
 #ifndef VRRP_KERNEL_VMAC_SAVED_SYSCTLS_H
 #define VRRP_KERNEL_VMAC_SAVED_SYSCTLS_H
 
-#include "vrrp/kernel/address/observe.h"
+#include "vrrp/kernel/address/observer.h"
 
 #define KERNEL_SAVED_SYSCTLS_MAX        512
 #define KERNEL_SAVED_SYSCTLS_LINE_BYTES 64
@@ -21,7 +21,7 @@
 struct kernel_saved_sysctls_entry {
     uint32_t ifindex;
     char name[IFNAMSIZ];
-    struct kernel_observe_sysctls original_values;
+    struct kernel_link_sysctls original_values;
 };
 
 struct kernel_saved_sysctls {
@@ -33,19 +33,19 @@ struct kernel_saved_sysctls {
  * Returns the sysctl values that a macvlan's parent interface needs. A current value that is
  * already strict enough is kept.
  */
-struct kernel_observe_sysctls
-kernel_saved_sysctls_required(const struct kernel_observe_sysctls *current);
+struct kernel_link_sysctls
+kernel_saved_sysctls_required_values(const struct kernel_link_sysctls *current_values);
 
 /*
  * Returns the sysctl values to restore: the original ones, except those that another program has
  * changed since.
  */
-struct kernel_observe_sysctls
-kernel_saved_sysctls_values_to_restore(const struct kernel_observe_sysctls *original_values,
-                                       const struct kernel_observe_sysctls *current);
+struct kernel_link_sysctls
+kernel_saved_sysctls_values_to_restore(const struct kernel_link_sysctls *original_values,
+                                       const struct kernel_link_sysctls *current_values);
 
-bool kernel_saved_sysctls_is_same(const struct kernel_observe_sysctls *a,
-                                  const struct kernel_observe_sysctls *b);
+bool kernel_saved_sysctls_is_same(const struct kernel_link_sysctls *a,
+                                  const struct kernel_link_sysctls *b);
 
 /* Returns NULL if nothing is saved for this interface. */
 const struct kernel_saved_sysctls_entry *
@@ -56,8 +56,8 @@ kernel_saved_sysctls_find(const struct kernel_saved_sysctls *saved_sysctls, uint
  * full.
  */
 bool kernel_saved_sysctls_save(struct kernel_saved_sysctls *saved_sysctls,
-                               const struct kernel_observe_link *link);
-void kernel_saved_sysctls_forget(struct kernel_saved_sysctls *saved_sysctls, size_t position);
+                               const struct kernel_link_info *link);
+void kernel_saved_sysctls_remove_entry(struct kernel_saved_sysctls *saved_sysctls, size_t position);
 
 /* Serialises the saved values with the boot ID. Returns the length. */
 size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysctls,

@@ -13,40 +13,41 @@
  * reghad repeats its request every 25 ms. The kernel expires the rules KERNEL_HOLD_LIFETIME_NS
  * after the last request, even if a process dies. At other times no rules are installed.
  */
-#ifndef VRRP_KERNEL_CLIENTS_HOLD_H
-#define VRRP_KERNEL_CLIENTS_HOLD_H
+#ifndef VRRP_KERNEL_CLIENTS_SYN_HOLD_H
+#define VRRP_KERNEL_CLIENTS_SYN_HOLD_H
 
 #include "base/err.h"
 #include "base/loop.h"
 #include "vrrp/kernel/message.h"
 
-struct kernel_hold;
+struct kernel_syn_hold;
 struct nl_sock;
 
-int kernel_hold_open(struct loop *loop, struct kernel_hold **ret_hold, struct err *err);
+int kernel_syn_hold_open(struct loop *loop, struct kernel_syn_hold **ret_syn_hold, struct err *err);
 /* Accepts NULL. The rules expire by themselves. */
-void kernel_hold_close(struct kernel_hold *hold);
+void kernel_syn_hold_close(struct kernel_syn_hold *syn_hold);
 
 /*
  * Starts, extends or ends the SYN hold as reghad requests, and returns the reply in `ret_status`.
  */
-void kernel_hold_set_goal(struct kernel_hold *hold, const struct kernel_hold_goal *goal,
-                          struct monotime now, struct kernel_hold_status *ret_status);
+void kernel_syn_hold_set_goal(struct kernel_syn_hold *syn_hold,
+                              const struct kernel_syn_hold_goal *goal, struct monotime now,
+                              struct kernel_syn_hold_status *ret_status);
 
 /* Removes the table for an orderly shutdown. */
-void kernel_hold_remove(struct kernel_hold *hold, struct monotime now);
+void kernel_syn_hold_remove_table(struct kernel_syn_hold *syn_hold, struct monotime now);
 
 /*
  * Removes the empty nftables table of a killed regha-net. Does nothing during a handover.
  * `query_socket` comes from kernel_nft_query_open().
  */
-void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *query_socket,
-                              struct monotime now);
+void kernel_syn_hold_remove_stale_table(struct kernel_syn_hold *syn_hold,
+                                        struct nl_sock *query_socket, struct monotime now);
 
 /*
  * Returns the nft commands for the table and its elements, which the caller frees; NULL if out of
  * memory.
  */
-char *kernel_hold_rules(const struct kernel_hold_goal *goal);
+char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal);
 
 #endif

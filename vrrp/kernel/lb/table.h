@@ -8,16 +8,16 @@
  * update replaces the rules in one transaction and keeps hooks, sets and counters. A third,
  * optional table only speeds up the Active node.
  */
-#ifndef VRRP_KERNEL_SHARE_TABLE_H
-#define VRRP_KERNEL_SHARE_TABLE_H
+#ifndef VRRP_KERNEL_LB_TABLE_H
+#define VRRP_KERNEL_LB_TABLE_H
 
+#include "vrrp/kernel/lb/rules.h"
 #include "vrrp/kernel/netlink/nft.h"
 #include "vrrp/kernel/netlink/nft_query.h"
-#include "vrrp/kernel/share/rules.h"
 
-struct kernel_share_table {
+struct kernel_lb_table {
     /* The caller sets the members from here through `owner`. */
-    struct kernel_share_rules rules;
+    struct kernel_lb_rules rules;
     struct loop *loop;
     struct nl_sock *query_socket;
     void (*on_table_lost)(void *owner,
@@ -25,31 +25,31 @@ struct kernel_share_table {
     void *owner;
 
     struct kernel_nft *nft;   /* NULL if this process has no table. */
-    char *text;               /* Text of the installed rules; NULL if there are none. */
+    char *installed_rules;    /* Text of the installed rules; NULL if there are none. */
     struct monotime retry_at; /* After a rejection, the earliest time to retry. */
-    int64_t retry_ns;
+    int64_t retry_delay_ns;
 };
 
 /*
  * Updates the table to match `rules`. If no port is load-balanced, the table is removed, even if a
  * previous regha-net created it.
  */
-void kernel_share_table_update(struct kernel_share_table *table, struct monotime now);
+void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now);
 
 /*
  * Extends the validity of the rules, including those of a previous regha-net. If that fails, the
  * next kernel_share_table_update() reinstalls the rules.
  */
-void kernel_share_table_renew(struct kernel_share_table *table);
+void kernel_lb_table_renew(struct kernel_lb_table *table);
 
 /*
  * Closes the nftables handle. The kernel then deletes the table if it has `flags owner`; other
  * tables stay.
  */
-void kernel_share_table_close(struct kernel_share_table *table);
+void kernel_lb_table_close(struct kernel_lb_table *table);
 
 /* Returns the identifier with which nft_query reads one of the table's sets or counters. */
-struct kernel_nft_query_object kernel_share_table_object(const struct kernel_share_table *table,
-                                                         const char *name);
+struct kernel_nft_object_id kernel_lb_table_object_id(const struct kernel_lb_table *table,
+                                                      const char *name);
 
 #endif

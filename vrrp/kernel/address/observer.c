@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/address/observe.h"
+#include "vrrp/kernel/address/observer.h"
 
 #include <errno.h>
 #include <linux/if_addr.h>
@@ -26,35 +26,35 @@
  * move.
  */
 #define RECEIVE_BUFFER_BYTES (8 * 1024 * 1024)
-#define RETRY_NS             (50 * NS_PER_MS)
+#define DUMP_RETRY_DELAY_NS  (50 * NS_PER_MS)
 #define DUMP_ATTEMPTS        3
 
-struct kernel_observe {
-    struct kernel_observe_params params;
+struct kernel_observer {
+    struct kernel_observer_params params;
     struct loop *loop;
     struct nl_sock *socket;
     struct loop_io io;
     struct loop_timer retry_timer;
-    struct log_limit failure_log;
+    struct log_limit failure_log_limit;
     struct monotime now; /* Time of the current callback. */
 };
 
 /* State of a link or address dump in progress. */
 struct dump {
-    struct kernel_observe *observe;
-    bool done;
-    bool interrupted; /* The data changed during the dump. */
+    struct kernel_observer *observer;
+    bool is_done;
+    bool was_interrupted; /* The data changed during the dump. */
     int error;
 };
 
 /* Reads the IPv6 `forwarding` sysctl, which every link event carries. */
-static bool read_ipv6_forwarding(struct nlattr *families)
+static bool read_ipv6_forwarding(struct nlattr *af_spec_attr)
 {
     struct nlattr *attrs[AF_INET6 + 1], *ipv6[IFLA_INET6_CONF + 1];
     const size_t bytes = (DEVCONF_FORWARDING + 1) * sizeof(int32_t);
     int32_t values[DEVCONF_FORWARDING + 1];
 
-    if (families == NULL || nla_parse_nested(attrs, AF_INET6, families, NULL) < 0 ||
+    if (af_spec_attr == NULL || nla_parse_nested(attrs, AF_INET6, af_spec_attr, NULL) < 0 ||
         attrs[AF_INET6] == NULL ||
         nla_parse_nested(ipv6, IFLA_INET6_CONF, attrs[AF_INET6], NULL) < 0 ||
         ipv6[IFLA_INET6_CONF] == NULL || nla_len(ipv6[IFLA_INET6_CONF]) < (int)bytes)
@@ -64,12 +64,12 @@ static bool read_ipv6_forwarding(struct nlattr *families)
 }
 
 /* The kernel sends the IPv4 sysctls as an array ordered by their numbers, starting at 1. */
-static void read_sysctls(struct nlattr *families, struct kernel_observe_sysctls *sysctls)
+static void read_sysctls(struct nlattr *af_spec_attr, struct kernel_link_sysctls *sysctls)
 {
     struct nlattr *attrs[AF_INET6 + 1], *ipv4[IFLA_INET_CONF + 1];
     uint32_t values[IPV4_DEVCONF_ARP_IGNORE];
 
-    if (families == NULL || nla_parse_nested(attrs, AF_INET6, families, NULL) < 0 ||
+    if (af_spec_attr == NULL || nla_parse_nested(attrs, AF_INET6, af_spec_attr, NULL) < 0 ||
         attrs[AF_INET] == NULL ||
         nla_parse_nested(ipv4, IFLA_INET_CONF, attrs[AF_INET], NULL) < 0 ||
         ipv4[IFLA_INET_CONF] == NULL || nla_len(ipv4[IFLA_INET_CONF]) < (int)sizeof(values))
@@ -80,22 +80,23 @@ static void read_sysctls(struct nlattr *families, struct kernel_observe_sysctls 
     sysctls->rp_filter = values[IPV4_DEVCONF_RP_FILTER - 1];
 }
 
-static uint32_t read_macvlan_mode(struct nlattr *info)
+static uint32_t read_macvlan_mode(struct nlattr *link_info_attr)
 {
-    struct nlattr *attrs[IFLA_INFO_DATA + 1], *macvlan[IFLA_MACVLAN_MODE + 1];
+    struct nlattr *attrs[IFLA_INFO_DATA + 1], *macvlan_attrs[IFLA_MACVLAN_MODE + 1];
 
-    if (info == NULL || nla_parse_nested(attrs, IFLA_INFO_DATA, info, NULL) < 0 ||
+    if (link_info_attr == NULL ||
+        nla_parse_nested(attrs, IFLA_INFO_DATA, link_info_attr, NULL) < 0 ||
         attrs[IFLA_INFO_KIND] == NULL || attrs[IFLA_INFO_DATA] == NULL ||
         nla_strcmp(attrs[IFLA_INFO_KIND], "macvlan") != 0 ||
-        nla_parse_nested(macvlan, IFLA_MACVLAN_MODE, attrs[IFLA_INFO_DATA], NULL) < 0 ||
-        macvlan[IFLA_MACVLAN_MODE] == NULL ||
-        nla_len(macvlan[IFLA_MACVLAN_MODE]) < (int)sizeof(uint32_t))
+        nla_parse_nested(macvlan_attrs, IFLA_MACVLAN_MODE, attrs[IFLA_INFO_DATA], NULL) < 0 ||
+        macvlan_attrs[IFLA_MACVLAN_MODE] == NULL ||
+        nla_len(macvlan_attrs[IFLA_MACVLAN_MODE]) < (int)sizeof(uint32_t))
         return 0;
-    return nla_get_u32(macvlan[IFLA_MACVLAN_MODE]);
+    return nla_get_u32(macvlan_attrs[IFLA_MACVLAN_MODE]);
 }
 
 /* Handles RTM_NEWNETCONF, the event that reports a change of the `forwarding` sysctl. */
-static void handle_forwarding(struct kernel_observe *observe, struct nlmsghdr *message)
+static void handle_forwarding_change(struct kernel_observer *observer, struct nlmsghdr *message)
 {
     struct nlattr *attributes[NETCONFA_FORWARDING + 1];
 
@@ -107,14 +108,15 @@ static void handle_forwarding(struct kernel_observe *observe, struct nlmsghdr *m
         nla_len(attributes[NETCONFA_IFINDEX]) < (int)sizeof(int32_t) ||
         nla_len(attributes[NETCONFA_FORWARDING]) < (int)sizeof(int32_t))
         return;
-    observe->params.on_forwarding(observe->params.owner, nla_get_u32(attributes[NETCONFA_IFINDEX]),
-                                  nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
+    observer->params.on_forwarding_change(observer->params.owner,
+                                          nla_get_u32(attributes[NETCONFA_IFINDEX]),
+                                          nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
 }
 
-static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message)
+static void handle_link(struct kernel_observer *observer, struct nlmsghdr *message)
 {
     struct nlattr *attributes[IFLA_AF_SPEC + 1];
-    struct kernel_observe_link link = {0};
+    struct kernel_link_info link = {0};
 
     if (nlmsg_parse(message, sizeof(struct ifinfomsg), attributes, IFLA_AF_SPEC, NULL) < 0)
         return;
@@ -123,22 +125,22 @@ static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message
     if (header->ifi_family != AF_UNSPEC || header->ifi_index <= 0)
         return;
     link.ifindex = (uint32_t)header->ifi_index;
-    link.up = (header->ifi_flags & IFF_UP) != 0 && (header->ifi_flags & IFF_RUNNING) != 0;
+    link.is_oper_up = (header->ifi_flags & IFF_UP) != 0 && (header->ifi_flags & IFF_RUNNING) != 0;
     if (attributes[IFLA_IFNAME] != NULL)
         (void)nla_strlcpy(link.name, attributes[IFLA_IFNAME], sizeof(link.name));
     if (attributes[IFLA_MTU] != NULL && nla_len(attributes[IFLA_MTU]) >= (int)sizeof(uint32_t))
         link.mtu = nla_get_u32(attributes[IFLA_MTU]);
     if (attributes[IFLA_ADDRESS] != NULL && nla_len(attributes[IFLA_ADDRESS]) == sizeof(link.mac))
         memcpy(link.mac, nla_data(attributes[IFLA_ADDRESS]), sizeof(link.mac));
-    link.enabled = (header->ifi_flags & IFF_UP) != 0;
+    link.is_admin_up = (header->ifi_flags & IFF_UP) != 0;
     if (attributes[IFLA_LINK] != NULL && nla_len(attributes[IFLA_LINK]) >= (int)sizeof(uint32_t))
         link.parent_ifindex = nla_get_u32(attributes[IFLA_LINK]);
     link.uses_arp = header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
                     attributes[IFLA_MASTER] == NULL;
     link.macvlan_mode = read_macvlan_mode(attributes[IFLA_LINKINFO]);
     read_sysctls(attributes[IFLA_AF_SPEC], &link.sysctls);
-    link.is_router = read_ipv6_forwarding(attributes[IFLA_AF_SPEC]);
-    observe->params.on_link(observe->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
+    link.is_ipv6_router = read_ipv6_forwarding(attributes[IFLA_AF_SPEC]);
+    observer->params.on_link(observer->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
 }
 
 /* IFA_LOCAL is this host's address; an IPv6 address without a peer has only IFA_ADDRESS. */
@@ -153,20 +155,20 @@ static bool read_address(struct nlattr *const attributes[], struct address *addr
     return true;
 }
 
-static bool is_tagged(struct nlattr *const attributes[IFA_PROTO + 1])
+static bool has_regha_tag(struct nlattr *const attributes[IFA_PROTO + 1])
 {
     const struct nlattr *priority = attributes[IFA_RT_PRIORITY], *protocol = attributes[IFA_PROTO];
 
     return (priority != NULL && nla_len(priority) >= (int)sizeof(uint32_t) &&
-            nla_get_u32(priority) == KERNEL_ADDRESS_PRIORITY) ||
+            nla_get_u32(priority) == KERNEL_ADDRESS_TAG_METRIC) ||
            (protocol != NULL && nla_len(protocol) >= 1 &&
-            nla_get_u8(protocol) == KERNEL_ADDRESS_PROTOCOL);
+            nla_get_u8(protocol) == KERNEL_ADDRESS_TAG_PROTOCOL);
 }
 
-static void handle_address(struct kernel_observe *observe, struct nlmsghdr *message)
+static void handle_address(struct kernel_observer *observer, struct nlmsghdr *message)
 {
     struct nlattr *attributes[IFA_PROTO + 1];
-    struct kernel_observed_entry entry = {.last_event_at = observe->now};
+    struct kernel_observed_address entry = {.last_event_at = observer->now};
 
     if (nlmsg_parse(message, sizeof(struct ifaddrmsg), attributes, IFA_PROTO, NULL) < 0)
         return;
@@ -178,17 +180,17 @@ static void handle_address(struct kernel_observe *observe, struct nlmsghdr *mess
     entry.address.family = header->ifa_family;
     entry.address.prefix_bits = header->ifa_prefixlen;
     entry.scope = header->ifa_scope;
-    entry.usable = (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
-    entry.valid_s = UINT32_MAX;
+    entry.is_usable_source = (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
+    entry.valid_lifetime_s = UINT32_MAX;
     if (attributes[IFA_CACHEINFO] != NULL &&
         nla_len(attributes[IFA_CACHEINFO]) >= (int)sizeof(struct ifa_cacheinfo))
-        entry.valid_s =
+        entry.valid_lifetime_s =
             ((const struct ifa_cacheinfo *)nla_data(attributes[IFA_CACHEINFO]))->ifa_valid;
-    entry.tagged = is_tagged(attributes);
+    entry.has_regha_tag = has_regha_tag(attributes);
     if (entry.ifindex == 0 || (header->ifa_family != AF_INET && header->ifa_family != AF_INET6) ||
         !read_address(attributes, &entry.address))
         return;
-    observe->params.on_address(observe->params.owner, &entry, message->nlmsg_type == RTM_DELADDR);
+    observer->params.on_address(observer->params.owner, &entry, message->nlmsg_type == RTM_DELADDR);
 }
 
 static void handle_event(void *owner, struct nlmsghdr *message)
@@ -203,7 +205,7 @@ static void handle_event(void *owner, struct nlmsghdr *message)
         handle_address(owner, message);
         break;
     case RTM_NEWNETCONF:
-        handle_forwarding(owner, message);
+        handle_forwarding_change(owner, message);
         break;
     }
 }
@@ -212,33 +214,33 @@ static void handle_dump_message(void *owner, struct nlmsghdr *message)
 {
     struct dump *dump = owner;
 
-    dump->interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
+    dump->was_interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
     if (message->nlmsg_type == NLMSG_DONE) {
-        dump->done = true;
+        dump->is_done = true;
     } else if (message->nlmsg_type == NLMSG_ERROR) {
-        dump->done = true;
+        dump->is_done = true;
         dump->error = -EIO;
     } else {
-        handle_event(dump->observe, message);
+        handle_event(dump->observer, message);
     }
 }
 
 static int request_dump(struct nl_sock *socket, int type)
 {
     struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_DUMP);
-    const struct ifinfomsg links = {.ifi_family = AF_UNSPEC};
-    const struct ifaddrmsg addresses = {.ifa_family = AF_UNSPEC};
+    const struct ifinfomsg link_header = {.ifi_family = AF_UNSPEC};
+    const struct ifaddrmsg address_header = {.ifa_family = AF_UNSPEC};
     int r;
 
     if (message == NULL)
         return -ENOMEM;
     if (type == RTM_GETLINK) {
-        struct ifinfomsg header = links;
+        struct ifinfomsg header = link_header;
         r = nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO);
         if (r == 0)
             r = nla_put_u32(message, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
     } else {
-        struct ifaddrmsg header = addresses;
+        struct ifaddrmsg header = address_header;
         r = nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO);
     }
     if (r == 0)
@@ -251,9 +253,9 @@ static int request_dump(struct nl_sock *socket, int type)
  * Requests and reads a complete netlink dump. It does not block, because the kernel produces the
  * next part as soon as the previous one is read.
  */
-static int read_dump(struct kernel_observe *observe, int type)
+static int read_dump(struct kernel_observer *observer, int type)
 {
-    struct dump dump = {.observe = observe};
+    struct dump dump = {.observer = observer};
     struct err err;
     struct nl_sock *socket =
         kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, &err);
@@ -261,54 +263,56 @@ static int read_dump(struct kernel_observe *observe, int type)
     if (socket == NULL)
         return -EIO;
     int r = request_dump(socket, type);
-    while (r >= 0 && !dump.done)
+    while (r >= 0 && !dump.is_done)
         r = kernel_netlink_receive(socket, handle_dump_message, &dump);
     kernel_netlink_close(socket);
     if (r < 0)
         return r;
-    return dump.interrupted ? -EINTR : dump.error;
+    return dump.was_interrupted ? -EINTR : dump.error;
 }
 
-static int read_links_and_addresses(struct kernel_observe *observe)
+static int read_links_and_addresses(struct kernel_observer *observer)
 {
     int r;
 
-    observe->params.on_dump_begin(observe->params.owner);
-    r = read_dump(observe, RTM_GETLINK);
+    observer->params.on_dump_begin(observer->params.owner);
+    r = read_dump(observer, RTM_GETLINK);
     if (r == 0)
-        r = read_dump(observe, RTM_GETADDR);
+        r = read_dump(observer, RTM_GETADDR);
     if (r == 0)
-        observe->params.on_dump_end(observe->params.owner);
+        observer->params.on_dump_end(observer->params.owner);
     return r;
 }
 
-void kernel_observe_resync(struct kernel_observe *observe, struct monotime now)
+void kernel_observer_resync(struct kernel_observer *observer, struct monotime now)
 {
     int r = -EINTR;
 
-    observe->now = now;
+    observer->now = now;
     for (int attempt = 0; attempt < DUMP_ATTEMPTS && r == -EINTR; attempt++)
-        r = read_links_and_addresses(observe);
+        r = read_links_and_addresses(observer);
     if (r == 0)
         return;
 
-    uint64_t suppressed;
-    if (log_limit_allows(&observe->failure_log, NS_PER_S, now, &suppressed))
+    uint64_t suppressed_count;
+    if (log_limit_allows(&observer->failure_log_limit, NS_PER_S, now, &suppressed_count))
         log_warning("the kernel's addresses could not be listed, trying again",
-                    "error=\"%s\" suppressed=%llu", strerror(-r), (unsigned long long)suppressed);
+                    "error=\"%s\" suppressed=%llu", strerror(-r),
+                    (unsigned long long)suppressed_count);
     /* On -ENOMEM, the next event triggers another attempt. */
-    (void)loop_timer_set(observe->loop, &observe->retry_timer, monotime_add(now, RETRY_NS));
+    (void)loop_timer_set(observer->loop, &observer->retry_timer,
+                         monotime_add(now, DUMP_RETRY_DELAY_NS));
 }
 
-bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now)
+bool kernel_observer_read_events(struct kernel_observer *observer, struct monotime now)
 {
     bool events_lost = false;
     bool had_events = false;
     int count;
 
-    observe->now = now;
+    observer->now = now;
     for (;;) {
-        count = kernel_netlink_receive(observe->socket, handle_event, observe);
+        count = kernel_netlink_receive(observer->socket, handle_event, observer);
         if (count < 0 && count != -ENOBUFS && count != -EINTR)
             break;
         had_events = true;
@@ -316,74 +320,75 @@ bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now)
     }
     if (events_lost) {
         log_warning("events of the kernel were lost, everything is read again", "");
-        kernel_observe_resync(observe, now);
+        kernel_observer_resync(observer, now);
     }
     return had_events;
 }
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct kernel_observe *observe = io->owner;
+    struct kernel_observer *observer = io->owner;
 
     (void)events;
-    if (kernel_observe_drain(observe, now))
-        observe->params.on_drained(observe->params.owner, now);
+    if (kernel_observer_read_events(observer, now))
+        observer->params.on_all_events_read(observer->params.owner, now);
 }
 
-static void handle_retry(struct loop_timer *timer, struct monotime now)
+static void handle_retry_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct kernel_observe *observe = timer->owner;
+    struct kernel_observer *observer = timer->owner;
 
-    kernel_observe_resync(observe, now);
-    observe->params.on_drained(observe->params.owner, now);
+    kernel_observer_resync(observer, now);
+    observer->params.on_all_events_read(observer->params.owner, now);
 }
 
-static int subscribe(struct kernel_observe *observe, struct err *err)
+static int subscribe_to_events(struct kernel_observer *observer, struct err *err)
 {
-    observe->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
-    if (observe->socket == NULL)
+    observer->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
+    if (observer->socket == NULL)
         return -EIO;
-    if (nl_socket_add_memberships(observe->socket, RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,
+    if (nl_socket_add_memberships(observer->socket, RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,
                                   RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV6_NETCONF, 0) < 0)
         return err_set(err, EIO, "cannot subscribe to the kernel's events");
-    observe->io = (struct loop_io){
+    observer->io = (struct loop_io){
         .name = "netlink events",
-        .fd = kernel_netlink_fd(observe->socket),
+        .fd = kernel_netlink_fd(observer->socket),
         .handler = handle_readable,
-        .owner = observe,
+        .owner = observer,
     };
-    const int r = loop_io_start(observe->loop, &observe->io, LOOP_READ);
+    const int r = loop_io_start(observer->loop, &observer->io, LOOP_READ);
     if (r < 0)
         return err_set(err, -r, "cannot watch the kernel's events");
     return 0;
 }
 
-int kernel_observe_open(struct loop *loop, const struct kernel_observe_params *params,
-                        struct monotime now, struct kernel_observe **ret_observe, struct err *err)
+int kernel_observer_open(struct loop *loop, const struct kernel_observer_params *params,
+                         struct monotime now, struct kernel_observer **ret_observer,
+                         struct err *err)
 {
-    struct kernel_observe *observe = calloc(1, sizeof(*observe));
+    struct kernel_observer *observer = calloc(1, sizeof(*observer));
 
-    if (observe == NULL)
+    if (observer == NULL)
         return err_set(err, ENOMEM, "no memory to observe the kernel");
-    observe->params = *params;
-    observe->loop = loop;
-    loop_timer_init(&observe->retry_timer, "netlink list", handle_retry, observe);
-    const int r = subscribe(observe, err);
+    observer->params = *params;
+    observer->loop = loop;
+    loop_timer_init(&observer->retry_timer, "netlink list", handle_retry_timer, observer);
+    const int r = subscribe_to_events(observer, err);
     if (r < 0) {
-        kernel_observe_close(observe);
+        kernel_observer_close(observer);
         return r;
     }
-    *ret_observe = observe;
-    kernel_observe_resync(observe, now);
+    *ret_observer = observer;
+    kernel_observer_resync(observer, now);
     return 0;
 }
 
-void kernel_observe_close(struct kernel_observe *observe)
+void kernel_observer_close(struct kernel_observer *observer)
 {
-    if (observe == NULL)
+    if (observer == NULL)
         return;
-    loop_timer_cancel(observe->loop, &observe->retry_timer);
-    loop_io_stop(observe->loop, &observe->io);
-    kernel_netlink_close(observe->socket);
-    free(observe);
+    loop_timer_cancel(observer->loop, &observer->retry_timer);
+    loop_io_stop(observer->loop, &observer->io);
+    kernel_netlink_close(observer->socket);
+    free(observer);
 }

@@ -29,8 +29,8 @@
  *
  * Source: nft(8); Linux's nf_dup_ipv4.c and nft_fwd_netdev.c, which decrement the TTL.
  */
-#ifndef VRRP_KERNEL_SHARE_RULES_H
-#define VRRP_KERNEL_SHARE_RULES_H
+#ifndef VRRP_KERNEL_LB_RULES_H
+#define VRRP_KERNEL_LB_RULES_H
 
 #include <stdio.h>
 #include <sys/types.h>
@@ -38,8 +38,8 @@
 #include "vrrp/kernel/message.h"
 
 /* A load-balanced port, together with the interface and address that it uses on this host. */
-struct kernel_share_binding {
-    struct kernel_share_goal goal;
+struct kernel_lb_port_binding {
+    struct kernel_lb_goal goal;
     uint32_t ifindex;
     uint8_t mac[KERNEL_MAC_BYTES];
     /*
@@ -53,49 +53,49 @@ struct kernel_share_binding {
  * Name of the nftables set of virtual addresses to which the rules apply. In a table without `flags
  * owner`, its elements expire after KERNEL_SHARE_RULES_VALID_S.
  */
-#define KERNEL_SHARE_RULES_ADDRESS_SET "addresses"
-#define KERNEL_SHARE_RULES_VALID_S     20
+#define KERNEL_LB_RULES_ADDRESS_SET "addresses"
+#define KERNEL_LB_RULES_LIFETIME_S  20
 
 /*
  * Names of two nftables sets: all connections of the previous node in the forwarding ring, and
  * those of them on which the client is uploading.
  */
-#define KERNEL_SHARE_RULES_CLIENT_SET "clients"
-#define KERNEL_SHARE_RULES_SENDER_SET "senders"
+#define KERNEL_LB_RULES_CLIENT_SET           "clients"
+#define KERNEL_LB_RULES_UPLOADING_CLIENT_SET "senders"
 
 /*
  * The kinds of load-balancing table, in the order in which they see a packet. A table with `flags
  * owner` disappears with this process but survives `nft flush ruleset`.
  */
-enum kernel_share_rules_kind {
+enum kernel_lb_table_kind {
     /*
      * A netdev table with `flags owner` that only distributes packets. It runs at ingress, which
      * saves routing and a packet copy.
      */
-    KERNEL_SHARE_RULES_INGRESS,
-    KERNEL_SHARE_RULES_OWNED,
-    KERNEL_SHARE_RULES_PLAIN,
-    KERNEL_SHARE_RULES_KIND_COUNT,
+    KERNEL_LB_TABLE_INGRESS,
+    KERNEL_LB_TABLE_PROCESS_OWNED,
+    KERNEL_LB_TABLE_PERSISTENT,
+    KERNEL_LB_TABLE_KIND_COUNT,
 };
 
-struct kernel_share_rules {
+struct kernel_lb_rules {
     uint8_t family;
-    enum kernel_share_rules_kind kind;
+    enum kernel_lb_table_kind kind;
     /*
      * The user that runs the health probes. Its connections to a virtual address go through the
      * Active node, like those of a remote client.
      */
-    uid_t prober_user;
-    const struct kernel_share_binding *bindings;
+    uid_t health_probe_uid;
+    const struct kernel_lb_port_binding *bindings;
     size_t binding_count;
 };
 
-const char *kernel_share_rules_name(const struct kernel_share_rules *rules);
+const char *kernel_lb_rules_table_name(const struct kernel_lb_rules *rules);
 
 /*
  * Returns the table's nft source, which the caller frees. It must be loaded into an empty table.
  * Returns "" if no port is load-balanced, and NULL if out of memory.
  */
-char *kernel_share_rules_table(const struct kernel_share_rules *rules);
+char *kernel_lb_rules_format_table(const struct kernel_lb_rules *rules);
 
 #endif

@@ -6,8 +6,8 @@
  * gratuitous ARP request whose target hardware address is the sender's); RFC 826; RFC 4861 sections
  * 4.4 and 7.2.6.
  */
-#ifndef VRRP_KERNEL_ADDRESS_FRAME_H
-#define VRRP_KERNEL_ADDRESS_FRAME_H
+#ifndef VRRP_KERNEL_ADDRESS_ANNOUNCE_FRAME_H
+#define VRRP_KERNEL_ADDRESS_ANNOUNCE_FRAME_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,14 +17,15 @@
 #include "vrrp/kernel/message.h"
 
 /* Size of an unsolicited Neighbor Advertisement with its option; an ARP frame has 42 bytes. */
-#define KERNEL_FRAME_BYTES 86
+#define KERNEL_ANNOUNCE_FRAME_BYTES 86
 
 /*
  * Builds a frame that announces to all hosts that `address` is at `mac`, and returns its length.
  * `is_router` is whether this host forwards IPv6, which the advertisement must state (RFC 4861
  * section 4.4).
  */
-size_t kernel_frame_encode(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
-                           bool is_router, uint8_t frame[KERNEL_FRAME_BYTES]);
+size_t kernel_announce_frame_encode(const struct address *address,
+                                    const uint8_t mac[KERNEL_MAC_BYTES], bool is_router,
+                                    uint8_t frame[KERNEL_ANNOUNCE_FRAME_BYTES]);
 
 #endif

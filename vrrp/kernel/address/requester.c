@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/address/request.h"
+#include "vrrp/kernel/address/requester.h"
 
 #include <errno.h>
 #include <linux/if_addr.h>
@@ -30,15 +30,15 @@
 struct request {
     uint32_t sequence;
     bool is_outstanding;
-    struct kernel_change change;
+    struct kernel_address_change change;
 };
 
-struct kernel_address_request {
-    struct kernel_address_request_params params;
+struct kernel_address_requester {
+    struct kernel_address_requester_params params;
     struct loop *loop;
     struct nl_sock *socket;
     struct loop_io io;
-    struct request requests[KERNEL_ADDRESS_REQUEST_BATCH];
+    struct request requests[KERNEL_ADDRESS_REQUEST_BATCH_SIZE];
     size_t outstanding_count;
     uint32_t sequence;
     struct monotime now; /* Time of the callback that is reading replies. */
@@ -46,22 +46,22 @@ struct kernel_address_request {
 
 static void handle_reply(void *owner, struct nlmsghdr *message)
 {
-    struct kernel_address_request *requester = owner;
+    struct kernel_address_requester *requester = owner;
     struct request *request =
-        &requester->requests[message->nlmsg_seq % KERNEL_ADDRESS_REQUEST_BATCH];
+        &requester->requests[message->nlmsg_seq % KERNEL_ADDRESS_REQUEST_BATCH_SIZE];
 
     if (message->nlmsg_type != NLMSG_ERROR ||
         nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) || !request->is_outstanding ||
         request->sequence != message->nlmsg_seq)
         return;
     const struct nlmsgerr *reply = nlmsg_data(message);
-    const struct kernel_change change = request->change;
+    const struct kernel_address_change change = request->change;
     request->is_outstanding = false;
     requester->outstanding_count--;
     requester->params.on_reply(requester->params.owner, &change, -reply->error, requester->now);
 }
 
-static void read_replies(struct kernel_address_request *requester, struct monotime now)
+static void read_replies(struct kernel_address_requester *requester, struct monotime now)
 {
     int count;
 
@@ -73,7 +73,7 @@ static void read_replies(struct kernel_address_request *requester, struct monoti
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct kernel_address_request *requester = io->owner;
+    struct kernel_address_requester *requester = io->owner;
     const size_t previous_outstanding = requester->outstanding_count;
 
     (void)events;
@@ -82,11 +82,11 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
         requester->params.on_all_replied(requester->params.owner, now);
 }
 
-int kernel_address_request_open(struct loop *loop,
-                                const struct kernel_address_request_params *params,
-                                struct kernel_address_request **ret_requester, struct err *err)
+int kernel_address_requester_open(struct loop *loop,
+                                  const struct kernel_address_requester_params *params,
+                                  struct kernel_address_requester **ret_requester, struct err *err)
 {
-    struct kernel_address_request *requester = calloc(1, sizeof(*requester));
+    struct kernel_address_requester *requester = calloc(1, sizeof(*requester));
 
     if (requester == NULL)
         return err_set(err, ENOMEM, "no memory for requests to the kernel");
@@ -105,10 +105,10 @@ int kernel_address_request_open(struct loop *loop,
     };
     const int r = loop_io_start(loop, &requester->io, LOOP_READ);
     if (r < 0) {
-        kernel_address_request_close(requester);
+        kernel_address_requester_close(requester);
         return err_set(err, -r, "cannot watch the netlink socket");
     }
-    const int removed_count = kernel_route_purge();
+    const int removed_count = kernel_route_remove_placeholders();
     if (removed_count > 0)
         log_info("routes that a killed regha-net left are removed" LOG_ID(
                      "routes that a former regha-net left are removed"),
@@ -117,7 +117,7 @@ int kernel_address_request_open(struct loop *loop,
     return 0;
 }
 
-void kernel_address_request_close(struct kernel_address_request *requester)
+void kernel_address_requester_close(struct kernel_address_requester *requester)
 {
     if (requester == NULL)
         return;
@@ -141,27 +141,28 @@ void kernel_address_request_close(struct kernel_address_request *requester)
  * The kernel joins and leaves the solicited-node group together with the address (RFC 4291 section
  * 2.7.1).
  */
-static int append_lifetime_and_tag(struct nl_msg *message, const struct kernel_change *change)
+static int append_address_attributes(struct nl_msg *message,
+                                     const struct kernel_address_change *change)
 {
     const struct address *address = &change->address;
     const bool ipv6 = address->family == AF_INET6;
     const bool is_host_prefix = address->prefix_bits == 8 * address_size_bytes(address);
     const uint32_t flags = (is_host_prefix ? IFA_F_NOPREFIXROUTE : 0U) | (ipv6 ? IFA_F_NODAD : 0U);
     const struct ifa_cacheinfo lifetime = {
-        .ifa_prefered = ipv6 && is_host_prefix ? 0 : change->valid_s,
-        .ifa_valid = change->valid_s,
+        .ifa_prefered = ipv6 && is_host_prefix ? 0 : change->valid_lifetime_s,
+        .ifa_valid = change->valid_lifetime_s,
     };
 
     if (nla_put_u32(message, IFA_FLAGS, flags) < 0 ||
         nla_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime) < 0 ||
-        nla_put_u32(message, IFA_RT_PRIORITY, KERNEL_ADDRESS_PRIORITY) < 0 ||
-        nla_put_u8(message, IFA_PROTO, KERNEL_ADDRESS_PROTOCOL) < 0)
+        nla_put_u32(message, IFA_RT_PRIORITY, KERNEL_ADDRESS_TAG_METRIC) < 0 ||
+        nla_put_u8(message, IFA_PROTO, KERNEL_ADDRESS_TAG_PROTOCOL) < 0)
         return -EMSGSIZE;
     return 0;
 }
 
-static int build_address_request(struct nl_msg *message, const struct kernel_change *change,
-                                 uint32_t sequence, uint32_t port)
+static int build_address_request(struct nl_msg *message, const struct kernel_address_change *change,
+                                 uint32_t sequence, uint32_t netlink_port_id)
 {
     const bool is_removal = change->kind == KERNEL_CHANGE_REMOVE;
     const int flags = NLM_F_REQUEST | NLM_F_ACK | (is_removal ? 0 : NLM_F_CREATE | NLM_F_REPLACE);
@@ -173,14 +174,14 @@ static int build_address_request(struct nl_msg *message, const struct kernel_cha
     };
     const int length = (int)address_size_bytes(&change->address);
 
-    if (nlmsg_put(message, port, sequence, is_removal ? RTM_DELADDR : RTM_NEWADDR, sizeof(header),
-                  flags) == NULL)
+    if (nlmsg_put(message, netlink_port_id, sequence, is_removal ? RTM_DELADDR : RTM_NEWADDR,
+                  sizeof(header), flags) == NULL)
         return -EMSGSIZE;
     memcpy(nlmsg_data(nlmsg_hdr(message)), &header, sizeof(header));
     if (nla_put(message, IFA_LOCAL, length, change->address.bytes) < 0 ||
         nla_put(message, IFA_ADDRESS, length, change->address.bytes) < 0)
         return -EMSGSIZE;
-    return is_removal ? 0 : append_lifetime_and_tag(message, change);
+    return is_removal ? 0 : append_address_attributes(message, change);
 }
 
 /*
@@ -189,12 +190,14 @@ static int build_address_request(struct nl_msg *message, const struct kernel_cha
  * becomes secondary. Without the sysctl, removing the virtual address would remove the regular one
  * too.
  */
-static int build_promote_secondaries(struct nl_msg *message, const struct kernel_change *change,
-                                     uint32_t sequence, uint32_t port)
+static int build_promote_secondaries_request(struct nl_msg *message,
+                                             const struct kernel_address_change *change,
+                                             uint32_t sequence, uint32_t netlink_port_id)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)change->ifindex};
 
-    if (nlmsg_put(message, port, sequence, RTM_SETLINK, sizeof(header), NLM_F_REQUEST) == NULL)
+    if (nlmsg_put(message, netlink_port_id, sequence, RTM_SETLINK, sizeof(header), NLM_F_REQUEST) ==
+        NULL)
         return -EMSGSIZE;
     memcpy(nlmsg_data(nlmsg_hdr(message)), &header, sizeof(header));
     struct nlattr *families = nla_nest_start(message, IFLA_AF_SPEC);
@@ -209,22 +212,23 @@ static int build_promote_secondaries(struct nl_msg *message, const struct kernel
 }
 
 /* Builds one netlink message for a change; with `sequence` 0 no reply is requested. */
-typedef int message_builder(struct nl_msg *message, const struct kernel_change *change,
-                            uint32_t sequence, uint32_t port);
+typedef int message_builder(struct nl_msg *message, const struct kernel_address_change *change,
+                            uint32_t sequence, uint32_t netlink_port_id);
 
 /* Output buffer for the netlink messages of one address change. */
 struct writer {
-    const struct kernel_change *change;
-    uint32_t port;
+    const struct kernel_address_change *change;
+    uint32_t netlink_port_id;
     uint8_t *bytes;
     int used_bytes; /* Bytes written, or a negative errno. */
 };
 
-static void write_message(struct writer *writer, uint32_t sequence, message_builder *build)
+static void write_message(struct writer *writer, uint32_t sequence, message_builder *build_message)
 {
     struct nl_msg *message = writer->used_bytes >= 0 ? nlmsg_alloc_size(REQUEST_BYTES) : NULL;
-    const int r =
-        message != NULL ? build(message, writer->change, sequence, writer->port) : -ENOMEM;
+    const int r = message != NULL
+                      ? build_message(message, writer->change, sequence, writer->netlink_port_id)
+                      : -ENOMEM;
 
     if (r == 0) {
         memcpy(writer->bytes + writer->used_bytes, nlmsg_hdr(message),
@@ -237,46 +241,47 @@ static void write_message(struct writer *writer, uint32_t sequence, message_buil
 }
 
 /* Returns the number of bytes written, or a negative errno. */
-static int write_request(struct kernel_address_request *requester,
-                         const struct kernel_change *change, uint8_t *bytes)
+static int write_request(struct kernel_address_requester *requester,
+                         const struct kernel_address_change *change, uint8_t *bytes)
 {
     const uint32_t sequence = requester->sequence + 1;
     const bool is_add = change->kind == KERNEL_CHANGE_ADD;
-    const bool is_route =
-        change->kind == KERNEL_CHANGE_ROUTE || (!is_add && change->has_placeholder);
+    const bool is_route = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE ||
+                          (!is_add && change->has_placeholder_route);
     struct writer writer = {
         .change = change,
-        .port = nl_socket_get_local_port(requester->socket),
+        .netlink_port_id = nl_socket_get_local_port(requester->socket),
         .bytes = bytes,
     };
 
     if (is_add && change->address.family == AF_INET && change->address.prefix_bits < 32)
-        write_message(&writer, 0, build_promote_secondaries);
+        write_message(&writer, 0, build_promote_secondaries_request);
     write_message(&writer, sequence, is_route ? kernel_route_build_request : build_address_request);
     /* Remove the temporary local route after the address has been added. */
-    if (is_add && change->has_placeholder)
+    if (is_add && change->has_placeholder_route)
         write_message(&writer, 0, kernel_route_build_request);
     if (writer.used_bytes < 0)
         return writer.used_bytes;
     requester->sequence = sequence;
-    requester->requests[sequence % KERNEL_ADDRESS_REQUEST_BATCH] =
+    requester->requests[sequence % KERNEL_ADDRESS_REQUEST_BATCH_SIZE] =
         (struct request){sequence, true, *change};
     requester->outstanding_count++;
     return writer.used_bytes;
 }
 
-int kernel_address_request_send(struct kernel_address_request *requester,
-                                const struct kernel_change *changes, size_t count,
-                                struct monotime now)
+int kernel_address_requester_send(struct kernel_address_requester *requester,
+                                  const struct kernel_address_change *changes, size_t count,
+                                  struct monotime now)
 {
-    _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_ADDRESS_REQUEST_BATCH * REQUEST_BYTES] = {0};
+    _Alignas(struct nlmsghdr)
+        uint8_t bytes[KERNEL_ADDRESS_REQUEST_BATCH_SIZE * REQUEST_BYTES] = {0};
     size_t used_bytes = 0;
     int length = 0;
 
     if (requester->outstanding_count > 0)
         return -EBUSY;
-    if (count > KERNEL_ADDRESS_REQUEST_BATCH)
-        count = KERNEL_ADDRESS_REQUEST_BATCH;
+    if (count > KERNEL_ADDRESS_REQUEST_BATCH_SIZE)
+        count = KERNEL_ADDRESS_REQUEST_BATCH_SIZE;
     for (size_t i = 0; i < count && length >= 0; i++, used_bytes += (size_t)length) {
         length = write_request(requester, &changes[i], bytes + used_bytes);
         if (length < 0)
@@ -285,19 +290,19 @@ int kernel_address_request_send(struct kernel_address_request *requester,
     if (length >= 0)
         length = nl_sendto(requester->socket, bytes, used_bytes);
     if (length < 0) {
-        kernel_address_request_forget(requester);
+        kernel_address_requester_discard_pending(requester);
         return length == -ENOMEM ? -ENOMEM : -EIO;
     }
     read_replies(requester, now);
     return (int)count;
 }
 
-size_t kernel_address_request_outstanding(const struct kernel_address_request *requester)
+size_t kernel_address_requester_pending_count(const struct kernel_address_requester *requester)
 {
     return requester->outstanding_count;
 }
 
-void kernel_address_request_forget(struct kernel_address_request *requester)
+void kernel_address_requester_discard_pending(struct kernel_address_requester *requester)
 {
     memset(requester->requests, 0, sizeof(requester->requests));
     requester->outstanding_count = 0;

@@ -6,8 +6,8 @@
  * reply, so a caller that has the reply and drains the events has the current state. The exception
  * is a new IPv6 address, whose event may arrive later.
  */
-#ifndef VRRP_KERNEL_ADDRESS_OBSERVE_H
-#define VRRP_KERNEL_ADDRESS_OBSERVE_H
+#ifndef VRRP_KERNEL_ADDRESS_OBSERVER_H
+#define VRRP_KERNEL_ADDRESS_OBSERVER_H
 
 #include <net/if.h>
 
@@ -20,39 +20,39 @@
  * The interface's own IPv4 sysctls. The kernel also applies the values of net.ipv4.conf.all, which
  * are not included.
  */
-struct kernel_observe_sysctls {
+struct kernel_link_sysctls {
     uint32_t arp_ignore;
     uint32_t arp_announce;
     uint32_t rp_filter;
 };
 
-struct kernel_observe_link {
+struct kernel_link_info {
     uint32_t ifindex;
     char name[IFNAMSIZ];
-    bool up; /* Administratively up, with carrier, and not dormant (RFC 2863). */
+    bool is_oper_up; /* Administratively up, with carrier, and not dormant (RFC 2863). */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
-    bool enabled;            /* Administratively up. */
+    bool is_admin_up;        /* Administratively up. */
     uint32_t parent_ifindex; /* Index of the underlying interface; 0 if none. */
     uint32_t macvlan_mode;   /* MACVLAN_MODE_*; 0 if the link is not a macvlan. */
     /* The interface handles ARP itself: it is Ethernet and not enslaved to another interface. */
     bool uses_arp;
-    struct kernel_observe_sysctls sysctls;
+    struct kernel_link_sysctls sysctls;
     /*
      * The interface forwards IPv6, so its Neighbor Advertisements must have the Router flag (RFC
      * 4861 section 6.2.1).
      */
-    bool is_router;
+    bool is_ipv6_router;
 };
 
-struct kernel_observe;
+struct kernel_observer;
 
-struct kernel_observe_params {
+struct kernel_observer_params {
     void *owner;
-    void (*on_link)(void *owner, const struct kernel_observe_link *link, bool is_removed);
+    void (*on_link)(void *owner, const struct kernel_link_info *link, bool is_removed);
     /* Called when IPv6 forwarding on an interface is enabled or disabled. */
-    void (*on_forwarding)(void *owner, uint32_t ifindex, bool is_forwarding);
-    void (*on_address)(void *owner, const struct kernel_observed_entry *entry, bool is_removed);
+    void (*on_forwarding_change)(void *owner, uint32_t ifindex, bool is_forwarding);
+    void (*on_address)(void *owner, const struct kernel_observed_address *entry, bool is_removed);
     /*
      * Called before and after a full netlink dump, whose entries arrive through the callbacks
      * above. A link or address that is missing from the dump no longer exists.
@@ -60,21 +60,22 @@ struct kernel_observe_params {
     void (*on_dump_begin)(void *owner);
     void (*on_dump_end)(void *owner);
     /* Called from the event loop after all queued netlink events have been read. */
-    void (*on_drained)(void *owner, struct monotime now);
+    void (*on_all_events_read)(void *owner, struct monotime now);
 };
 
 /* Subscribes to events and reads the first dump. */
-int kernel_observe_open(struct loop *loop, const struct kernel_observe_params *params,
-                        struct monotime now, struct kernel_observe **ret_observe, struct err *err);
-void kernel_observe_close(struct kernel_observe *observe); /* Accepts NULL. */
+int kernel_observer_open(struct loop *loop, const struct kernel_observer_params *params,
+                         struct monotime now, struct kernel_observer **ret_observer,
+                         struct err *err);
+void kernel_observer_close(struct kernel_observer *observer); /* Accepts NULL. */
 
 /*
  * Reads the queued netlink events without calling the on_drained() callback. Returns whether there
  * were any.
  */
-bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now);
+bool kernel_observer_read_events(struct kernel_observer *observer, struct monotime now);
 
 /* Reads all links and addresses from the kernel again. A failure is retried automatically. */
-void kernel_observe_resync(struct kernel_observe *observe, struct monotime now);
+void kernel_observer_resync(struct kernel_observer *observer, struct monotime now);
 
 #endif

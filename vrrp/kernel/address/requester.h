@@ -8,8 +8,8 @@
  *
  * Source: rtnetlink(7); linux/if_addr.h.
  */
-#ifndef VRRP_KERNEL_ADDRESS_REQUEST_H
-#define VRRP_KERNEL_ADDRESS_REQUEST_H
+#ifndef VRRP_KERNEL_ADDRESS_REQUESTER_H
+#define VRRP_KERNEL_ADDRESS_REQUESTER_H
 
 #include "base/err.h"
 #include "base/loop.h"
@@ -19,14 +19,14 @@
  * Netlink requests per system call. The batch is small because, on a kernel without preemption,
  * other processes wait until it is done: 3 ms on an interface with thousands of addresses.
  */
-#define KERNEL_ADDRESS_REQUEST_BATCH 32
+#define KERNEL_ADDRESS_REQUEST_BATCH_SIZE 32
 
-struct kernel_address_request;
+struct kernel_address_requester;
 
-struct kernel_address_request_params {
+struct kernel_address_requester_params {
     void *owner;
     /* Called with the result of one request: 0 or an errno. */
-    void (*on_reply)(void *owner, const struct kernel_change *change, int error,
+    void (*on_reply)(void *owner, const struct kernel_address_change *change, int error,
                      struct monotime now);
     /*
      * Called from the event loop when the last outstanding reply arrives after
@@ -35,25 +35,25 @@ struct kernel_address_request_params {
     void (*on_all_replied)(void *owner, struct monotime now);
 };
 
-int kernel_address_request_open(struct loop *loop,
-                                const struct kernel_address_request_params *params,
-                                struct kernel_address_request **ret_requester, struct err *err);
-void kernel_address_request_close(struct kernel_address_request *requester); /* Accepts NULL. */
+int kernel_address_requester_open(struct loop *loop,
+                                  const struct kernel_address_requester_params *params,
+                                  struct kernel_address_requester **ret_requester, struct err *err);
+void kernel_address_requester_close(struct kernel_address_requester *requester); /* Accepts NULL. */
 
 /*
  * Sends up to KERNEL_ADDRESS_REQUEST_BATCH changes; the replies usually arrive before it returns.
  * Returns the number sent, or a negative errno if none was sent (-EBUSY while replies are
  * outstanding).
  */
-int kernel_address_request_send(struct kernel_address_request *requester,
-                                const struct kernel_change *changes, size_t count,
-                                struct monotime now);
+int kernel_address_requester_send(struct kernel_address_requester *requester,
+                                  const struct kernel_address_change *changes, size_t count,
+                                  struct monotime now);
 
 /*
  * The first function counts the requests that have no reply yet. The second discards them, for use
  * when the replies were lost.
  */
-size_t kernel_address_request_outstanding(const struct kernel_address_request *requester);
-void kernel_address_request_forget(struct kernel_address_request *requester);
+size_t kernel_address_requester_pending_count(const struct kernel_address_requester *requester);
+void kernel_address_requester_discard_pending(struct kernel_address_requester *requester);
 
 #endif

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/netlink/text.h"
+#include "vrrp/kernel/netlink/string_builder.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-bool kernel_text_begin(struct kernel_text *text)
+bool kernel_string_builder_begin(struct kernel_string_builder *text)
 {
-    *text = (struct kernel_text){0};
+    *text = (struct kernel_string_builder){0};
     text->file = open_memstream(&text->bytes, &text->length);
     return text->file != NULL;
 }
 
-char *kernel_text_end(struct kernel_text *text)
+char *kernel_string_builder_finish(struct kernel_string_builder *text)
 {
     const bool has_error = ferror(text->file) != 0;
 
@@ -21,7 +21,7 @@ char *kernel_text_end(struct kernel_text *text)
     return NULL;
 }
 
-char *kernel_text_join(const char *first, const char *second)
+char *kernel_string_builder_concat(const char *first, const char *second)
 {
     if (first == NULL || second == NULL)
         return NULL;

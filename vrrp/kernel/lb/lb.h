@@ -17,33 +17,33 @@
  * run_pass(). It looks up each port's interface and address, installs routes and tables, reads the
  * counters and reports the status.
  */
-#ifndef VRRP_KERNEL_SHARE_SHARE_H
-#define VRRP_KERNEL_SHARE_SHARE_H
+#ifndef VRRP_KERNEL_LB_LB_H
+#define VRRP_KERNEL_LB_LB_H
 
 #include <sys/types.h>
 
 #include "base/loop.h"
 #include "vrrp/kernel/address/state.h"
 
-struct kernel_share;
+struct kernel_load_balancer;
 
-struct kernel_share_params {
+struct kernel_lb_params {
     struct kernel_state *state; /* This module writes the `shared_ports` member. */
-    uid_t prober_user;          /* reghad's user, which runs the probes. */
+    uid_t health_probe_uid;     /* reghad's user, which runs the probes. */
     void *owner;
-    void (*report)(void *owner, const struct kernel_share_status *status);
+    void (*on_status)(void *owner, const struct kernel_lb_status *status);
 };
 
 /* Needs CAP_NET_RAW. */
-int kernel_share_open(struct loop *loop, const struct kernel_share_params *params,
-                      struct kernel_share **ret_share, struct err *err);
-void kernel_share_close(struct kernel_share *share); /* Accepts NULL. */
+int kernel_lb_open(struct loop *loop, const struct kernel_lb_params *params,
+                   struct kernel_load_balancer **ret_lb, struct err *err);
+void kernel_lb_close(struct kernel_load_balancer *lb); /* Accepts NULL. */
 
 /*
  * Applies the desired state of all load-balanced ports. An empty list removes all their rules and
  * routes.
  */
-void kernel_share_set_goals(struct kernel_share *share, const struct kernel_share_goals *goals,
-                            struct monotime now);
+void kernel_lb_set_goals(struct kernel_load_balancer *lb, const struct kernel_lb_goals *goals,
+                         struct monotime now);
 
 #endif

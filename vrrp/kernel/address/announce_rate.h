@@ -8,8 +8,8 @@
  * rate. On each interface, first announcements take precedence over repeats and each kind has its
  * own rate limit, so that with thousands of addresses a flood of repeats cannot delay a takeover.
  */
-#ifndef VRRP_KERNEL_ADDRESS_PACE_H
-#define VRRP_KERNEL_ADDRESS_PACE_H
+#ifndef VRRP_KERNEL_ADDRESS_ANNOUNCE_RATE_H
+#define VRRP_KERNEL_ADDRESS_ANNOUNCE_RATE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,22 +17,22 @@
 
 #include "base/monotime.h"
 
-#define KERNEL_PACE_SPACING_NS (20 * NS_PER_MS)
+#define KERNEL_ANNOUNCE_BURST_SPACING_NS (20 * NS_PER_MS)
 /* Start of the second and third bursts, relative to the first. */
-#define KERNEL_PACE_SECOND_BURST_NS (1 * NS_PER_S)
-#define KERNEL_PACE_THIRD_BURST_NS  (5 * NS_PER_S)
+#define KERNEL_ANNOUNCE_SECOND_BURST_DELAY_NS (1 * NS_PER_S)
+#define KERNEL_ANNOUNCE_THIRD_BURST_DELAY_NS  (5 * NS_PER_S)
 
 /*
  * Rate limits per interface, in Ethernet frames per second, and burst sizes. 20,000 frames per
  * second are 13 Mbit/s.
  */
-#define KERNEL_PACE_FIRST_RATE   20000
-#define KERNEL_PACE_FIRST_BURST  1024
-#define KERNEL_PACE_REPEAT_RATE  4000
-#define KERNEL_PACE_REPEAT_BURST 256
+#define KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S 20000
+#define KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES 1024
+#define KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S  4000
+#define KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES  256
 
 /* A token bucket with one token per announcement. A zeroed bucket is full. */
-struct kernel_pace_bucket {
+struct kernel_announce_token_bucket {
     /*
      * Encodes the fill level: the number of tokens is the time since `empty_at` divided by the time
      * per token.
@@ -44,17 +44,17 @@ struct kernel_pace_bucket {
  * Announcement rate limits of one interface: one for the first announcement of each address and one
  * for repeats.
  */
-struct kernel_pace_limits {
-    struct kernel_pace_bucket first;
-    struct kernel_pace_bucket repeat;
+struct kernel_announce_rate_limits {
+    struct kernel_announce_token_bucket initial_bucket;
+    struct kernel_announce_token_bucket repeat_bucket;
 };
 
 /* Announcement schedule of one address. A zeroed schedule is idle. */
-struct kernel_pace {
-    bool active;
-    uint8_t repeat;
+struct kernel_announce_schedule {
+    bool is_running;
+    uint8_t frames_per_burst;
     uint32_t sent_count;
-    int64_t refresh_ns;
+    int64_t refresh_interval_ns;
     struct monotime started_at;
     struct monotime due_at;
 };
@@ -63,25 +63,27 @@ struct kernel_pace {
  * Restarts the schedule at `now`. A `repeat` of 0 counts as 1; a `refresh_ns` of 0 means no
  * announcements after the third burst.
  */
-void kernel_pace_start(struct kernel_pace *pace, uint8_t repeat, int64_t refresh_ns,
-                       struct monotime now);
-void kernel_pace_stop(struct kernel_pace *pace);
+void kernel_announce_rate_start_schedule(struct kernel_announce_schedule *schedule,
+                                         uint8_t frames_per_burst, int64_t refresh_interval_ns,
+                                         struct monotime now);
+void kernel_announce_rate_stop_schedule(struct kernel_announce_schedule *schedule);
 
 /* Requests one extra announcement immediately. An idle schedule stays idle. */
-void kernel_pace_announce_now(struct kernel_pace *pace);
+void kernel_announce_rate_make_due_now(struct kernel_announce_schedule *schedule);
 
-bool kernel_pace_is_first(const struct kernel_pace *pace);
+bool kernel_announce_rate_is_first_pending(const struct kernel_announce_schedule *schedule);
 
 /*
  * Returns true, and counts the announcement as sent, if one is allowed now. Otherwise the caller
  * must wait until kernel_pace_next_time(). The caller must process all first announcements before
  * any repeats.
  */
-bool kernel_pace_try_send(struct kernel_pace *pace, struct kernel_pace_limits *limits,
-                          struct monotime now);
+bool kernel_announce_rate_try_send(struct kernel_announce_schedule *schedule,
+                                   struct kernel_announce_rate_limits *limits, struct monotime now);
 
 /* Returns when the next announcement is allowed, given the current state. */
-struct monotime kernel_pace_next_time(const struct kernel_pace *pace,
-                                      const struct kernel_pace_limits *limits);
+struct monotime
+kernel_announce_rate_next_send_time(const struct kernel_announce_schedule *schedule,
+                                    const struct kernel_announce_rate_limits *limits);
 
 #endif

@@ -10,8 +10,8 @@
  * breaker rule. A live connection is unaffected. A bare ACK would work too, but connection tracking
  * treats an ACK far outside the window as invalid, and many packet filters drop it.
  */
-#ifndef VRRP_KERNEL_CLIENTS_CHALLENGE_H
-#define VRRP_KERNEL_CLIENTS_CHALLENGE_H
+#ifndef VRRP_KERNEL_CLIENTS_CHALLENGE_ACK_H
+#define VRRP_KERNEL_CLIENTS_CHALLENGE_ACK_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -22,7 +22,7 @@
  * A TCP connection to challenge. `target` receives the challenge segment, which has `peer` as its
  * source address.
  */
-struct kernel_challenge_connection {
+struct kernel_challenge_ack_target {
     struct address target;
     struct address peer; /* Has the same family as `target`. */
     uint16_t target_port;
@@ -30,11 +30,12 @@ struct kernel_challenge_connection {
 };
 
 /* Returns the number of segments sent. `*ret_error` is the errno of the last failure, or 0. */
-size_t kernel_challenge_send(const struct raw_sockets *raw,
-                             const struct kernel_challenge_connection connections[], size_t count,
-                             int *ret_error);
+size_t kernel_challenge_ack_provoke(const struct raw_sockets *raw_sockets,
+                                    const struct kernel_challenge_ack_target connections[],
+                                    size_t count, int *ret_error);
 
 /* Builds the challenge segment; its sequence number, acknowledgement number and window are 0. */
-struct segment kernel_challenge_segment(const struct kernel_challenge_connection *connection);
+struct segment
+kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_target *connection);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/share/rules.h"
+#include "vrrp/kernel/lb/rules.h"
 
 #include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
 #include "base/macro.h"
-#include "vrrp/kernel/netlink/text.h"
+#include "vrrp/kernel/netlink/string_builder.h"
 
 /* Rule templates. Their $variables let each rule be written once for both IPv4 and IPv6. */
 
@@ -19,7 +19,7 @@ static void write_address(FILE *file, const struct address *address)
     fputs(address_format_host(address, text), file);
 }
 
-static void write_virtual_addresses(FILE *file, const struct kernel_share_binding *binding)
+static void write_virtual_addresses(FILE *file, const struct kernel_lb_port_binding *binding)
 {
     for (size_t i = 0; i < binding->goal.address_count; i++) {
         fputs(i == 0 ? "{ " : ", ", file);
@@ -28,7 +28,7 @@ static void write_virtual_addresses(FILE *file, const struct kernel_share_bindin
     fputs(" }", file);
 }
 
-static const char *lookup_variable(const char *name, uint8_t family)
+static const char *lookup_template_variable(const char *name, uint8_t family)
 {
     static const struct {
         const char *name, *ipv4, *ipv6; /* If `ipv6` is NULL, `ipv4` is used for both. */
@@ -37,7 +37,7 @@ static const char *lookup_variable(const char *name, uint8_t family)
         {"ttl", "ip ttl", "ip6 hoplimit"},
         {"type", "ipv4_addr", "ipv6_addr"},
         {"lo", "127.0.0.1", "::1"},
-        {"test", KERNEL_SHARE_TEST_IPV4, KERNEL_SHARE_TEST_IPV6},
+        {"test", KERNEL_LB_TEST_SOURCE_IPV4, KERNEL_LB_TEST_SOURCE_IPV6},
         {"macvlans", "rg4-*", "rg6-*"},
         {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
         {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* Not a fragment. */
@@ -54,7 +54,8 @@ static const char *lookup_variable(const char *name, uint8_t family)
     abort(); /* An unknown variable is a bug in our own rules. */
 }
 
-static void write_variable(FILE *file, const struct kernel_share_binding *binding, const char *name)
+static void write_variable(FILE *file, const struct kernel_lb_port_binding *binding,
+                           const char *name)
 {
     if (strcmp(name, "id") == 0)
         fprintf(file, "%08x", binding->goal.id);
@@ -70,7 +71,7 @@ static void write_variable(FILE *file, const struct kernel_share_binding *bindin
     else if (strcmp(name, "virtual") == 0)
         write_virtual_addresses(file, binding);
     else
-        fputs(lookup_variable(name, binding->own_address.family), file);
+        fputs(lookup_template_variable(name, binding->own_address.family), file);
 }
 
 /*
@@ -78,7 +79,7 @@ static void write_variable(FILE *file, const struct kernel_share_binding *bindin
  * $link, $mac and $own come from `binding`; all others come from a fixed table.
  */
 __attribute__((format(printf, 3, 4))) static void
-template_printf(FILE *file, const struct kernel_share_binding *binding, const char *format, ...)
+template_printf(FILE *file, const struct kernel_lb_port_binding *binding, const char *format, ...)
 {
     char line[LINE_BYTES], name[16];
     va_list arguments;
@@ -103,47 +104,50 @@ template_printf(FILE *file, const struct kernel_share_binding *binding, const ch
  * packet's state.
  */
 
-#define TTL_ACCEPTED 140 /* TTL of a packet that is accepted on this node. */
+#define TTL_MARKER_ACCEPTED 140 /* TTL of a packet that is accepted on this node. */
 /*
  * TTL of a packet on the last node of the forwarding ring. The TTL is one higher for each node that
  * remains to be tried.
  */
-#define TTL_LAST_NODE 150
-#define TTL_RING_MAX  (TTL_LAST_NODE + KERNEL_SHARE_NODES_MAX)
+#define TTL_MARKER_LAST_NODE     150
+#define TTL_MARKER_FORWARDED_MAX (TTL_MARKER_LAST_NODE + KERNEL_LB_NODES_MAX)
 /* TTL of a packet copy, from which the next node only records the connection. */
-#define TTL_COPY 190
+#define TTL_MARKER_PACKET_COPY 190
 
 /*
  * Number of hash attempts over all nodes. If none of them picks a serving node, a final hash covers
  * only the serving nodes.
  */
-#define HASH_ROUNDS 4
+#define NODE_HASH_ATTEMPTS 4
 
-static unsigned sum_weights(const struct kernel_share_goal *goal, bool include_all)
+static unsigned sum_weights(const struct kernel_lb_goal *goal, bool include_non_serving)
 {
     unsigned sum = 0;
 
     for (size_t i = 0; i < goal->node_count; i++)
-        sum += include_all || goal->nodes[i].is_serving ? goal->nodes[i].weight : 0U;
+        sum += include_non_serving || goal->nodes[i].accepts_new_connections ? goal->nodes[i].weight
+                                                                             : 0U;
     return sum;
 }
 
-static void write_hash_round(FILE *file, const struct kernel_share_binding *binding, unsigned round)
+static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding *binding,
+                                 unsigned attempt)
 {
-    const struct kernel_share_goal *goal = &binding->goal;
-    const bool include_all = round < HASH_ROUNDS;
+    const struct kernel_lb_goal *goal = &binding->goal;
+    const bool include_non_serving = attempt < NODE_HASH_ATTEMPTS;
     unsigned range_start = 0;
 
     /* The weights are doubled, because the kernel rejects a hash modulo 1. */
     template_printf(file, binding, " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
-                    2 * sum_weights(goal, include_all), round + 1);
+                    2 * sum_weights(goal, include_non_serving), attempt + 1);
     for (size_t i = 0; i < goal->node_count; i++) {
-        const unsigned width = 2U * goal->nodes[i].weight;
+        const unsigned range_width = 2U * goal->nodes[i].weight;
 
-        if (goal->nodes[i].is_serving)
+        if (goal->nodes[i].accepts_new_connections)
             template_printf(file, binding, " %u-%u : goto to_$id_%zu,", range_start,
-                            range_start + width - 1, i);
-        range_start += include_all || goal->nodes[i].is_serving ? width : 0;
+                            range_start + range_width - 1, i);
+        range_start +=
+            include_non_serving || goal->nodes[i].accepts_new_connections ? range_width : 0;
     }
     template_printf(file, binding, " }\n");
 }
@@ -157,16 +161,17 @@ static void write_hash_round(FILE *file, const struct kernel_share_binding *bind
  * retried with another seed. Traffic is thus split exactly by weight, and a node that joins or
  * leaves remaps only its own clients. If no node serves, the Active node accepts all connections.
  */
-static void write_spread_chains(FILE *file, const struct kernel_share_binding *binding,
-                                bool is_netdev)
+static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_binding *binding,
+                                        bool is_netdev)
 {
-    const struct kernel_share_goal *goal = &binding->goal;
+    const struct kernel_lb_goal *goal = &binding->goal;
     const unsigned serving_weight = sum_weights(goal, false);
-    const unsigned rounds = serving_weight == sum_weights(goal, true) ? 1 : HASH_ROUNDS + 1;
+    const unsigned attempt_count =
+        serving_weight == sum_weights(goal, true) ? 1 : NODE_HASH_ATTEMPTS + 1;
     char text[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (!goal->nodes[i].is_serving)
+        if (!goal->nodes[i].accepts_new_connections)
             continue;
         template_printf(file, binding, "chain to_$id_%zu {\n", i);
         if (i == goal->self_index)
@@ -178,38 +183,38 @@ static void write_spread_chains(FILE *file, const struct kernel_share_binding *b
                             address_format_host(&goal->nodes[i].address, text));
     }
     template_printf(file, binding, "chain spread_$id {\n $ttl set %d\n",
-                    TTL_LAST_NODE + goal->node_count);
+                    TTL_MARKER_LAST_NODE + goal->node_count);
     if (serving_weight == 0)
-        template_printf(file, binding, " $syn $ttl set %d\n", TTL_ACCEPTED);
-    for (unsigned round = 0; serving_weight > 0 && round < rounds; round++)
-        write_hash_round(file, binding, round);
+        template_printf(file, binding, " $syn $ttl set %d\n", TTL_MARKER_ACCEPTED);
+    for (unsigned attempt = 0; serving_weight > 0 && attempt < attempt_count; attempt++)
+        write_node_hash_rule(file, binding, attempt);
     template_printf(file, binding, "}\n");
 }
 
 /* Generating the remaining chains of the table. */
 
 /* A packet at least this long is considered part of an upload. */
-#define UPLOAD_PACKET_BYTES 1000
+#define UPLOAD_PACKET_BYTES_MIN 1000
 
 struct writer {
     FILE *file;
-    const struct kernel_share_rules *rules;
+    const struct kernel_lb_rules *rules;
     /* The load-balanced port whose rules are being written. */
-    const struct kernel_share_binding *binding;
+    const struct kernel_lb_port_binding *binding;
 };
 
 #define emit_rules(writer, ...) template_printf((writer)->file, (writer)->binding, __VA_ARGS__)
 
-const char *kernel_share_rules_name(const struct kernel_share_rules *rules)
+const char *kernel_lb_rules_table_name(const struct kernel_lb_rules *rules)
 {
-    if (rules->kind == KERNEL_SHARE_RULES_INGRESS)
+    if (rules->kind == KERNEL_LB_TABLE_INGRESS)
         return rules->family == AF_INET6 ? "regha_forward6" : "regha_forward";
-    return rules->kind == KERNEL_SHARE_RULES_OWNED ? "regha_share_owned" : "regha_share";
+    return rules->kind == KERNEL_LB_TABLE_PROCESS_OWNED ? "regha_share_owned" : "regha_share";
 }
 
 /* Helpers for selecting and addressing nodes. */
 
-static void write_dup(const struct writer *writer, const struct kernel_share_node *node)
+static void write_dup_statement(const struct writer *writer, const struct kernel_lb_node *node)
 {
     char text[ADDRESS_TEXT_BYTES];
 
@@ -220,14 +225,14 @@ static void write_dup(const struct writer *writer, const struct kernel_share_nod
  * Returns the next node in the forwarding ring, or NULL if there is none. With `must_serve`, nodes
  * that accept no new connections are skipped.
  */
-static const struct kernel_share_node *find_next_node(const struct kernel_share_goal *goal,
-                                                      bool must_serve)
+static const struct kernel_lb_node *find_next_node(const struct kernel_lb_goal *goal,
+                                                   bool only_serving_nodes)
 {
     for (size_t step = 1; step < goal->node_count; step++) {
-        const struct kernel_share_node *node =
+        const struct kernel_lb_node *node =
             &goal->nodes[(goal->self_index + step) % goal->node_count];
 
-        if (must_serve ? node->is_serving : node->in_ring)
+        if (only_serving_nodes ? node->accepts_new_connections : node->is_in_forwarding_ring)
             return node;
     }
     return NULL;
@@ -235,7 +240,7 @@ static const struct kernel_share_node *find_next_node(const struct kernel_share_
 
 static bool is_local_node_serving(const struct writer *writer)
 {
-    return writer->binding->goal.nodes[writer->binding->goal.self_index].is_serving;
+    return writer->binding->goal.nodes[writer->binding->goal.self_index].accepts_new_connections;
 }
 
 /* The regular chains of one load-balanced port. */
@@ -244,21 +249,22 @@ static bool is_local_node_serving(const struct writer *writer)
  * Writes the chain that answers test packets. The kernel answers them, so a node whose regha has
  * crashed stays in the forwarding ring.
  */
-static void write_test_chain(const struct writer *writer)
+static void write_path_test_reply_chain(const struct writer *writer)
 {
-    const struct kernel_share_goal *goal = &writer->binding->goal;
+    const struct kernel_lb_goal *goal = &writer->binding->goal;
 
     emit_rules(writer,
                "chain test_$id {\n"
                " tcp sport %d goto hear\n"
                " tcp ackseq != %u drop\n"
                " tcp sport set %d\n",
-               KERNEL_SHARE_TEST_REPLY, goal->nodes[goal->self_index].id, KERNEL_SHARE_TEST_REPLY);
+               KERNEL_LB_TEST_REPLY_PORT, goal->nodes[goal->self_index].id,
+               KERNEL_LB_TEST_REPLY_PORT);
     for (size_t i = 0; i < goal->node_count; i++) {
         if (goal->nodes[i].address.family == 0)
             continue;
         emit_rules(writer, " tcp sequence %u", goal->nodes[i].id);
-        write_dup(writer, &goal->nodes[i]);
+        write_dup_statement(writer, &goal->nodes[i]);
         emit_rules(writer, "\n");
     }
     emit_rules(writer, " drop\n}\n");
@@ -270,24 +276,25 @@ static void write_test_chain(const struct writer *writer)
  */
 static void write_icmp_error_chain(const struct writer *writer)
 {
-    const struct kernel_share_goal *goal = &writer->binding->goal;
+    const struct kernel_lb_goal *goal = &writer->binding->goal;
 
     emit_rules(writer,
                "chain error_$id {\n"
                " $ttl %d-%d $ttl set %d accept\n"
                " limit rate over 1000/second burst 1000 packets accept\n"
                " $ttl set %d\n",
-               TTL_ACCEPTED, TTL_COPY, TTL_ACCEPTED, TTL_COPY);
+               TTL_MARKER_ACCEPTED, TTL_MARKER_PACKET_COPY, TTL_MARKER_ACCEPTED,
+               TTL_MARKER_PACKET_COPY);
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (i == goal->self_index || !goal->nodes[i].in_ring)
+        if (i == goal->self_index || !goal->nodes[i].is_in_forwarding_ring)
             continue;
-        write_dup(writer, &goal->nodes[i]);
+        write_dup_statement(writer, &goal->nodes[i]);
         emit_rules(writer, "\n");
     }
-    emit_rules(writer, " $ttl set %d\n}\n", TTL_ACCEPTED);
+    emit_rules(writer, " $ttl set %d\n}\n", TTL_MARKER_ACCEPTED);
 }
 
-static void write_arrive_chain(const struct writer *writer)
+static void write_packet_dispatch_chain(const struct writer *writer)
 {
     emit_rules(writer,
                "chain arrive_$id {\n"
@@ -297,7 +304,8 @@ static void write_arrive_chain(const struct writer *writer)
                " iif $link goto spread_$id\n"
                " iifname \"$macvlans\" goto spread_$id\n"
                "}\n",
-               TTL_ACCEPTED, TTL_RING_MAX, TTL_RING_MAX + 1, TTL_COPY);
+               TTL_MARKER_ACCEPTED, TTL_MARKER_FORWARDED_MAX, TTL_MARKER_FORWARDED_MAX + 1,
+               TTL_MARKER_PACKET_COPY);
 }
 
 /*
@@ -307,12 +315,12 @@ static void write_arrive_chain(const struct writer *writer)
  */
 static void write_forward_chain(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, false);
 
     emit_rules(writer, "chain next_$id {\n");
     if (next != NULL) {
-        emit_rules(writer, " $ttl > %d", TTL_LAST_NODE);
-        write_dup(writer, next);
+        emit_rules(writer, " $ttl > %d", TTL_MARKER_LAST_NODE);
+        write_dup_statement(writer, next);
         emit_rules(writer, " drop\n");
     }
     emit_rules(
@@ -323,12 +331,12 @@ static void write_forward_chain(const struct writer *writer)
 
 static void write_accept_chains(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, false);
 
     emit_rules(writer, "chain copy_$id {\n");
     if (next != NULL) {
-        emit_rules(writer, " $ttl set %d", TTL_COPY);
-        write_dup(writer, next);
+        emit_rules(writer, " $ttl set %d", TTL_MARKER_PACKET_COPY);
+        write_dup_statement(writer, next);
     }
     emit_rules(writer,
                " $ttl set %d\n"
@@ -338,7 +346,7 @@ static void write_accept_chains(const struct writer *writer)
                " tcp flags & (fin | rst) != 0 goto copy_$id\n"
                " $flow != @copied add @copied { $flow } goto copy_$id\n"
                "}\n",
-               TTL_ACCEPTED, TTL_ACCEPTED);
+               TTL_MARKER_ACCEPTED, TTL_MARKER_ACCEPTED);
 }
 
 /*
@@ -349,7 +357,7 @@ static void write_accept_chains(const struct writer *writer)
  * - A tracked connection without a socket began while another node had the address. It is sent
  *   along the ring with the source address that the serving node saw.
  */
-static void write_internal_client_chains(const struct writer *writer)
+static void write_other_interface_chains(const struct writer *writer)
 {
     emit_rules(
         writer,
@@ -363,17 +371,17 @@ static void write_internal_client_chains(const struct writer *writer)
         "chain inner_$id {\n"
         " iiftype loopback $syn accept\n"
         " iiftype loopback $ip saddr $virtual accept\n",
-        TTL_LAST_NODE + writer->binding->goal.node_count);
+        TTL_MARKER_LAST_NODE + writer->binding->goal.node_count);
     if (is_local_node_serving(writer))
         emit_rules(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n",
-                   TTL_LAST_NODE);
+                   TTL_MARKER_LAST_NODE);
     emit_rules(writer,
                " tcp flags & syn == 0 $flow @begun $ttl set %d accept\n"
                " socket wildcard 1 goto stray_$id\n"
                " $socket $ttl set %d accept\n"
                " goto stray_$id\n"
                "}\n",
-               TTL_ACCEPTED, TTL_ACCEPTED);
+               TTL_MARKER_ACCEPTED, TTL_MARKER_ACCEPTED);
 }
 
 /*
@@ -388,7 +396,7 @@ static void write_internal_client_chains(const struct writer *writer)
  * stays tracked for two minutes and may have a socket in TIME-WAIT. Such a connection does not
  * count, because conntrack marks the packet as invalid for it.
  */
-static void write_ownership_chains(const struct writer *writer)
+static void write_connection_lookup_chains(const struct writer *writer)
 {
     emit_rules(writer,
                "chain offer_$id {\n"
@@ -399,7 +407,7 @@ static void write_ownership_chains(const struct writer *writer)
                " $socket $ttl set %d accept\n"
                " goto next_$id\n"
                "}\n",
-               TTL_ACCEPTED);
+               TTL_MARKER_ACCEPTED);
     emit_rules(writer, "chain begin_$id {\n%s}\n",
                is_local_node_serving(writer)
                    ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
@@ -417,7 +425,7 @@ static void write_ownership_chains(const struct writer *writer)
                " ct state != invalid $socket goto keep_$id\n"
                " goto next_$id\n"
                "}\n",
-               TTL_ACCEPTED, TTL_ACCEPTED, TTL_RING_MAX);
+               TTL_MARKER_ACCEPTED, TTL_MARKER_ACCEPTED, TTL_MARKER_FORWARDED_MAX);
 }
 
 static void write_port_chains(const struct writer *writer)
@@ -425,14 +433,14 @@ static void write_port_chains(const struct writer *writer)
     emit_rules(writer,
                "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n"
                "counter offered_$id { }\ncounter answered_$id { }\n");
-    write_spread_chains(writer->file, writer->binding, false);
-    write_test_chain(writer);
+    write_node_selection_chains(writer->file, writer->binding, false);
+    write_path_test_reply_chain(writer);
     write_icmp_error_chain(writer);
-    write_arrive_chain(writer);
+    write_packet_dispatch_chain(writer);
     write_forward_chain(writer);
     write_accept_chains(writer);
-    write_internal_client_chains(writer);
-    write_ownership_chains(writer);
+    write_other_interface_chains(writer);
+    write_connection_lookup_chains(writer);
 }
 
 /* The rules that one load-balanced port adds to each base chain. */
@@ -441,26 +449,26 @@ static void write_port_chains(const struct writer *writer)
  * Writes a rule that skips Ethernet frames addressed to other hosts. With br_netfilter, the IP
  * hooks also see the frames that a bridge floods or forwards.
  */
-static void write_bridged_bypass(const struct writer *writer)
+static void write_skip_bridged_frames_rule(const struct writer *writer)
 {
     emit_rules(writer, " iif $link meta iifkind \"bridge\" ether daddr != $mac"
                        " ether daddr != 00:00:5e:00:01:00-00:00:5e:00:02:ff accept\n");
 }
 
-static void write_hook_arrive(const struct writer *writer)
+static void write_dispatch_rules(const struct writer *writer)
 {
-    write_bridged_bypass(writer);
+    write_skip_bridged_frames_rule(writer);
     emit_rules(writer, " $ip daddr $virtual tcp dport $port goto arrive_$id\n"
                        " $ip daddr $virtual $error goto error_$id\n");
 }
 
-static void write_hook_ownership(const struct writer *writer)
+static void write_connection_lookup_rules(const struct writer *writer)
 {
-    write_bridged_bypass(writer);
+    write_skip_bridged_frames_rule(writer);
     emit_rules(writer, " $ip daddr $virtual tcp dport $port goto own_$id\n");
 }
 
-static void write_hook_unmapped(const struct writer *writer)
+static void write_restore_destination_rules(const struct writer *writer)
 {
     emit_rules(
         writer,
@@ -474,14 +482,14 @@ static void write_hook_unmapped(const struct writer *writer)
  * Redirects local clients to this node's own address. Health probes are exempt and go through the
  * Active node, unless this is the only serving node of several.
  */
-static void write_hook_local_client(const struct writer *writer)
+static void write_local_client_redirect_rules(const struct writer *writer)
 {
     if (!is_local_node_serving(writer))
         return;
     if (find_next_node(&writer->binding->goal, true) != NULL ||
         find_next_node(&writer->binding->goal, false) == NULL)
         emit_rules(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
-                   (unsigned)writer->rules->prober_user);
+                   (unsigned)writer->rules->health_probe_uid);
     emit_rules(writer,
                " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
 }
@@ -491,9 +499,9 @@ static void write_hook_local_client(const struct writer *writer)
  * Direct server return would fail, because the replies would come from an address that this node
  * has itself.
  */
-static void write_hook_dnat_to_peer(const struct writer *writer)
+static void write_dnat_to_peer_rule(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, true);
+    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, true);
     char text[ADDRESS_TEXT_BYTES];
 
     if (!is_local_node_serving(writer) && next != NULL)
@@ -504,14 +512,14 @@ static void write_hook_dnat_to_peer(const struct writer *writer)
             address_format_host(&next->address, text));
 }
 
-static void write_hook_local_client_nat(const struct writer *writer)
+static void write_local_client_nat_rules(const struct writer *writer)
 {
     emit_rules(writer,
                " $ip daddr $own tcp dport $port ct original $ip daddr $virtual dnat to $own\n");
-    write_hook_dnat_to_peer(writer);
+    write_dnat_to_peer_rule(writer);
 }
 
-static void write_hook_snat_to_peer(const struct writer *writer)
+static void write_snat_to_peer_rule(const struct writer *writer)
 {
     if (!is_local_node_serving(writer))
         emit_rules(writer,
@@ -523,19 +531,19 @@ static void write_hook_snat_to_peer(const struct writer *writer)
  * Marks replies to local clients for local delivery. A client that connected while this node was
  * Active keeps the virtual address as its source, even after a failover.
  */
-static void write_hook_reply(const struct writer *writer)
+static void write_mark_local_reply_rule(const struct writer *writer)
 {
     emit_rules(writer,
                " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
                " meta mark set 0x%x\n",
-               KERNEL_SHARE_MARK_LOCAL);
+               KERNEL_LB_MARK_DELIVER_LOCALLY);
 }
 
-static void write_hook_deliver(const struct writer *writer)
+static void write_local_delivery_rules(const struct writer *writer)
 {
-    emit_rules(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n", TTL_ACCEPTED,
-               KERNEL_SHARE_MARK_LOCAL);
-    write_hook_reply(writer);
+    emit_rules(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n",
+               TTL_MARKER_ACCEPTED, KERNEL_LB_MARK_DELIVER_LOCALLY);
+    write_mark_local_reply_rule(writer);
 }
 
 /* Matches another node's reply on a connection that this node opened to the virtual address. */
@@ -548,19 +556,19 @@ static void write_hook_deliver(const struct writer *writer)
  * virtual address has moved here, the reply has a local source address, and IPv4 would refuse to
  * route it.
  */
-static void write_hook_rewrite_source(const struct writer *writer)
+static void write_rewrite_reply_source_rule(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, false);
     char text[ADDRESS_TEXT_BYTES];
 
     if (writer->rules->family != AF_INET || next == NULL)
         return;
-    write_bridged_bypass(writer);
+    write_skip_bridged_frames_rule(writer);
     emit_rules(writer, MATCH_REMOTE_REPLY " fib saddr type local ip saddr set %s\n",
                address_format_host(&next->address, text));
 }
 
-static void write_hook_restore_source(const struct writer *writer)
+static void write_restore_reply_source_rule(const struct writer *writer)
 {
     if (writer->rules->family == AF_INET)
         emit_rules(writer, MATCH_REMOTE_REPLY " ip saddr set ct original ip daddr\n");
@@ -570,7 +578,7 @@ static void write_hook_restore_source(const struct writer *writer)
  * Counts and marks outgoing replies, which may leave by any interface. Behind a container port
  * mapping, a TCP reset also counts as an answered SYN.
  */
-static void write_hook_outgoing_reply(const struct writer *writer)
+static void write_outgoing_reply_rules(const struct writer *writer)
 {
     emit_rules(
         writer,
@@ -579,42 +587,46 @@ static void write_hook_outgoing_reply(const struct writer *writer)
         " counter name connections_$id $ip daddr @offered counter name answered_$id\n"
         " $ip saddr $virtual tcp sport $port tcp flags == rst | ack ct status dnat oif $link"
         " counter name answered_$id\n",
-        KERNEL_SHARE_MARK_REPLY);
+        KERNEL_LB_MARK_REPLY);
 }
 
-#define STRINGIFY(number)       #number
-#define STRINGIFY_VALUE(number) STRINGIFY(number)
-#define SKIP_OTHER_ADDRESSES    " $ip daddr != @addresses accept\n"
+#define STRINGIFY(number)         #number
+#define STRINGIFY_VALUE(number)   STRINGIFY(number)
+#define SKIP_OTHER_ADDRESSES_RULE " $ip daddr != @addresses accept\n"
 
 /*
  * The base chains. For comparison with their priorities: defragmentation runs at -400, connection
  * tracking at -200, and NAT at -100 and 100.
  */
-static const struct hook {
-    const char *name, *kind;
+static const struct base_chain {
+    const char *name, *type_and_hook;
     int priority;
     const char *leading_rules;
-    void (*write)(const struct writer *writer);
-} hooks[] = {
+    void (*write_port_rules)(const struct writer *writer);
+} base_chains[] = {
     {"arrive", "filter hook prerouting", -310,
-     " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_CAPTURED) " drop\n" SKIP_OTHER_ADDRESSES,
-     write_hook_arrive},
-    {"own", "filter hook prerouting", -110, SKIP_OTHER_ADDRESSES, write_hook_ownership},
-    {"detour", "nat hook prerouting", -110, "", write_hook_dnat_to_peer},
-    {"unmapped", "filter hook prerouting", -98, "", write_hook_unmapped},
-    {"deliver", "filter hook prerouting", 300, SKIP_OTHER_ADDRESSES, write_hook_deliver},
-    {"disguise", "filter hook prerouting", 310, "", write_hook_rewrite_source},
+     " meta mark " STRINGIFY_VALUE(KERNEL_LB_MARK_CAPTURED) " drop\n" SKIP_OTHER_ADDRESSES_RULE,
+     write_dispatch_rules},
+    {"own", "filter hook prerouting", -110, SKIP_OTHER_ADDRESSES_RULE,
+     write_connection_lookup_rules},
+    {"detour", "nat hook prerouting", -110, "", write_dnat_to_peer_rule},
+    {"unmapped", "filter hook prerouting", -98, "", write_restore_destination_rules},
+    {"deliver", "filter hook prerouting", 300, SKIP_OTHER_ADDRESSES_RULE,
+     write_local_delivery_rules},
+    {"disguise", "filter hook prerouting", 310, "", write_rewrite_reply_source_rule},
     {"unmark", "filter hook input", -310,
-     " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_LOCAL) " meta mark set 0\n",
-     write_hook_restore_source},
-    {"reveal", "filter hook forward", -310, "", write_hook_restore_source},
+     " meta mark " STRINGIFY_VALUE(KERNEL_LB_MARK_DELIVER_LOCALLY) " meta mark set 0\n",
+     write_restore_reply_source_rule},
+    {"reveal", "filter hook forward", -310, "", write_restore_reply_source_rule},
     {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n", NULL},
-    {"ask", "filter hook output", -110, SKIP_OTHER_ADDRESSES, write_hook_local_client},
-    {"ask_nat", "nat hook output", -90, "", write_hook_local_client_nat},
-    {"reply_here", "route hook output", 300, SKIP_OTHER_ADDRESSES, write_hook_reply},
-    {"detour_source", "nat hook postrouting", 90, "", write_hook_snat_to_peer},
+    {"ask", "filter hook output", -110, SKIP_OTHER_ADDRESSES_RULE,
+     write_local_client_redirect_rules},
+    {"ask_nat", "nat hook output", -90, "", write_local_client_nat_rules},
+    {"reply_here", "route hook output", 300, SKIP_OTHER_ADDRESSES_RULE,
+     write_mark_local_reply_rule},
+    {"detour_source", "nat hook postrouting", 90, "", write_snat_to_peer_rule},
     {"answer", "filter hook postrouting", 300, " $ip saddr != @addresses accept\n",
-     write_hook_outgoing_reply},
+     write_outgoing_reply_rules},
 };
 
 /* Assembling the table. */
@@ -623,7 +635,8 @@ static const struct hook {
  * Calls `write` for each load-balanced port of the table's family and returns their count.
  * Afterwards `writer->binding` points to the last such port, if any.
  */
-static size_t write_each_port(struct writer *writer, void (*write)(const struct writer *writer))
+static size_t write_for_each_port(struct writer *writer,
+                                  void (*write_port_rules)(const struct writer *writer))
 {
     size_t count = 0;
 
@@ -632,8 +645,8 @@ static size_t write_each_port(struct writer *writer, void (*write)(const struct 
             continue;
         writer->binding = &writer->rules->bindings[i];
         count++;
-        if (write != NULL)
-            write(writer);
+        if (write_port_rules != NULL)
+            write_port_rules(writer);
     }
     return count;
 }
@@ -648,12 +661,12 @@ static void write_flow_set(const struct writer *writer, const char *name, int ti
 
 static void write_table_header(const struct writer *writer)
 {
-    emit_rules(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules));
-    if (writer->rules->kind == KERNEL_SHARE_RULES_OWNED)
+    emit_rules(writer, "table $ip %s {\n", kernel_lb_rules_table_name(writer->rules));
+    if (writer->rules->kind == KERNEL_LB_TABLE_PROCESS_OWNED)
         emit_rules(writer, "flags owner\nset addresses { type $type; }\n");
     else
         emit_rules(writer, "set addresses { type $type; timeout %ds; }\n",
-                   KERNEL_SHARE_RULES_VALID_S);
+                   KERNEL_LB_RULES_LIFETIME_S);
     emit_rules(writer,
                "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
     /*
@@ -661,9 +674,9 @@ static void write_table_header(const struct writer *writer)
      */
     write_flow_set(writer, "begun", 5);
     write_flow_set(writer, "copied", 1);
-    write_flow_set(writer, KERNEL_SHARE_RULES_SENDER_SET, 2);
+    write_flow_set(writer, KERNEL_LB_RULES_UPLOADING_CLIENT_SET, 2);
     /* 60 s is enough, because idle clients send TCP keepalives. */
-    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENT_SET, 60);
+    write_flow_set(writer, KERNEL_LB_RULES_CLIENT_SET, 60);
     emit_rules(writer,
                "chain hear {\n"
                " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
@@ -674,13 +687,13 @@ static void write_table_header(const struct writer *writer)
                " update @clients { $flow }\n"
                " drop\n"
                "}\n",
-               KERNEL_SHARE_MARK_CAPTURED, UPLOAD_PACKET_BYTES);
+               KERNEL_LB_MARK_CAPTURED, UPLOAD_PACKET_BYTES_MIN);
 }
 
-static void write_elements(const struct writer *writer)
+static void write_address_set_elements(const struct writer *writer)
 {
     emit_rules(writer, "add element $ip %s addresses $virtual\n",
-               kernel_share_rules_name(writer->rules));
+               kernel_lb_rules_table_name(writer->rules));
 }
 
 /*
@@ -691,41 +704,42 @@ static void write_ingress_chain(const struct writer *writer)
 {
     if (strpbrk(writer->binding->goal.interface, "\"$") != NULL)
         return;
-    write_spread_chains(writer->file, writer->binding, true);
+    write_node_selection_chains(writer->file, writer->binding, true);
     emit_rules(writer,
                "chain arrive_$id_$link {\n"
                " type filter hook ingress device \"%s\" priority 100\n"
                " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
                " meta pkttype host $ip saddr != $test goto spread_$id\n"
                "}\n",
-               writer->binding->goal.interface, TTL_ACCEPTED, TTL_COPY);
+               writer->binding->goal.interface, TTL_MARKER_ACCEPTED, TTL_MARKER_PACKET_COPY);
 }
 
-char *kernel_share_rules_table(const struct kernel_share_rules *rules)
+char *kernel_lb_rules_format_table(const struct kernel_lb_rules *rules)
 {
-    struct kernel_text text;
+    struct kernel_string_builder text;
 
-    if (!kernel_text_begin(&text))
+    if (!kernel_string_builder_begin(&text))
         return NULL;
     struct writer writer = {text.file, rules, NULL};
-    if (write_each_port(&writer, NULL) == 0)
-        return kernel_text_end(&text);
-    if (rules->kind == KERNEL_SHARE_RULES_INGRESS) {
-        emit_rules(&writer, "table netdev %s {\nflags owner\n", kernel_share_rules_name(rules));
-        write_each_port(&writer, write_ingress_chain);
+    if (write_for_each_port(&writer, NULL) == 0)
+        return kernel_string_builder_finish(&text);
+    if (rules->kind == KERNEL_LB_TABLE_INGRESS) {
+        emit_rules(&writer, "table netdev %s {\nflags owner\n", kernel_lb_rules_table_name(rules));
+        write_for_each_port(&writer, write_ingress_chain);
         emit_rules(&writer, "}\n");
-        return kernel_text_end(&text);
+        return kernel_string_builder_finish(&text);
     }
     write_table_header(&writer);
-    write_each_port(&writer, write_port_chains);
-    for (size_t i = 0; i < ARRAY_SIZE(hooks); i++) {
-        emit_rules(&writer, "chain %s {\n type %s priority %d\n%s", hooks[i].name, hooks[i].kind,
-                   hooks[i].priority + (rules->kind == KERNEL_SHARE_RULES_PLAIN),
-                   hooks[i].leading_rules);
-        write_each_port(&writer, hooks[i].write);
+    write_for_each_port(&writer, write_port_chains);
+    for (size_t i = 0; i < ARRAY_SIZE(base_chains); i++) {
+        emit_rules(&writer, "chain %s {\n type %s priority %d\n%s", base_chains[i].name,
+                   base_chains[i].type_and_hook,
+                   base_chains[i].priority + (rules->kind == KERNEL_LB_TABLE_PERSISTENT),
+                   base_chains[i].leading_rules);
+        write_for_each_port(&writer, base_chains[i].write_port_rules);
         emit_rules(&writer, "}\n");
     }
     emit_rules(&writer, "}\n");
-    write_each_port(&writer, write_elements);
-    return kernel_text_end(&text);
+    write_for_each_port(&writer, write_address_set_elements);
+    return kernel_string_builder_finish(&text);
 }

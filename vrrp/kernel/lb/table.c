@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/lb/table.h"
+
+#include <errno.h>
+#include <linux/netfilter.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "vrrp/kernel/netlink/nft_elements.h"
+#include "vrrp/kernel/netlink/string_builder.h"
+
+/*
+ * Backoff after the kernel rejected the table, which may be permanent if the kernel lacks a
+ * feature.
+ */
+#define RETRY_DELAY_MIN_NS (500 * NS_PER_MS)
+#define RETRY_DELAY_MAX_NS (64 * NS_PER_S)
+
+/* NFPROTO_IPV4 and NFPROTO_IPV6 equal AF_INET and AF_INET6. */
+static uint8_t nft_family(const struct kernel_lb_table *table)
+{
+    return table->rules.kind == KERNEL_LB_TABLE_INGRESS ? NFPROTO_NETDEV : table->rules.family;
+}
+
+struct kernel_nft_object_id kernel_lb_table_object_id(const struct kernel_lb_table *table,
+                                                      const char *name)
+{
+    return (struct kernel_nft_object_id){nft_family(table),
+                                         kernel_lb_rules_table_name(&table->rules), name};
+}
+
+static void free_installed_rules(struct kernel_lb_table *table)
+{
+    free(table->installed_rules);
+    table->installed_rules = NULL;
+}
+
+void kernel_lb_table_close(struct kernel_lb_table *table)
+{
+    kernel_nft_close(table->nft);
+    table->nft = NULL;
+    free_installed_rules(table);
+}
+
+static int open_nft(struct kernel_lb_table *table)
+{
+    static const char *const rejection_messages[KERNEL_LB_TABLE_KIND_COUNT] = {
+        "the ingress rules for shared ports were refused, packets take a slower way",
+        "an owned table was refused, a flush of the ruleset cuts shared connections",
+        "the rules for shared ports were refused",
+    };
+    const struct kernel_nft_params params = {
+        .family = nft_family(table),
+        .table = kernel_lb_rules_table_name(&table->rules),
+        .has_owner_flag = table->rules.kind != KERNEL_LB_TABLE_PERSISTENT,
+        .rejection_message = rejection_messages[table->rules.kind],
+        .owner = table->owner,
+        .on_table_lost = table->on_table_lost,
+    };
+    struct err err;
+
+    if (table->nft != NULL)
+        return 0;
+    const int r = kernel_nft_open(table->loop, &params, &table->nft, &err);
+    if (r < 0)
+        log_err("ports cannot be shared", "reason=\"%s\"", err.text);
+    return r;
+}
+
+static bool table_exists(const struct kernel_lb_table *table)
+{
+    return kernel_nft_query_table_exists(table->query_socket, nft_family(table),
+                                         kernel_lb_rules_table_name(&table->rules)) > 0;
+}
+
+/*
+ * Replaces the table's rules with `text`. A table that this process installed is only flushed. Any
+ * other table is deleted first, because it may have different hooks and sets.
+ */
+static int replace_table(struct kernel_lb_table *table, const char *text, struct monotime now)
+{
+    char reset_command[64] = "";
+    int r = open_nft(table);
+
+    if (r < 0)
+        return r;
+    if (table_exists(table))
+        snprintf(reset_command, sizeof(reset_command), "%s table %s %s\n",
+                 table->installed_rules != NULL && text[0] != '\0' ? "flush" : "delete",
+                 nft_family(table) == NFPROTO_NETDEV ? "netdev"
+                 : nft_family(table) == NFPROTO_IPV6 ? "ip6"
+                                                     : "ip",
+                 kernel_lb_rules_table_name(&table->rules));
+    char *commands = kernel_string_builder_concat(reset_command, text);
+    r = commands == NULL ? -ENOMEM : kernel_nft_replace_table(table->nft, commands, now);
+    free(commands);
+    return r;
+}
+
+/* Takes ownership of `text`. */
+static void install_table(struct kernel_lb_table *table, char *text, struct monotime now)
+{
+    const int r = replace_table(table, text, now);
+
+    free_installed_rules(table);
+    if (r == 0) {
+        table->installed_rules = text;
+        table->retry_delay_ns = 0;
+        kernel_nft_reset_rejection_log(table->nft);
+        return;
+    }
+    free(text);
+    /* Delete the ingress table, because its old rules would override the other tables. */
+    if (table->rules.kind == KERNEL_LB_TABLE_INGRESS && table_exists(table))
+        (void)replace_table(table, "", now);
+    table->retry_at = monotime_add(now, table->retry_delay_ns);
+    if (table->retry_delay_ns < RETRY_DELAY_MAX_NS)
+        table->retry_delay_ns =
+            table->retry_delay_ns == 0 ? RETRY_DELAY_MIN_NS : 2 * table->retry_delay_ns;
+}
+
+static void check_for_table_loss(struct kernel_lb_table *table)
+{
+    bool was_removal_seen;
+
+    if (table->nft == NULL || !kernel_nft_consume_table_loss(table->nft, &was_removal_seen) ||
+        table->installed_rules == NULL || (!was_removal_seen && table_exists(table)))
+        return;
+    log_info("another program removed the rules for shared ports, they are restored", "");
+    free_installed_rules(table);
+}
+
+void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
+{
+    char *text = kernel_lb_rules_format_table(&table->rules);
+
+    if (text == NULL)
+        return; /* The rules stay unchanged until the next call. */
+    check_for_table_loss(table);
+    if (text[0] == '\0') {
+        /* A failure is already logged, and the rules expire anyway. */
+        if (table_exists(table))
+            (void)replace_table(table, text, now);
+        kernel_lb_table_close(table);
+    } else if (table->installed_rules != NULL ? strcmp(table->installed_rules, text) != 0
+                                              : monotime_reached(table->retry_at, now)) {
+        install_table(table, text, now);
+        return;
+    }
+    free(text);
+}
+
+static size_t build_address_elements(const struct kernel_lb_rules *rules,
+                                     struct kernel_nft_element *elements)
+{
+    size_t count = 0;
+
+    for (size_t binding_index = 0; binding_index < rules->binding_count; binding_index++) {
+        const struct kernel_lb_goal *goal = &rules->bindings[binding_index].goal;
+
+        if (rules->bindings[binding_index].own_address.family != rules->family)
+            continue;
+        for (size_t i = 0; i < goal->address_count; i++, count++) {
+            elements[count] = (struct kernel_nft_element){
+                .set = KERNEL_LB_RULES_ADDRESS_SET,
+                .key_bytes = address_size_bytes(&goal->addresses[i]),
+                .timeout_ms = KERNEL_LB_RULES_LIFETIME_S * 1000,
+            };
+            memcpy(elements[count].key, goal->addresses[i].bytes, elements[count].key_bytes);
+        }
+    }
+    return count;
+}
+
+void kernel_lb_table_renew(struct kernel_lb_table *table)
+{
+    static const char *const sets[] = {KERNEL_LB_RULES_ADDRESS_SET};
+    struct kernel_nft_element elements[KERNEL_LB_PORTS_MAX * KERNEL_LB_ADDRESSES_MAX];
+
+    const struct kernel_nft_set_update change = {
+        .family = nft_family(table),
+        .table = kernel_lb_rules_table_name(&table->rules),
+        .sets = sets,
+        .set_count = 1,
+        .elements = elements,
+        .element_count = build_address_elements(&table->rules, elements),
+    };
+    if (change.element_count > 0 && table_exists(table) &&
+        kernel_nft_elements_replace(table->query_socket, &change) < 0)
+        free_installed_rules(table);
+}
