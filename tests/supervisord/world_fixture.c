@@ -284,16 +284,16 @@ static void init_peers(struct world_fixture *fixture)
     fixture->world.nodes = fixture->peer_pointers;
 }
 
-static void init_share(struct world_fixture *fixture)
+static void init_lb(struct world_fixture *fixture)
 {
-    struct world_lb_port *share = &fixture->world.lb_ports[fixture->world.lb_count++];
+    struct world_lb_port *lb = &fixture->world.lb_ports[fixture->world.lb_count++];
 
-    share->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
-    share->router = &fixture->routers[0];
-    share->status.state = KERNEL_LB_INSTALLED;
+    lb->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
+    lb->router = &fixture->routers[0];
+    lb->status.state = KERNEL_LB_INSTALLED;
     for (size_t i = 0; i < fixture->world.node_count; i++) {
         fixture->peers[i].settings.lb_weight = 10;
-        share->nodes[share->node_count++] = (struct world_lb_node){
+        lb->nodes[lb->node_count++] = (struct world_lb_node){
             .node = &fixture->peers[i],
             .report = {.connections = 400 + i,
                        .sent_bytes = (9 + i) << 28,
@@ -304,9 +304,9 @@ static void init_share(struct world_fixture *fixture)
             .state_entered_at = AGO(890),
         };
     }
-    share->nodes[2].state = LB_NODE_UNREACHABLE;
-    share->nodes[2].state_entered_at = share->nodes[2].left_ring_at = AGO(74);
-    share->nodes[2].lost_connections = 12;
+    lb->nodes[2].state = LB_NODE_UNREACHABLE;
+    lb->nodes[2].state_entered_at = lb->nodes[2].left_ring_at = AGO(74);
+    lb->nodes[2].lost_connections = 12;
 }
 
 static void init_breakers(struct world_fixture *fixture)
@@ -406,7 +406,7 @@ void world_fixture_init(struct world_fixture *fixture)
     init_registry(fixture);
     init_peers(fixture);
     world_sync_group_assign_leaders(world);
-    init_share(fixture);
+    init_lb(fixture);
     init_breakers(fixture);
     init_events(fixture);
     fixture->requests.rejected_counts[REQUEST_FRAME_AUTH_FAILED] = 4;

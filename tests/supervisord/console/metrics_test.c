@@ -83,11 +83,11 @@ static void test_promtool_accepts_output(void **state)
     free(text);
 }
 
-#define ROUTER             fixture.routers[0]
-#define PROBE              fixture.probes.states[1]
-#define SHARE_LABELS(node) "{vrouter=\"registry\",family=\"ipv4\",port=\"9000\",node=\"" node "\""
-#define REGISTRY           fixture.registries[0]
-#define LAUNCHER           fixture.world.processes[WORLD_PROCESS_LAUNCHER]
+#define ROUTER          fixture.routers[0]
+#define PROBE           fixture.probes.states[1]
+#define LB_LABELS(node) "{vrouter=\"registry\",family=\"ipv4\",port=\"9000\",node=\"" node "\""
+#define REGISTRY        fixture.registries[0]
+#define LAUNCHER        fixture.world.processes[WORLD_PROCESS_LAUNCHER]
 
 /* Defines a function that changes one field, as the corresponding event would. */
 #define DEFINE_CHANGE(name, change)                                                                \
@@ -136,12 +136,12 @@ DEFINE_CHANGE(conflict, ROUTER.conflicts[0].last_report = ((struct vrrp_address_
                             .address = ROUTER.kernel_status.addresses[0], .count = 3}))
 DEFINE_CHANGE(unguarded, ROUTER.kernel_status.has_self_fencing = false)
 DEFINE_CHANGE(guard_rebuilt, ROUTER.kernel_status.fencing_rebuild_count++)
-DEFINE_CHANGE(share_state, fixture.world.lb_ports[0].nodes[0].state = LB_NODE_STANDBY)
-DEFINE_CHANGE(share_connections, fixture.world.lb_ports[0].nodes[1].report.connections++)
-DEFINE_CHANGE(share_sent, fixture.world.lb_ports[0].nodes[1].report.sent_bytes++)
-DEFINE_CHANGE(share_received, fixture.world.lb_ports[0].nodes[1].report.received_bytes++)
-DEFINE_CHANGE(share_ended, fixture.world.lb_ports[0].nodes[1].report.orphan_reset_count++)
-DEFINE_CHANGE(share_lost, fixture.world.lb_ports[0].nodes[2].lost_connections++)
+DEFINE_CHANGE(lb_state, fixture.world.lb_ports[0].nodes[0].state = LB_NODE_STANDBY)
+DEFINE_CHANGE(lb_connections, fixture.world.lb_ports[0].nodes[1].report.connections++)
+DEFINE_CHANGE(lb_sent, fixture.world.lb_ports[0].nodes[1].report.sent_bytes++)
+DEFINE_CHANGE(lb_received, fixture.world.lb_ports[0].nodes[1].report.received_bytes++)
+DEFINE_CHANGE(lb_ended, fixture.world.lb_ports[0].nodes[1].report.orphan_reset_count++)
+DEFINE_CHANGE(lb_lost, fixture.world.lb_ports[0].nodes[2].lost_connections++)
 DEFINE_CHANGE(probe_up, PROBE.health = PROBE_UP)
 DEFINE_CHANGE(probe_unknown, PROBE.health = PROBE_UNKNOWN)
 DEFINE_CHANGE(readable, fixture.probes.states[2].health = PROBE_DOWN)
@@ -331,24 +331,24 @@ static const struct {
     {"regha_address_strays_removed_total", change_strays_removed,
      "regha_address_strays_removed_total" VROUTER_LABELS "} 0",
      "regha_address_strays_removed_total" VROUTER_LABELS "} 1"},
-    {"regha_share_state", change_share_state,
-     "regha_share_state" SHARE_LABELS("n1") ",state=\"serves\"} 1",
-     "regha_share_state" SHARE_LABELS("n1") ",state=\"rests\"} 1"},
-    {"regha_share_connections_total", change_share_connections,
-     "regha_share_connections_total" SHARE_LABELS("n2") "} 401",
-     "regha_share_connections_total" SHARE_LABELS("n2") "} 402"},
-    {"regha_share_sent_bytes_total", change_share_sent,
-     "regha_share_sent_bytes_total" SHARE_LABELS("n2") "} 2684354560",
-     "regha_share_sent_bytes_total" SHARE_LABELS("n2") "} 2684354561"},
-    {"regha_share_received_bytes_total", change_share_received,
-     "regha_share_received_bytes_total" SHARE_LABELS("n2") "} 16777216",
-     "regha_share_received_bytes_total" SHARE_LABELS("n2") "} 16777217"},
-    {"regha_share_ended_connections_total", change_share_ended,
-     "regha_share_ended_connections_total" SHARE_LABELS("n2") "} 4",
-     "regha_share_ended_connections_total" SHARE_LABELS("n2") "} 5"},
-    {"regha_share_lost_connections", change_share_lost,
-     "regha_share_lost_connections" SHARE_LABELS("n3") "} 12",
-     "regha_share_lost_connections" SHARE_LABELS("n3") "} 13"},
+    {"regha_share_state", change_lb_state,
+     "regha_share_state" LB_LABELS("n1") ",state=\"serves\"} 1",
+     "regha_share_state" LB_LABELS("n1") ",state=\"rests\"} 1"},
+    {"regha_share_connections_total", change_lb_connections,
+     "regha_share_connections_total" LB_LABELS("n2") "} 401",
+     "regha_share_connections_total" LB_LABELS("n2") "} 402"},
+    {"regha_share_sent_bytes_total", change_lb_sent,
+     "regha_share_sent_bytes_total" LB_LABELS("n2") "} 2684354560",
+     "regha_share_sent_bytes_total" LB_LABELS("n2") "} 2684354561"},
+    {"regha_share_received_bytes_total", change_lb_received,
+     "regha_share_received_bytes_total" LB_LABELS("n2") "} 16777216",
+     "regha_share_received_bytes_total" LB_LABELS("n2") "} 16777217"},
+    {"regha_share_ended_connections_total", change_lb_ended,
+     "regha_share_ended_connections_total" LB_LABELS("n2") "} 4",
+     "regha_share_ended_connections_total" LB_LABELS("n2") "} 5"},
+    {"regha_share_lost_connections", change_lb_lost,
+     "regha_share_lost_connections" LB_LABELS("n3") "} 12",
+     "regha_share_lost_connections" LB_LABELS("n3") "} 13"},
     {"regha_probe_up", change_probe_up, "regha_probe_up" WRITE_PROBE_LABELS "} 0",
      "regha_probe_up" WRITE_PROBE_LABELS "} 1"},
     {"regha_probe_up", change_probe_unknown, "regha_probe_up" WRITE_PROBE_LABELS "} 0", NULL},

@@ -15,7 +15,7 @@
 #define REPORTS_SERVING       .has_forwarding_address = true, .reports_ready = true
 #define REACHABLE_AND_SERVING REPORTS_SERVING, .is_reachable = true
 
-static void test_share_state_follows_inputs(void **state)
+static void test_lb_state_follows_inputs(void **state)
 {
     static const struct {
         const char *rule;
@@ -111,7 +111,7 @@ static void test_unanswered_syns_cause_backoff(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_share_state_follows_inputs),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_lb_state_follows_inputs),
                                        cmocka_unit_test(test_leave_ends_when_idle_or_at_limit),
                                        cmocka_unit_test(test_unanswered_syns_cause_backoff)};
 
