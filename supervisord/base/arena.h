@@ -12,8 +12,9 @@
 
 struct arena;
 
-struct arena *arena_new(void);        /* Returns NULL if out of memory. */
-void arena_free(struct arena *arena); /* Also frees all allocations. Accepts NULL. */
+struct arena *arena_new(void); /* Returns NULL if out of memory. */
+/* Frees the arena and everything allocated from it. Accepts NULL. */
+void arena_free(struct arena *arena);
 
 /*
  * Allocates `count` zeroed objects of `size_bytes`, aligned for any type. Returns NULL if out of

@@ -20,17 +20,20 @@
  */
 #define BUNDLE_BYTES_MAX       (1024 * 1024)
 #define BUNDLE_ITEMS_MAX       400
-#define BUNDLE_ITEM_NAME_BYTES 1024 /* Including the NUL. */
+#define BUNDLE_ITEM_NAME_BYTES 1024 /* Maximum size of an item's name, including the NUL. */
 
 /* The kinds of item in a configuration bundle, in the order in which they are encoded. */
 enum bundle_item_kind {
     BUNDLE_ITEM_CONFIG_FILE = 1, /* The configuration file; exactly one, unnamed. */
     /*
-     * A file that the configuration refers to. BUNDLE_FILE, BUNDLE_ABSENT and BUNDLE_DIR items are
+     * A file that the configuration refers to. BUNDLE_ITEM_FILE, BUNDLE_ITEM_MISSING_FILE and BUNDLE_ITEM_DIRECTORY items are
      * sorted together by path, and each path occurs once.
      */
     BUNDLE_ITEM_FILE,
-    /* A referenced file that does not exist. Its absence also affects the registry's behaviour. */
+    /*
+     * A file that the configuration refers to but that does not exist. It is recorded because its
+     * absence also affects the registry's behavior.
+     */
     BUNDLE_ITEM_MISSING_FILE,
     BUNDLE_ITEM_DIRECTORY, /* A referenced directory; its contents are not stored. */
     /*
@@ -46,8 +49,12 @@ enum bundle_item_kind {
 
 struct bundle_item {
     enum bundle_item_kind kind;
-    const char *name; /* NUL-terminated; "" for unnamed kinds. */
-    const char *data; /* Followed by a NUL that `data_bytes` does not count. */
+    /*
+     * Path of the file or name of the environment variable; "" for the configuration file and for
+     * arguments.
+     */
+    const char *name;
+    const char *data; /* Content of the item, followed by a NUL that `data_bytes` does not count. */
     size_t data_bytes;
 };
 
@@ -69,18 +76,21 @@ bool bundle_is_canonical(const struct bundle *bundle);
 size_t bundle_encoded_bytes(const struct bundle *bundle);
 
 /*
- * Returns the length, -EINVAL if the bundle is not canonical, or -EMSGSIZE if it needs more than
- * `size_bytes`.
+ * Encodes the bundle into `bytes`. Returns the length, -EINVAL if its items are invalid or
+ * unsorted, or -EMSGSIZE if it needs more than `size_bytes`.
  */
 int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_bytes);
 
 /* The decoded items point into `bytes`. Returns 0, or -EPROTO with `ret_bundle` empty. */
 int bundle_decode(const uint8_t *bytes, size_t length_bytes, struct bundle *ret_bundle);
 
-/* Returns the configuration file, which is the first item of a canonical bundle. */
+/*
+ * Returns the item that holds the registry's configuration file. It is always the first item of a
+ * sorted bundle.
+ */
 const struct bundle_item *bundle_get_config_file(const struct bundle *bundle);
 
-/* True for BUNDLE_FILE, BUNDLE_ABSENT and BUNDLE_DIR. */
+/* True for BUNDLE_ITEM_FILE, BUNDLE_ITEM_MISSING_FILE and BUNDLE_ITEM_DIRECTORY. */
 bool bundle_is_file_kind(enum bundle_item_kind kind);
 
 #endif

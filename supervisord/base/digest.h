@@ -8,7 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define DIGEST_TEXT_BYTES 65 /* 64 hexadecimal digits and NUL */
+/* Size of a SHA-256 digest as text: 64 hexadecimal digits and a NUL. */
+#define DIGEST_TEXT_BYTES 65
 
 void digest_compute(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
 

@@ -8,7 +8,10 @@
 
 #include "base/macro.h"
 
-/* Largest first; the last unit divides every duration. */
+/*
+ * Duration units, largest first. The last one is 1 ns, so every duration is a whole number of some
+ * unit.
+ */
 static const struct unit {
     const char *name;
     int64_t ns;

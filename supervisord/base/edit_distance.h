@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * edit - the edit distance between two words, used to suggest the intended spelling.
+ * edit_distance - the Levenshtein distance between two words, used to suggest the intended
+ * spelling.
  *
  * Pure: no I/O, clock or global state. Source: V. I. Levenshtein, 1966.
  */
@@ -13,12 +14,12 @@
 
 /*
  * Returns the minimum number of insertions, deletions and substitutions that turn `from` into `to`.
- * Only the first EDIT_WORD_BYTES of each word count.
+ * Only the first EDIT_DISTANCE_WORD_BYTES_MAX of each word count.
  */
 size_t edit_distance_compute(const char *from, const char *to);
 
 /*
- * Compares the candidates `best` (the best match so far, or NULL) and `name`, and returns the one
+ * Compares the candidates `best_match` (the best so far, or NULL) and `name`, and returns the one
  * that is closer to `input`. Returns NULL if neither is within three edits of `input`.
  */
 const char *edit_distance_pick_closer(const char *input, const char *best_match, const char *name);

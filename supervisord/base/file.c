@@ -66,7 +66,7 @@ int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct 
 {
     struct file file = {.bytes = NULL};
 
-    /* Opening a FIFO for reading would wait for a writer. */
+    /* Use O_NONBLOCK because opening a FIFO for reading would otherwise wait for a writer. */
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0)
@@ -130,7 +130,10 @@ static int sync_parent_dir(int directory, const char *path)
 int file_replace(int directory, const struct file_replace_params *target, const void *bytes,
                  size_t length)
 {
-    /* Until the owner is set, the group bits would apply to the wrong group. */
+    /*
+     * If the owner will be changed, create the file accessible only to its owner. Until fchown()
+     * the group bits would grant access to the wrong group.
+     */
     const mode_t mode = target->flags & FILE_SET_OWNER ? target->mode & S_IRWXU : target->mode;
     char name[PATH_MAX];
     const char *const temporary_path = target->temporary_path ? target->temporary_path : name;

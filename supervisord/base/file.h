@@ -14,7 +14,7 @@
 #include "base/err.h"
 
 struct file {
-    char *bytes; /* Followed by a NUL that `length_bytes` does not count. */
+    char *bytes; /* Contents of the file, followed by a NUL that `length_bytes` does not count. */
     size_t length_bytes;
     struct stat stat;
 };

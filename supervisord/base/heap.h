@@ -2,10 +2,9 @@
 /*
  * heap - a binary heap of timers, ordered by deadline.
  *
- * Pure: no I/O, clock or global state. The caller owns the array. Each timer stores its slot, so
- * moving or removing one takes O(log n). The array also stores the deadlines, because the timers
- * are usually out of the CPU cache when an advert arrives, and most comparisons then need not touch
- * them.
+ * Pure: no I/O, clock or global state. The caller owns the array. Each timer stores its index, so
+ * moving or removing one takes O(log n). The array also holds a copy of each deadline, so that
+ * comparisons avoid a CPU cache miss on the timer itself.
  */
 #ifndef BASE_HEAP_H
 #define BASE_HEAP_H

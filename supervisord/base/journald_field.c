@@ -6,7 +6,8 @@
 
 #define FIELD_PREFIX       "REGHA_"
 #define FIELD_PREFIX_BYTES (sizeof(FIELD_PREFIX) - 1)
-#define FIELD_NAME_MAX     (64 - FIELD_PREFIX_BYTES) /* The journal drops longer names. */
+/* Journald drops fields whose name is longer than 64 bytes. */
+#define FIELD_NAME_MAX (64 - FIELD_PREFIX_BYTES)
 
 static bool is_name_byte(char byte)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * field - converts the name=value pairs of a log line to journal fields.
+ * journald_field - converts the name=value pairs of a log line to journal fields.
  *
  * Pure: no I/O, clock or global state. Names follow systemd.journal-fields(7). Values keep the
  * escapes of log_quote(), so that none contains a line break.

@@ -21,7 +21,7 @@
 
 /*
  * The journal's native protocol is implemented here because sd_journal_sendv(3) blocks while the
- * journal's queue is full, so a stopped journald would stop the adverts.
+ * journal's queue is full. A hung journald would then keep regha-vrrp from sending VRRP adverts.
  */
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
@@ -30,13 +30,17 @@
 #define MESSAGE_BYTES 1024
 
 enum sink {
-    SINK_STDERR_SOCKET,    /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
-    SINK_STDERR_REOPENED,  /* stderr's pipe or terminal, reopened in non-blocking mode. */
-    SINK_STDERR_INHERITED, /* stderr as inherited; polled before each line. */
+    SINK_STDERR_SOCKET,   /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
+    SINK_STDERR_REOPENED, /* stderr's pipe or terminal, reopened in non-blocking mode. */
+    /* Stderr is used as inherited and may block, so poll() checks it before each line. */
+    SINK_STDERR_INHERITED,
     SINK_JOURNAL,
 };
 
-/* A process has one stderr, so this is the only global state in base. */
+/*
+ * The logger's state. It is global because a process has only one stderr; no other module in base/
+ * has global state.
+ */
 static struct {
     const char *program;
     char node[LOG_NODE_BYTES];
@@ -44,7 +48,8 @@ static struct {
     enum sink sink;
     int fd;
     uint64_t dropped_count;
-    uint64_t reported_drop_count; /* Dropped lines that have already been reported. */
+    /* Number of dropped lines for which a warning has already been logged. */
+    uint64_t reported_drop_count;
 } log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_STDERR_INHERITED, .fd = STDERR_FILENO};
 
 /* A line being built; it is truncated if too long. */

@@ -4,7 +4,7 @@
  *
  * Output goes to the journal, with its fields, if stderr is a journal stream, and otherwise to
  * stderr as plain lines. Logging never blocks: lines that do not fit are dropped and counted.
- * Decision-only modules never log, and neither does the rest of base.
+ * Modules without I/O never log, and neither do the other modules in base/.
  */
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
@@ -26,7 +26,7 @@ enum log_level {
 /*
  * Initializes logging. Call it first, while still root. `program` appears in each line and must
  * stay valid until the process exits. The function also ignores SIGPIPE; a child restores the
- * default with loop_signals_reset().
+ * default with loop_reset_signals().
  */
 void log_open(const char *program, enum log_level max_level);
 void log_set_level(enum log_level max_level);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The libev watcher of one descriptor. libev is used only for descriptors: its timers run before
- * the descriptor handlers and read their own clock, and its signal handling needs a pipe, unlike
- * signalfd(2).
+ * The libev watcher of one descriptor.
+ *
+ * regha uses libev only for descriptors. libev's timers are not used, because they would run before
+ * pending input is read and use their own clock readings. Signals use signalfd(2), which needs no
+ * extra pipe.
  */
 #include "base/loop.h"
 
@@ -112,12 +114,12 @@ static void arm_timerfd(struct loop *loop)
 }
 
 /*
- * Runs the expired timers. A timer runs only after a poll has reported the timerfd, which
- * guarantees that earlier input on the other descriptors has been read.
+ * Runs the expired timers, but only after epoll has reported the timerfd. This guarantees that
+ * input which arrived before a deadline is read before that timer fires.
  *
- * Reading the clock would not guarantee this: the process may have been stopped since the poll, and
- * a wait interrupted by SIGCONT polls nothing. A timer that a handler sets in the past runs in the
- * next iteration.
+ * Comparing deadlines with the clock would not guarantee this: the process may have been stopped
+ * since the last epoll call, with input waiting. A timer that a handler sets in the past runs in
+ * the next iteration.
  */
 static void run_expired_timers(struct loop *loop)
 {
@@ -251,7 +253,7 @@ int loop_run(struct loop *loop)
     ev_run(loop->libev_loop, 0);
 
     const int status = loop->status;
-    loop->status = -1; /* Allow another run. */
+    loop->status = -1; /* Reset the status so that loop_run() can be called again. */
     return status;
 }
 

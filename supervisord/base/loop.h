@@ -5,12 +5,13 @@
  * Each process has one struct loop, created by main(). Modules embed their loop_io and loop_timer
  * objects in their own structs and start and stop them here; the loop only links them.
  *
- * One pass of the loop waits for descriptors, calls the handlers of all that are ready, then those
- * of all timers that had expired when the wait ended, and finally the pass-end hook, which sends
- * queued output. Pending input is thus read before a timeout takes effect. All timers share one
- * absolute CLOCK_MONOTONIC timerfd, so wall clock changes have no effect. Each handler is passed
- * the current time and must not block; the loop measures how late handlers start and how long they
- * run.
+ * One iteration waits for descriptors and calls the handlers of all that are ready. It then runs
+ * the timers that had expired when the wait ended, and finally the end-of-iteration callback, which
+ * sends queued output. Pending input is thus read before a timeout takes effect.
+ *
+ * All timers use one absolute CLOCK_MONOTONIC timerfd, so wall clock changes have no effect. Each
+ * handler is passed the current time and must not block; the loop measures how late handlers start
+ * and how long they run.
  */
 #ifndef BASE_LOOP_H
 #define BASE_LOOP_H
@@ -32,7 +33,11 @@ enum loop_events {
 
 /* A descriptor to watch. The caller owns both the struct and the descriptor. */
 struct loop_io {
-    const char *name; /* Used in stall reports; must stay valid as long as the loop_io. */
+    /*
+     * Identifies the handler in the statistics on slow handlers; must stay valid as long as the
+     * loop_io.
+     */
+    const char *name;
     int fd;
     void (*handler)(struct loop_io *io, unsigned events, struct monotime now);
     void *owner;
@@ -45,19 +50,23 @@ struct loop_io {
 struct loop_stalls {
     uint64_t count;
     int64_t longest_ns;
-    const char *longest_handler_name; /* NULL if there was no stall. */
+    /* Name of the slowest of these handlers; NULL if there was none. */
+    const char *longest_handler_name;
     uint8_t handler_count;
     struct loop_stall {
         const char *name;
         uint64_t count;
         /*
-         * Stall counts for the first LOOP_STALL_NAMES handlers that stalled. Further handlers are
+         * Stall counts for the first LOOP_STALLED_HANDLERS_MAX handlers that stalled. Further handlers are
          * counted only in the total.
          */
     } by_handler[LOOP_STALLED_HANDLERS_MAX];
 };
 
-/* A callback that runs longer than `stall_ns` counts as a stall. */
+/*
+ * Creates the event loop. A handler that runs longer than `stall_threshold_ns` is counted as a
+ * stall.
+ */
 int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err);
 void loop_free(struct loop *loop);
 
@@ -69,8 +78,8 @@ int loop_run(struct loop *loop);
 void loop_stop(struct loop *loop, int status);
 
 /*
- * Starts watching, or changes the watched `events` (enum loop_events). Returns 0 or a negative
- * errno.
+ * Starts watching the descriptor, or changes the watched `events` (enum loop_events). Returns 0 or
+ * a negative errno.
  */
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events);
 void loop_io_stop(struct loop *loop, struct loop_io *io);
@@ -95,7 +104,7 @@ typedef void loop_signal_handler(void *owner, int signo, struct monotime now);
 
 /*
  * Blocks these signals (a 0-terminated list) and handles them through a signalfd. There is one
- * handler per loop. Children must call loop_signals_reset(). Returns 0 or a negative errno.
+ * handler per loop. Children must call loop_reset_signals(). Returns 0 or a negative errno.
  */
 int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handle,
                        void *owner);

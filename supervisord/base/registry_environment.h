@@ -2,11 +2,11 @@
 /*
  * registry_environment - builds the environment variables of a registry process.
  *
- * Pure: no I/O, clock or global state. The variables come from the desired state that reghad sends
- * (struct registry_goal), an environment file and the start mode. Dynamic loader variables such as
- * LD_PRELOAD are rejected, because they could inject code into an allowlisted program. The
- * launcher's own environment is not inherited: an inherited AWS_CA_BUNDLE makes docker-registry
- * 2.8.2 panic.
+ * Pure: no I/O, clock or global state. The variables come from reghad's configuration and from an
+ * environment file; the launcher adds some, for example for read-only mode. Dynamic loader
+ * variables such as LD_PRELOAD are rejected, because they could inject code into an allowlisted
+ * program. The launcher's own environment is not inherited: an inherited AWS_CA_BUNDLE makes
+ * docker-registry 2.8.2 panic.
  */
 #ifndef BASE_REGISTRY_ENVIRONMENT_H
 #define BASE_REGISTRY_ENVIRONMENT_H
@@ -14,7 +14,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Maximum number of strings in one list of a struct registry_goal, such as the environment. */
+/*
+ * Maximum number of strings in a list that reghad sends to the launcher, such as a registry's
+ * arguments or environment variables.
+ */
 #define REGISTRY_STRING_LIST_MAX 128
 
 #define REGISTRY_ENVIRONMENT_FILE_BYTES 8192
@@ -92,7 +95,10 @@ registry_environment_add_file(struct registry_environment *environment, char *by
  * the registry's version.
  */
 #define REGISTRY_ENVIRONMENT_BINARY_VARIABLE "REGHA_REGISTRY_PROGRAM"
-/* Names with this prefix are reserved for the read-only and no-purging modes. */
+/*
+ * regha sets variables with this prefix to make the registry read-only or to disable upload
+ * purging, so an environment file must not set them.
+ */
 #define REGISTRY_ENVIRONMENT_RESERVED_PREFIX "REGISTRY_STORAGE_MAINTENANCE"
 
 #endif

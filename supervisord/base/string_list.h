@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * texts - a list of NUL-terminated strings stored back to back in one buffer.
+ * string_list - a list of NUL-terminated strings stored back to back in one buffer.
  */
 #ifndef SUPERVISORD_BASE_STRING_LIST_H
 #define SUPERVISORD_BASE_STRING_LIST_H

@@ -23,18 +23,21 @@
  * One SOCK_SEQPACKET socket of a channel, with a queue for messages that do not fit in the kernel's
  * buffer.
  *
- * Sending never blocks and never invokes a callback. A peer that is gone or reads too slowly is
- * reported later, from the event loop, through `broken`. Used only by channel.
+ * Sending never blocks and never invokes a callback. If the other end is gone or reads too slowly,
+ * on_broken() is called later, from the event loop.
  */
 
-/* Queue limit for a slow reader: several snapshots of 255 virtual routers. */
+/*
+ * Limit of the send queue for a slow reader. It is large enough for several copies of the complete
+ * state of 255 virtual routers.
+ */
 #define CONNECTION_QUEUE_BYTES (4 * 1024 * 1024)
 
 struct queued_message;
 
 struct connection {
     struct loop *loop;
-    struct loop_io io; /* fd is -1 while closed. */
+    struct loop_io io; /* The socket; io.fd is -1 while the connection is closed. */
     struct loop_timer disconnect_timer;
     struct queued_message *queue_head;
     struct queued_message **queue_tail;
@@ -152,7 +155,7 @@ static void connection_close(struct connection *connection)
         *connection->closed_in_callback = true;
 }
 
-/* Marks the connection as broken. The `broken` callback runs later, from the event loop. */
+/* Marks the connection as broken. on_broken() runs later, from the event loop. */
 static void connection_mark_broken(struct connection *connection)
 {
     if (connection->is_broken || connection->io.fd < 0)
@@ -160,7 +163,7 @@ static void connection_mark_broken(struct connection *connection)
     connection->is_broken = true;
     /*
      * Stop watching the socket. The loop is level-triggered, so unread data would keep waking it
-     * until `break_timer` runs.
+     * until the timer closes the connection.
      */
     (void)loop_io_start(connection->loop, &connection->io, 0);
     (void)loop_timer_set(connection->loop, &connection->disconnect_timer, monotime_now());
@@ -193,7 +196,7 @@ static int enqueue(struct connection *connection, const uint8_t *bytes, size_t l
 
 /*
  * Sends a message, or queues it if the socket is full. The caller keeps ownership of `fd` (or
- * passes -1). Returns 0 or a negative errno; a send error also triggers the `broken` callback.
+ * passes -1). Returns 0 or a negative errno; a send error also triggers on_broken().
  */
 static int connection_send(struct connection *connection, const uint8_t *bytes, size_t length_bytes,
                            int fd)
@@ -322,13 +325,14 @@ static int connection_open(struct connection *connection, struct loop *loop, int
 
 #define BACKLOG 16
 /*
- * Maximum number of desired-state messages per commit; enough for 255 virtual routers of both
- * families. A client that sends more is disconnected.
+ * Maximum number of desired-state messages in one set; enough for 255 virtual routers of both
+ * address families. A client that sends more is disconnected.
  */
 #define GOALS_MAX                  1024
 #define RECONNECT_INITIAL_DELAY_NS (20 * NS_PER_MS)
-#define RECONNECT_MAX_DELAY_NS     (1 * NS_PER_S) /* The backoff may overshoot this slightly. */
-#define ACCEPT_PAUSE_NS            (100 * NS_PER_MS)
+/* The reconnect delay stops growing once it has reached or passed this value. */
+#define RECONNECT_MAX_DELAY_NS (1 * NS_PER_S)
+#define ACCEPT_PAUSE_NS        (100 * NS_PER_MS)
 /* Size limit for a decoded message. */
 #define DECODED_MESSAGE_BYTES_MAX 8192
 
@@ -355,7 +359,8 @@ struct channel_peer {
     struct channel_server *server;
     struct connection connection;
     uid_t user;
-    uint32_t commit_sequence; /* Sequence number of the client's last commit. */
+    /* Sequence number of the last complete set of desired-state messages from this client. */
+    uint32_t commit_sequence;
     struct channel_message goals[GOALS_MAX];
     size_t goal_count;
     struct channel_peer *next;
@@ -380,7 +385,8 @@ struct channel_client {
     bool is_ready;
     struct monotime ready_since;
     uint32_t commit_sequence;
-    uint16_t goal_count; /* Desired-state messages sent since the last commit. */
+    /* Number of desired-state messages sent since the last channel_client_commit(). */
+    uint16_t goal_count;
     struct sockaddr_un address;
 };
 
@@ -674,7 +680,10 @@ int channel_send(struct channel_peer *peer, const struct wire_layout *layout, co
 void channel_broadcast(struct channel_server *server, const struct wire_layout *layout,
                        const void *value)
 {
-    /* On failure the peer is disconnected and reconnects. */
+    /*
+     * Errors are ignored: a client to which sending fails is disconnected, and receives the
+     * complete state when it reconnects.
+     */
     for (struct channel_peer *peer = server->peers; peer; peer = peer->next)
         (void)channel_send(peer, layout, value, -1);
 }
@@ -685,7 +694,10 @@ static void schedule_reconnect(struct channel_client *client, struct monotime no
 {
     (void)loop_timer_set(client->loop, &client->reconnect_timer,
                          monotime_add(now, client->reconnect_delay_ns));
-    /* Back off slowly, because a server that died restarts soon. */
+    /*
+     * Increase the delay by only 1/8 per attempt, because a server that has exited is usually
+     * restarted quickly.
+     */
     if (client->reconnect_delay_ns < RECONNECT_MAX_DELAY_NS)
         client->reconnect_delay_ns += client->reconnect_delay_ns / 8;
 }

@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ipc/channel - exchanges goals and states between the processes of one host, over SOCK_SEQPACKET.
+ * ipc/channel - exchanges desired and actual state between the processes of one host, over
+ * SOCK_SEQPACKET.
  *
- * A goal is a desired state. The process that implements goals is the server, and the process that
- * sends them is the client: reghad is a client of regha-vrrp, regha-net and regha-launcher, and
- * regha-vrrp is a client of regha-net.
+ * The client sends the desired state; identifiers call one such message a goal. The server
+ * implements it and reports the actual state. reghad is a client of regha-vrrp, regha-net and
+ * regha-launcher, and regha-vrrp is a client of regha-net.
  *
- * A channel_server creates a channel_peer for each connection. A new peer first receives a snapshot
- * of the complete state: connected() writes it with channel_send(), and the channel appends a
- * "snapshot end" message. Later states go to all peers with channel_broadcast().
+ * A channel_server creates a channel_peer for each connection. A new client first receives a
+ * snapshot of the complete state: on_connected() writes it with channel_send(), and the channel
+ * appends a "snapshot end" message. Later changes go to all clients with channel_broadcast().
  *
- * A channel_client connects and reconnects automatically. Once the snapshot has arrived, ready() is
- * called and goals may be sent: one message per object with channel_client_send_goal(), then
- * channel_client_commit(). The server collects them and passes them to on_goals_received() as one set,
- * which replaces the previous set or, if `partial`, only the objects that it names.
+ * A channel_client connects and reconnects automatically. Once the snapshot has arrived, on_ready()
+ * is called. The client then sends one message per object with channel_client_send_goal(), followed
+ * by channel_client_commit(). The server passes the messages to on_goals_received() as one set.
+ * That set replaces the previous one or, if `is_partial` is set, only the objects that it names.
  *
- * Neither side blocks. A peer that reads too slowly is disconnected and gets a new snapshot when it
- * reconnects. Each side verifies the other's user, and a user's new connection replaces its old
+ * Neither side blocks. A client that reads too slowly is disconnected and gets a new snapshot when
+ * it reconnects. Each side verifies the other's user, and a user's new connection replaces its old
  * one. All callbacks run in the event loop.
  */
 #ifndef SUPERVISORD_BASE_IPC_CHANNEL_H
@@ -35,7 +36,7 @@
 /* One decoded message; valid only during the callback. */
 struct channel_message {
     const struct wire_layout *layout;
-    const void *value; /* A struct of layout->struct_bytes. */
+    const void *value; /* The decoded struct; its size is layout->struct_bytes. */
     /*
      * Descriptor passed with the message, or -1. The channel closes it after the callback, unless
      * the callback calls channel_take_fd().
@@ -46,8 +47,8 @@ struct channel_message {
 int channel_take_fd(struct channel_message *message);
 
 /*
- * The desired-state messages (goals) that a client sent in one commit; valid only during the
- * callback.
+ * The desired-state messages that a client sent before one call of channel_client_commit(); valid
+ * only during the callback.
  */
 struct channel_goals {
     struct channel_message *messages;
@@ -74,8 +75,8 @@ struct channel_server_params {
      */
     void (*on_connected)(void *owner, struct channel_peer *peer);
     /*
-     * Called with all desired-state messages of one commit. If any message is invalid, the client
-     * is disconnected instead.
+     * Called when a client has sent a complete set of desired-state messages. If any message is
+     * invalid, the client is disconnected instead.
      */
     void (*on_goals_received)(void *owner, struct channel_peer *peer,
                               const struct channel_goals *goals, struct monotime now);
@@ -129,7 +130,7 @@ bool channel_client_is_ready(const struct channel_client *client);
 /*
  * Sends the desired state of one object, with `fd` (or -1; the caller keeps ownership). Call
  * channel_client_commit() after the last object. Returns -ENOTCONN if the client is not ready; in
- * that case send all objects again after the ready() callback.
+ * that case send all objects again after the on_ready() callback.
  */
 int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
                                 const void *goal, int fd);

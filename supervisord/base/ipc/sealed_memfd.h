@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ipc/sealed - immutable bytes in a sealed memfd, for another process to map.
+ * ipc/sealed_memfd - immutable bytes in a sealed memfd, for another process to map.
  */
 #ifndef SUPERVISORD_BASE_IPC_SEALED_MEMFD_H
 #define SUPERVISORD_BASE_IPC_SEALED_MEMFD_H

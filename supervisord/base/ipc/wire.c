@@ -167,7 +167,10 @@ static void decode_array(struct cursor *cursor, const struct wire_field *field, 
 
     uint8_t *const stored_count = (uint8_t *)value + field->count_offset;
 
-    /* Several arrays may use the same count member, but their encoded counts must be equal. */
+    /*
+     * A layout may list the same array twice, to add members in a later version. Both entries must
+     * then have the same element count.
+     */
     if (cursor->error == 0 &&
         (count > field->max || (*stored_count != 0 && *stored_count != count)))
         cursor->error = -EPROTO;

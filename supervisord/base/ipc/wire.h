@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ipc/wire - serialises fixed-layout structs for other processes, on this host or another.
+ * ipc/wire - serializes fixed-layout structs for other processes, on this host or another.
  *
  * Pure: no I/O, clock or global state. A message is a struct, and its wire_layout is a table of its
  * fields. wire_encode() and wire_decode() use the table to convert the struct and to check its
- * ranges. Layouts are constants in the message.c of the process that serves a channel. Integers are
- * encoded little endian. The decoder never reads past its input.
+ * ranges. Each server process defines its layouts in its message.c. Integers are encoded little
+ * endian. The decoder never reads past its input.
  *
  * The processes of one host have the same version, so their layouts must match exactly. Nodes are
- * upgraded one at a time, so a layout that is sent between nodes or stored for the next version
- * ends with WIRE_GROWS. A new field is appended after all others; for a new member of an array's
- * elements, the array is listed a second time. An older reader skips the new field, and it is zero
- * in a message from an older writer. No field may ever change its width, limit or meaning.
+ * upgraded one at a time, so a layout that is sent between nodes or stored on disk must be
+ * extensible: its field list ends with WIRE_END_EXTENSIBLE. These rules apply to such a layout:
+ * - A new field is appended after all others. An older reader skips it, and it is zero in a message
+ *   from an older writer.
+ * - To add a member to an array's elements, list the array again at the end, with the new member.
+ * - No field may ever change its width, limit or meaning.
  */
 #ifndef SUPERVISORD_BASE_IPC_WIRE_H
 #define SUPERVISORD_BASE_IPC_WIRE_H
@@ -56,7 +58,8 @@ struct wire_layout {
     uint8_t type;
     uint8_t version; /* Messages of any other version are rejected. */
     size_t struct_bytes;
-    const struct wire_field *fields; /* Terminated by a field of size 0. */
+    /* The struct's fields; the list ends with an entry of size 0. */
+    const struct wire_field *fields;
     const char *name;
 };
 

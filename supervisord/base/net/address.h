@@ -38,13 +38,13 @@ const char *address_format_host(const struct address *address, char text[ADDRESS
 struct address address_from_ipv4(struct in_addr ipv4);
 
 /*
- * Converts to a socket address and returns its length. `scope` is the interface index for a
+ * Converts to a socket address and returns its length. `scope_id` is the interface index for a
  * link-local IPv6 address, or 0; the kernel ignores it for other addresses.
  */
 socklen_t address_to_sockaddr(const struct address *address, uint16_t port, unsigned scope_id,
                               struct sockaddr_storage *ret_storage);
 
-/* Returns the address of an IPv4 or IPv6 socket address, without the port. */
+/* Extracts the IP address from an IPv4 or IPv6 sockaddr. */
 struct address address_from_sockaddr(const struct sockaddr_storage *storage);
 
 /* Builds a host address from `bytes`, which are in network order, as in a packet. */

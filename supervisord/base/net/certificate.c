@@ -93,8 +93,9 @@ static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
         for (length = 0; length_octets > 0; length_octets--)
             length = length << 8 | *from->pos++;
     }
+    /* The value is truncated, so use only the bytes that are present. */
     if ((size_t)(from->end - from->pos) < length)
-        length = (size_t)(from->end - from->pos); /* The value extends beyond the decoded data. */
+        length = (size_t)(from->end - from->pos);
     *ret_value = (struct der){from->pos, from->pos + length};
     from->pos += length;
     return true;
@@ -144,7 +145,8 @@ int64_t certificate_read_expiry(const char *bytes, size_t length_bytes)
     if (signed_part.pos < signed_part.end && *signed_part.pos == DER_TAG_VERSION)
         (void)der_read(&signed_part, DER_TAG_VERSION, &value);
     /*
-     * Skip the serial number, algorithm, issuer and notBefore, which may have either time format.
+     * Skip the serial number, signature algorithm and issuer, and then notBefore, which may be a
+     * UTCTime or a GeneralizedTime.
      */
     if (!der_read(&signed_part, DER_TAG_INTEGER, &value) ||
         !der_read(&signed_part, DER_TAG_SEQUENCE, &value) ||
@@ -227,7 +229,10 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
     if (!text)
         return false;
     document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
-    /* If no signature follows, the signed part may be truncated. */
+    /*
+     * If nothing follows the signed part (tbsCertificate), the certificate may be truncated, so do
+     * not report the host as missing.
+     */
     if (!der_read(&document, DER_TAG_SEQUENCE, &certificate) ||
         !der_read(&certificate, DER_TAG_SEQUENCE, &signed_part) ||
         certificate.pos == certificate.end)

@@ -26,7 +26,7 @@ int64_t certificate_read_expiry(const char *bytes, size_t length_bytes);
 struct certificate_host {
     const char *name; /* DNS name to look for; NULL matches any name except "localhost". */
     const uint8_t *address;
-    size_t address_bytes; /* 4 or 16; 0 if there is no address. */
+    size_t address_bytes; /* Length of `address`: 4 or 16, or 0 if there is no address. */
 };
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net/raw - sends hand-built TCP segments from any source address. It receives nothing. Source:
- * raw(7).
+ * net/raw_sockets - sends hand-built TCP segments from any source address. It receives nothing.
+ * Source: raw(7).
  */
 #ifndef SUPERVISORD_BASE_NET_RAW_SOCKETS_H
 #define SUPERVISORD_BASE_NET_RAW_SOCKETS_H

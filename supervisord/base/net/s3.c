@@ -23,7 +23,7 @@
 #define HOST_BYTES      (S3_NAME_BYTES + S3_URL_BYTES)
 /* Large enough for a presigned URL, which contains the percent-encoded session token. */
 #define SCRATCH_BYTES (3 * S3_TOKEN_BYTES + 8192)
-#define DATE_LENGTH   8 /* YYYYMMDD */
+#define DATE_LENGTH   8 /* Length of the date part of a timestamp, YYYYMMDD. */
 
 /* The server address to which the requests for a bucket are sent. */
 struct target {
@@ -41,8 +41,8 @@ struct fields {
 };
 
 /*
- * Working state while an S3 request is built. `headers` and `query` point into this struct,
- * `config` and `request`.
+ * Working state while an S3 request is built. The strings in `headers` and `query` are not copied;
+ * they belong to this struct, to `config` or to `request`.
  */
 struct message {
     const struct s3_config *config;
@@ -509,7 +509,10 @@ static bool has_scheme(const struct url_parts *url, const char *scheme)
            strncasecmp(url->scheme.start, scheme, url->scheme.length) == 0;
 }
 
-/* An '@' after the authority means that a '/', '?' or '#' in the password ended it early. */
+/*
+ * Checks a proxy URL. An '@' after the host part is rejected, because it indicates a password with
+ * an unescaped '/', '?' or '#'.
+ */
 static int validate_proxy(const char *proxy, struct err *err)
 {
     const struct url_parts url = url_split(proxy);
@@ -523,9 +526,10 @@ static int validate_proxy(const char *proxy, struct err *err)
 }
 
 /*
- * The credentials are set separately, because libcurl quotes a proxy URL in its error messages and,
- * unlike Go, rejects an '@' in the password. Setting the proxy and the exceptions, even to "", makes
- * libcurl ignore this process's own proxy variables.
+ * Sets the proxy. Its credentials are passed separately, because libcurl prints the proxy URL in
+ * error messages and, unlike the registry, rejects an '@' in the password. CURLOPT_PROXY and
+ * CURLOPT_NOPROXY are always set, even to "", so that libcurl ignores this process's own proxy
+ * variables.
  */
 static bool set_proxy(CURL *easy, const char *proxy)
 {
@@ -538,7 +542,10 @@ static bool set_proxy(CURL *easy, const char *proxy)
     snprintf(server, sizeof(server), "%s%.*s", is_tls ? "https://" : "",
              (int)(url.rest - url.host.start), url.host.start);
     snprintf(credentials, sizeof(credentials), "%.*s", user_length, url.authority.start);
-    /* Use the same default proxy ports as Go. Like Go, let a SOCKS proxy resolve host names. */
+    /*
+     * Behave like Go's HTTP client, which the registry uses: the same default proxy ports, and a
+     * SOCKS proxy resolves host names.
+     */
     curl_easy_setopt(easy, CURLOPT_PROXYPORT, is_socks ? 1080L : is_tls ? 443L : 80L);
     curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
                      (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));
@@ -552,8 +559,8 @@ static bool set_proxy(CURL *easy, const char *proxy)
 }
 
 /*
- * SSL_CERT_DIR alone leaves the system's CA bundle in effect for the registry. Probes do not load
- * that bundle, so the system's directory, which has the same CAs, is appended.
+ * Sets the directories with trusted CAs. If only SSL_CERT_DIR is set, the registry also trusts the
+ * system's CAs, so the system's CA directory is appended.
  */
 static void set_ca_directory(CURL *easy, const struct s3_config *config)
 {

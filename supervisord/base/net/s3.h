@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net/s3 - builds and signs S3 requests (Signature Version 4) the way the registry's s3 driver does.
+ * net/s3 - builds and signs S3 requests (Signature Version 4) the way the registry's s3 driver
+ * does.
  *
- * Probes, setup and gc all use this module, so that they reach the same bucket with the same
- * addressing style, headers, proxy and CA as the registry. The functions are in the library `s3`;
- * the structs need no library.
+ * Probes, setup and garbage collection all use this module, so that they reach the same bucket with
+ * the same addressing style, headers, proxy and CA as the registry. Code that calls the functions
+ * must link the `s3` library; code that uses only the structs need not.
  */
 #ifndef SUPERVISORD_BASE_NET_S3_H
 #define SUPERVISORD_BASE_NET_S3_H
@@ -20,7 +21,8 @@
 #define S3_PATH_BYTES       1024
 #define S3_CREDENTIAL_BYTES 512
 #define S3_TOKEN_BYTES      8192
-#define S3_NO_PROXY_BYTES   8192 /* as large as an environment file */
+/* Size of the NO_PROXY list; as large as a whole environment file. */
+#define S3_NO_PROXY_BYTES 8192
 
 /*
  * The registry's S3 settings with the driver's defaults applied. An empty string means "not set".
@@ -31,17 +33,22 @@ struct s3_config {
     char endpoint[S3_URL_BYTES];
     char region[S3_NAME_BYTES];
     char bucket[S3_NAME_BYTES];
-    /* As configured. Callers must prepend it to their object keys. */
+    /*
+     * The s3 driver's "rootdirectory" setting, unchanged. Callers must prepend it to their object
+     * keys.
+     */
     char root_directory[S3_PATH_BYTES];
     /* Set by `secure: false` in config.yml; a scheme in `endpoint` overrides it. */
     bool plain_http;
     /* Use BUCKET.HOST URLs if the bucket name allows it; false means path-style URLs. */
     bool use_virtual_hosted_style;
-    bool use_acceleration, dual_stack, fips; /* variants of the AWS endpoint (Distribution 3) */
+    /* Select the accelerated, dual-stack or FIPS variant of the AWS endpoint (Distribution 3). */
+    bool use_acceleration, dual_stack, fips;
 
     bool skip_tls_verify;
-    char ca_file[S3_PATH_BYTES];      /* AWS_CA_BUNDLE or SSL_CERT_FILE */
-    char ca_directory[S3_PATH_BYTES]; /* SSL_CERT_DIR */
+    /* Value of AWS_CA_BUNDLE or SSL_CERT_FILE in the registry's environment. */
+    char ca_file[S3_PATH_BYTES];
+    char ca_directory[S3_PATH_BYTES]; /* Value of SSL_CERT_DIR in the registry's environment. */
 
     /* From the registry's environment, unparsed. Proxy URLs can contain a password. */
     char http_proxy[S3_URL_BYTES];
@@ -55,8 +62,12 @@ struct s3_config {
     /* The following settings are sent as headers when an object is written. */
     bool server_side_encryption;
     char kms_key_id[S3_CREDENTIAL_BYTES];
-    char object_acl[S3_NAME_BYTES];    /* the driver's default is "private" */
-    char storage_class[S3_NAME_BYTES]; /* the driver's default is "STANDARD"; "NONE" is not sent */
+    /* Canned ACL of new objects; the registry's s3 driver defaults to "private". */
+    char object_acl[S3_NAME_BYTES];
+    /*
+     * The registry's s3 driver defaults to "STANDARD". For "NONE", no storage class header is sent.
+     */
+    char storage_class[S3_NAME_BYTES];
 };
 
 /* A query parameter, not percent-encoded. */
@@ -70,7 +81,8 @@ struct s3_parameter {
 struct s3_request {
     const char *method;
     const char *key; /* Full object key, not percent-encoded; NULL addresses the bucket itself. */
-    struct s3_parameter query[S3_QUERY_PARAMETERS_MAX]; /* in any order; unused entries are zero */
+    /* Query parameters in any order; unused entries are zero. */
+    struct s3_parameter query[S3_QUERY_PARAMETERS_MAX];
     /* Request body, or NULL. The string must stay valid until the response arrives. */
     const char *body;
     const char *header; /* An additional header such as "If-Match: VALUE", or NULL. */
@@ -82,7 +94,7 @@ struct s3_request {
     int64_t signing_time_s; /* Unix time of the signature; 0 means the current time. */
     /*
      * If not 0, the request is presigned, and the S3 server rejects it this many seconds after
-     * `time_s`.
+     * `signing_time_s`.
      */
     unsigned expires_s;
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net/segment - builds and parses the IP and TCP headers of one segment.
+ * net/tcp_segment - builds and parses the IP and TCP headers of one segment.
  *
  * Pure: no I/O, clock or global state. Source: RFC 791 section 3.1, RFC 8200 section 3, RFC 9293
  * section 3.1.
@@ -12,9 +12,12 @@
 
 #include "base/net/address.h"
 
-#define TCP_SEGMENT_ENCODED_BYTES_MAX 60 /* Size of a segment built for IPv6; 40 for IPv4. */
+/*
+ * Size of the IPv6 and TCP headers that tcp_segment_encode() builds; with IPv4 they take 40 bytes.
+ */
+#define TCP_SEGMENT_ENCODED_BYTES_MAX 60
 #define TCP_SEGMENT_PARSED_BYTES_MAX                                                               \
-    80 /* The longest IPv4 header plus a TCP header without options. */
+    80 /* Bytes of a packet that tcp_segment_parse() needs: the longest IPv4 header plus a TCP header without options. */
 
 enum tcp_segment_flag {
     TCP_SEGMENT_FIN = 0x01,
@@ -24,7 +27,7 @@ enum tcp_segment_flag {
 };
 
 struct segment {
-    struct address from, to; /* Both have the same family. */
+    struct address from, to; /* Source and destination address, of the same family. */
     uint16_t from_port, to_port;
     uint32_t sequence, ack_number;
     uint8_t flags;

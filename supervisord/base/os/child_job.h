@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * os/work - runs a blocking job, such as disk I/O, in a child process so that the event loop keeps
- * running.
+ * os/child_job - runs a blocking job, such as disk I/O, in a child process so that the event loop
+ * keeps running.
  *
  * One job runs at a time. A job that may be abandoned has a time limit, after which the child is
  * killed. A job that must complete has none, and the program waits for it before exiting.
@@ -30,10 +30,15 @@ struct child_job {
 };
 
 /*
- * Initializes `work`; the caller must then set `run`, `done` and `argument`. `name` is not copied.
+ * Initializes the job; the caller must then set `run`, `on_done` and `argument`. `name` is not
+ * copied.
  */
 void child_job_init(struct child_job *child_job, struct loop *loop, const char *name);
-void child_job_fini(struct child_job *child_job); /* Also accepts a zeroed struct. */
+/*
+ * Waits for a running job that has no time limit, and kills any other. Also accepts a zeroed
+ * struct.
+ */
+void child_job_fini(struct child_job *child_job);
 
 /*
  * Whether the child process still exists. A child that was killed at its time limit can remain for
@@ -42,8 +47,8 @@ void child_job_fini(struct child_job *child_job); /* Also accepts a zeroed struc
 bool child_job_is_busy(const struct child_job *child_job);
 
 /*
- * Starts the job; no other job may be running. Returns 0, or a negative errno, in which case `done`
- * is not called.
+ * Starts the job; no other job may be running. Returns 0, or a negative errno, in which case
+ * `on_done` is not called.
  */
 int child_job_start(struct child_job *child_job, struct monotime now);
 

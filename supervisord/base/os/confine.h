@@ -24,7 +24,10 @@ struct confine_params {
         [CONFINE_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
     size_t optional_capability_count;
     const char *group; /* A supplementary group to keep, or NULL. */
-    /* Do not set no_new_privs. Only the launcher needs this, because its children change user. */
+    /*
+     * Do not set no_new_privs. Only regha-launcher needs this, because it starts children as other
+     * users.
+     */
     bool allow_new_privileges;
 };
 

@@ -14,8 +14,8 @@
 #define OPTIONS_USAGE_ERROR       2 /* Exit status for an invalid command line. */
 
 /*
- * Parses the command line of `program`; `purpose` is its one-line description. Returns 0 to
- * continue, OPTIONS_DONE, or OPTIONS_USAGE after printing the error to stderr.
+ * Parses the command line of `program`; `description` is one line for --help. Returns 0 to
+ * continue, OPTIONS_EXIT_SUCCESSFULLY, or OPTIONS_USAGE_ERROR after printing the error to stderr.
  */
 int options_parse(int argc, char **argv, const char *program, const char *description,
                   enum log_level *ret_level);

@@ -263,8 +263,9 @@ static void close_other_fds(int fd)
 }
 
 /*
- * Main function of the helper process that replaces a pidfd. It writes `pid` to the pipe `fd` when
- * that process has exited, and exits early if the pipe's reader is closed.
+ * Main function of the helper process that emulates a pidfd on older kernels. When process `pid`
+ * has exited, it writes `pid` to the pipe `fd`. It exits early if the read end of the pipe is
+ * closed.
  */
 static void run_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
@@ -358,7 +359,10 @@ int process_child_reap(int fd)
     pid_t pid;
     int r = waitid(P_PIDFD, (id_t)fd, &info, WEXITED) < 0 ? -errno : 0;
 
-    /* `fd` is not a pidfd but the pipe from the helper process. */
+    /*
+     * If waitid() failed, `fd` may be the pipe that emulates a pidfd on older kernels. The child's
+     * PID can then be read from it.
+     */
     if (r < 0 && read(fd, &pid, sizeof(pid)) == sizeof(pid))
         r = waitid(P_PID, (id_t)pid, &info, WEXITED) < 0 ? -errno : 0;
     close(fd);

@@ -34,7 +34,7 @@
  */
 struct process_stats {
     int64_t pid;
-    int64_t started_ns; /* CLOCK_MONOTONIC */
+    int64_t started_ns; /* Start time of the process on CLOCK_MONOTONIC. */
     uint64_t timer_lag_buckets[HISTOGRAM_BUCKETS + 1];
     uint64_t timer_lag_count;
     int64_t timer_lag_sum_ns;
@@ -70,7 +70,7 @@ void process_raise_priority(int nice);
 
 /*
  * Makes `signal` exit the process immediately with status 0. As after kill -9, nothing is cleaned
- * up, so the restarted process can adopt the existing state.
+ * up, so that the restarted daemon can take over what this process left in place.
  */
 void process_exit_on_signal(int signal);
 

@@ -19,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#if __has_include(<sys/pidfd.h>) /* Since glibc 2.36. */
+#if __has_include(<sys/pidfd.h>) /* glibc has this header since 2.36. */
 #include <sys/pidfd.h>
 #else
 static inline int pidfd_open(pid_t pid, unsigned flags)
@@ -48,7 +48,7 @@ static inline int pidfd_send_signal(int pidfd, int signal, siginfo_t *info, unsi
 #define IFA_PROTO 11
 
 #ifndef SYS_close_range
-#define SYS_close_range 436 /* The same on every Debian architecture. */
+#define SYS_close_range 436 /* This system call number is the same on every Debian architecture. */
 #endif
 
 #if !__GLIBC_PREREQ(2, 34)

@@ -52,7 +52,8 @@ static int send_notification(const char *state)
     if (fd >= 0 && sendto(fd, state, strlen(state), MSG_DONTWAIT | MSG_NOSIGNAL,
                           (const struct sockaddr *)&address, length) >= 0)
         return 0;
-    return errno == EAGAIN ? -EAGAIN : 0; /* Any other error means that the manager is gone. */
+    /* Any other error means that the service manager is gone, so a retry would not help. */
+    return errno == EAGAIN ? -EAGAIN : 0;
 }
 
 /*
@@ -84,7 +85,10 @@ static void feed_watchdog(struct loop_timer *timer, struct monotime now)
     if (systemd_notifier->pending_notification[0] != '\0' &&
         (wait_ns == 0 || wait_ns > NOTIFY_RETRY_DELAY_NS))
         wait_ns = NOTIFY_RETRY_DELAY_NS;
-    /* If there is no memory for the timer, the watchdog kills this process, as intended. */
+    /*
+     * If the timer cannot be set for lack of memory, no more keep-alives are sent and systemd's
+     * watchdog kills this process, which is acceptable.
+     */
     if (wait_ns > 0)
         (void)loop_timer_set(systemd_notifier->loop, timer, monotime_add(now, wait_ns));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * os/service - notifications to the service manager: READY, STATUS and the watchdog.
+ * os/systemd_notify - notifications to the service manager: READY, STATUS and the watchdog.
  *
  * It implements the sd_notify(3) protocol if NOTIFY_SOCKET is set, and never blocks on the manager.
  * The watchdog is fed from the event loop, so systemd restarts a process whose loop hangs.
@@ -13,7 +13,7 @@
 struct systemd_notifier {
     struct loop *loop;
     struct loop_timer watchdog_timer;
-    int64_t watchdog_timeout_ns; /* 0 if no watchdog was requested. */
+    int64_t watchdog_timeout_ns; /* Timeout of systemd's watchdog; 0 if it is disabled. */
     char status[160];
     /* A notification such as READY=1 that is not sent yet because systemd's queue was full. */
     char pending_notification[96];
