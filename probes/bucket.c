@@ -23,8 +23,9 @@ static size_t length_without_trailing_slashes(const char *string)
 }
 
 /*
- * Returns true if the probe addresses the same endpoint and bucket as the registry. Automatically
- * created probes do; a probe in regha.conf may use the registry's credentials at another server.
+ * Returns true if the probe uses the same S3 endpoint and bucket as the registry. This holds for
+ * the probes that regha creates automatically. A probe defined in regha.conf may use the registry's
+ * credentials with another server.
  */
 static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
 {
@@ -42,7 +43,10 @@ static bool has_registry_endpoint(const struct probe_params *params, const struc
            memcmp(params->url, endpoint, length) == 0;
 }
 
-/* Another bucket may reject the registry's encryption, ACL or storage class. */
+/*
+ * Clears the registry's encryption, ACL and storage class settings, which a different bucket may
+ * reject.
+ */
 static void clear_write_options(struct s3_config *config)
 {
     config->server_side_encryption = false;

@@ -2,10 +2,13 @@
 /*
  * bucket - the S3 settings and the requests of an s3 probe.
  *
- * The probe deletes each object version that it writes. A bucket may refuse that because of default
- * retention or a missing permission. Further writes would then pile up versions until the storage
- * rejects them. While an undeleted version remains, the probe therefore retries the deletion and
- * sends only "dry writes", which the storage checks but does not keep.
+ * The probe writes a small test object and deletes each object version that it wrote. A bucket may
+ * refuse the deletion because of default retention or a missing permission. Further writes would
+ * then pile up versions until the storage rejects them.
+ *
+ * While an undeleted version remains, the probe therefore retries the deletion and sends only "dry
+ * writes". A dry write has a wrong checksum on purpose, so the storage checks the request but
+ * stores nothing.
  */
 #ifndef PROBES_BUCKET_H
 #define PROBES_BUCKET_H
@@ -20,8 +23,8 @@ struct probe_bucket_state {
 };
 
 /*
- * Loads the S3 credentials and settings. On failure the previous ones stay. Returns 0 or a negative
- * errno.
+ * Loads the S3 credentials and settings. On failure the previously loaded ones are kept. Returns 0
+ * or a negative errno.
  */
 int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct probe_params *params,
                                 const struct probe_s3_config_source *s3_config_source,

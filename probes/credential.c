@@ -110,8 +110,8 @@ int probe_credential_read(const char *name, struct probe_credential *ret_credent
     char path[PATH_MAX];
 
     /*
-     * The configuration parser already rejects these names. Check again, so that the path can never
-     * leave the credentials directory.
+     * Reject names that could lead out of the credentials directory. The configuration parser does
+     * so too; this is a second line of defense.
      */
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL)
         return err_set(err, EINVAL, "\"%s\" is no name of a credential", name);

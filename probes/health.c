@@ -30,8 +30,8 @@ void probe_health_reset(struct probe_state *state, bool applicable, struct monot
 }
 
 /*
- * Returns true if the probe could not run or reached the wrong endpoint. The server is not at
- * fault, and only an operator can fix the cause.
+ * Returns true if the attempt points to a configuration error: the probe could not run, was denied
+ * access or reached the wrong kind of server. Only an operator can fix that.
  */
 static bool is_misconfigured(const struct probe_verdict *verdict)
 {
@@ -108,9 +108,9 @@ static void record_failure(struct probe_state *state, struct monotime started,
 }
 
 /*
- * Changes a probe's health from down to unknown if the server responds again, but rejects our
- * credentials or lacks the health endpoint. The probe can then no longer determine whether the
- * server works for its clients.
+ * Handles an inconclusive attempt. A probe that is down becomes unknown if the server responds
+ * again but rejects the credentials or lacks the health endpoint. Such a response does not show
+ * whether the server works for its clients.
  */
 static void record_inconclusive(struct probe_state *state, struct monotime ended)
 {

@@ -122,8 +122,8 @@ static const char *find_missing_component(json_object *list, const struct probe_
 }
 
 /*
- * Builds a list such as "database (connection refused), redis". An unnamed component appears as
- * "?".
+ * Appends a Harbor component to the list of unhealthy ones, such as "database (connection refused),
+ * redis". An unnamed component appears as "?".
  */
 static void append_unhealthy_component(char *text, json_object *component)
 {
@@ -208,7 +208,7 @@ bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE
     if (json == NULL || !json_object_is_type(json, json_type_object))
         return false;
     token = get_string_member(json, "token");
-    if (token[0] == '\0') /* Fall back to the OAuth 2.0 name. */
+    if (token[0] == '\0') /* Fall back to "access_token", the member name that OAuth 2.0 uses. */
         token = get_string_member(json, "access_token");
     if (!is_valid_bearer_token(token))
         return false;

@@ -21,15 +21,15 @@
 /* Result of looking up a JSON pointer (RFC 6901). */
 enum probe_json_result {
     PROBE_JSON_MATCH,
-    PROBE_JSON_INVALID, /* Not valid JSON, or nested too deeply. */
-    PROBE_JSON_MISSING, /* The pointer refers to nothing. */
+    PROBE_JSON_INVALID, /* The body is not valid JSON, or is nested too deeply. */
+    PROBE_JSON_MISSING, /* The JSON pointer matches no value in the body. */
     PROBE_JSON_MISMATCH,
 };
 
 /*
- * Looks up the pointer `expected->json` and compares its value with `expected->json_value`. A
- * string is compared as is, any other value in serialized form; "" matches everything. `ret_found`
- * receives the value, truncated and without control characters, or "" if there is none.
+ * Looks up `expected->json_pointer` and compares its value with `expected->json_value`. A string is
+ * compared as is, any other value in serialized form; "" matches everything. `ret_found` receives
+ * the value, truncated and without control characters, or "" if there is none.
  */
 enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
                                               const struct probe_expectation *expected,
@@ -38,7 +38,7 @@ enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
 /*
  * Evaluates Harbor's health response. Returns:
  * - PROBE_JSON_MATCH if all components selected by the probe's parameters are healthy.
- * - PROBE_JSON_DIFFERS if some are not; `ret_unhealthy` names them, with the error of the first
+ * - PROBE_JSON_MISMATCH if some are not; `ret_unhealthy` names them, with the error of the first
  *   one.
  * - PROBE_JSON_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
  *   no list.
@@ -56,13 +56,14 @@ bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE
 
 enum probe_json_pull_target {
     PROBE_JSON_PULL_NOTHING,
-    PROBE_JSON_PULL_MANIFEST, /* The first manifest of an index. */
+    PROBE_JSON_PULL_MANIFEST, /* The first image manifest listed in an OCI image index. */
     PROBE_JSON_PULL_BLOB,     /* The configuration blob of an image, which is small. */
 };
 
 /*
- * Returns the part of a manifest that a client would fetch next. `ret_digest` is safe to use in a
- * URL, or "" if there is no such part.
+ * Parses a manifest and returns what a pulling client would fetch next: an image manifest or a
+ * blob. `ret_digest` receives its digest, which is safe to use in a URL, or "" if there is nothing
+ * to fetch.
  */
 enum probe_json_pull_target probe_json_find_pull_target(const char *body, size_t bytes,
                                                         char ret_digest[PROBE_JSON_DIGEST_BYTES]);

@@ -3,19 +3,19 @@
  * message - public interface of reghad's health probes and their results.
  *
  * A probe set (set.c) owns the probes and runs them on reghad's event loop; nothing here blocks. An
- * attempt is one run of a probe, with a timeout. It passes through these modules:
+ * attempt is one run of a probe, with a timeout. It has four stages:
  *
- * - schedule decides when the attempt starts.
- * - A prober (prober/) sends one request, or several in sequence, and reports what it observed.
- *   prober/web handles the HTTP-based types and holds their secrets; http/ wraps libcurl.
- * - verdict/ turns the observations into an outcome and a message, or selects the next request. It
- *   has an evaluator for each probe type; json inspects response bodies.
- * - health counts the outcomes until the probe is up or down.
+ * - schedule.c decides when the attempt starts.
+ * - A prober (directory prober/) sends one or more requests and reports what it observed.
+ *   prober/web.c handles the HTTP-based probe types, using the libcurl wrapper in http/.
+ * - An evaluator (directory verdict/) turns the observation into a verdict: success, failure or
+ *   unknown, with a message. It may request a further step instead.
+ * - health.c counts consecutive successes and failures until the probe is up or down.
  *
- * After each attempt the set calls its `changed` callback, and reghad re-evaluates its state.
+ * After each attempt the set calls its on_changed() callback, and reghad re-evaluates its state.
  *
- * schedule, verdict and health are pure, so whether a response makes a node give up its addresses
- * can be tested without a server.
+ * Scheduling, evaluation and counting do no I/O. A test therefore needs no server to check whether
+ * a response makes a node give up its virtual addresses.
  */
 #ifndef PROBES_MESSAGE_H
 #define PROBES_MESSAGE_H
@@ -62,15 +62,20 @@ enum probe_failure_reason {
     PROBE_REASON_COUNT,
 };
 
-/* Where a registry's failure originates, as far as its responses show. */
+/* Where a registry's failure originates, as far as the registry's responses show. */
 enum probe_failure_origin {
     PROBE_ORIGIN_UNKNOWN,
     PROBE_ORIGIN_REGISTRY_SERVER, /* The registry fails even requests that need no storage. */
-    PROBE_ORIGIN_STORAGE_ERROR,   /* The registry responds, but reports a backend failure. */
-    PROBE_ORIGIN_STORAGE_TIMEOUT, /* The registry responds, but a read hangs. */
+    /* The registry responds, but reports that its storage or another dependency fails. */
+    PROBE_ORIGIN_STORAGE_ERROR,
+    /* The registry responds to /v2/, but reading a manifest or blob from it times out. */
+    PROBE_ORIGIN_STORAGE_TIMEOUT,
 };
 
-/* Why an image pull fails although the registry responds. These values are sent between nodes. */
+/*
+ * Why a registry probe cannot pull an image although the registry responds. These values are sent
+ * between nodes.
+ */
 enum probe_pull_error {
     PROBE_PULL_ERROR_NONE,
     PROBE_PULL_ERROR_BLOB,     /* The registry does not serve the blob. */
@@ -81,7 +86,7 @@ enum probe_pull_error {
     PROBE_PULL_ERROR_COUNT,
 };
 
-/* A probe's finding on one capability of the storage: reading or writing. */
+/* Whether a probe found that a storage operation (reading or writing) works. */
 enum probe_storage_access {
     PROBE_ACCESS_UNKNOWN,
     PROBE_ACCESS_WORKS,
@@ -101,21 +106,33 @@ struct probe_state {
     enum probe_failure_reason reason;
     /* Description of the last result, such as "200 in 2 ms" or "connection refused". */
     char text[PROBE_RESULT_TEXT_BYTES];
-    size_t cause_text_offset; /* After a failure: offset in `text` at which the cause starts. */
+    /*
+     * After a failure: offset in the message `text` at which the description of the cause starts.
+     */
+    size_t cause_text_offset;
     enum probe_failure_origin
         failure_origin; /* Registry probes: where the last failure originated. */
     /*
-     * What blocks image pulls. Set after `fall` consecutive blocked attempts, or at once while the
-     * probe is down. While the probe is up, the problem may affect only this node and not the
-     * clients.
+     * Why the probe cannot pull an image. Set after `fall` consecutive attempts with a failed pull,
+     * or at once while the probe is down. While the probe is up, the problem may affect only this
+     * node and not the clients.
      */
     enum probe_pull_error pull_error;
     unsigned consecutive_pull_errors; /* Consecutive attempts in which an image pull was blocked. */
-    bool storage_untested; /* The registry required credentials, so its storage was not tested. */
+    /*
+     * The probe could not authenticate to the registry, so it did not test the registry's storage.
+     */
+    bool storage_untested;
     bool is_applicable;
-    /* Consecutive equal outcomes. Unknown outcomes neither extend nor break the streak. */
+    /*
+     * Number of consecutive successes or consecutive failures. Inconclusive attempts neither add to
+     * nor reset this count.
+     */
     unsigned consecutive_count;
-    /* Outcome of the current streak; UNKNOWN if there is none yet. */
+    /*
+     * The outcome, success or failure, that `consecutive_count` counts; UNKNOWN if there is none
+     * yet.
+     */
     enum probe_outcome consecutive_outcome;
     /*
      * Consecutive attempts that were inconclusive because the probe is misconfigured, for example
@@ -128,14 +145,15 @@ struct probe_state {
     struct monotime success_started_at; /* Start of the last successful attempt; 0 if none. */
     /* Start of the first failed attempt since the last success; 0 if none. */
     struct monotime failure_started_at;
-    /* End of the startup grace period; see probe_set_grace_period(). */
+    /* End of the startup grace period; see probe_set_start_grace_period(). */
     struct monotime grace_until;
     int64_t duration_ns;
     int64_t start_delay_ns; /* How late the last attempt started, relative to its schedule. */
     uint64_t attempts;
     uint64_t failures[PROBE_REASON_COUNT];
     struct histogram duration_histogram;
-    int write_quorum, read_quorum; /* As reported by MinIO; 0 if not reported. */
+    /* Number of drives that MinIO needs for writing and for reading; 0 if not reported. */
+    int write_quorum, read_quorum;
     int healing_drives;
     char server_status[32]; /* Value of X-Minio-Server-Status, or "". */
     /*
@@ -170,7 +188,7 @@ struct probe_exec_result {
 
 /*
  * Runs the commands of exec probes through regha-launcher, because reghad may not start processes.
- * run() returns 0 or a negative errno. The result arrives through probe_set_exec_result(), unless
+ * run() returns 0 or a negative errno. The result arrives through probe_set_deliver_exec_result(), unless
  * the launcher is not running.
  */
 struct probe_exec_runner {
@@ -191,7 +209,7 @@ struct probe_set;
 
 /*
  * Called after each probe attempt. The callback may call any probe_set function except
- * probe_set_free(). If it calls probe_set_apply(), removed probes are freed immediately.
+ * probe_set_free(). If it calls probe_set_apply_params(), removed probes are freed immediately.
  */
 typedef void probe_set_changed_fn(void *owner, const struct probe_state *state, bool health_changed,
                                   struct monotime now);
@@ -210,10 +228,10 @@ int probe_set_apply_params(struct probe_set *set, const struct probe_params *par
                            struct err *err);
 
 /*
- * Sets whether the probed service is meant to run on this node. If false, the probe stops and
- * becomes NOT_APPLICABLE. If true again, it becomes UNKNOWN and runs at once. The `changed`
- * callback is not called. The probe is identified by index for speed, because reghad calls this
- * often.
+ * Sets whether the probed service is meant to run on this node. If not, the probe stops and its
+ * health becomes NOT_APPLICABLE. When it is enabled again, its health becomes UNKNOWN and it runs
+ * at once. The on_changed() callback is not called. The probe is identified by index for speed,
+ * because reghad calls this often.
  */
 void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool applicable,
                                struct monotime now);
@@ -225,14 +243,15 @@ void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool a
 void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime until);
 
 /*
- * Runs the probe ahead of schedule because the state of its target has changed. A running attempt
- * may have started before the change, so another one follows it. Cheap and safe to call often.
+ * Runs the probe ahead of schedule; call this when the probed service has changed state. If an
+ * attempt is already running, its result may be outdated, so another attempt follows it. Cheap and
+ * safe to call often.
  */
 void probe_set_run_now(struct probe_set *set, const char *name, struct monotime now);
 
 /*
  * Sets the callback that supplies S3 credentials at each attempt. Call this before
- * probe_set_apply().
+ * probe_set_apply_params().
  */
 void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source);
 

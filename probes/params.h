@@ -119,11 +119,12 @@ struct probe_params {
     struct probe_bucket_params bucket;
     /* Harbor probes: bytes used in `components`; 0 selects all components. */
     size_t components_bytes;
-    char components[PROBE_PATH_BYTES];      /* Consecutive NUL-terminated names. */
-    char credential_name[PROBE_NAME_BYTES]; /* Name of a secret file, or "". */
+    char components[PROBE_PATH_BYTES]; /* Consecutive NUL-terminated names. */
+    /* Name of the secret file that holds the credentials, or "". */
+    char credential_name[PROBE_NAME_BYTES];
     /*
      * s3 probes: path of the registry configuration whose S3 credentials to use; "" to use
-     * `credentials`.
+     * `credential_name`.
      */
     char registry_config_path[PROBE_PATH_BYTES];
     /* File of trusted CA certificates; "" selects the system's CAs. */
@@ -134,9 +135,12 @@ struct probe_params {
     /* TLS server name that overrides the URL's host, unless "". */
     char server_name[PROBE_HOST_BYTES];
     bool tls_verify;
-    bool
-        keep_system_cas; /* `ca_file` is trusted in addition to the system's CAs, as SSL_CERT_FILE is */
-    /* Name of the probe that checks the storage behind the probed service, or "". */
+    /* Trust `ca_file` in addition to the system's CAs instead of replacing them. */
+    bool keep_system_cas;
+    /*
+     * Name of another probe, which checks the storage that the probed service depends on; "" if
+     * none.
+     */
     char storage_probe_name[PROBE_NAME_BYTES];
     int64_t interval_ns;
     int64_t timeout_ns;

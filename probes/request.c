@@ -212,7 +212,7 @@ static void append_url(struct strbuf *out, const struct probe_params *params)
     strbuf_add(out, host.start + host.length);
 }
 
-/* `path` starts with a slash, so a trailing slash in the URL is dropped. */
+/* Appends `path`, which starts with a slash, after dropping a trailing slash from the URL. */
 static void append_path(struct strbuf *out, const char *path)
 {
     if (out->length > 0 && out->data[out->length - 1] == '/')

@@ -3,7 +3,7 @@
  * request - builds the URLs that a probe requests: one, or a sequence for a registry or object
  * storage.
  *
- * Pure: no I/O, clock or global state. probe_request_validate() is declared in params.h so that the
+ * Pure: no I/O, clock or global state. probe_request_validate_params() is declared in params.h so that the
  * configuration check can use it. Sources: MinIO's health endpoints; the distribution
  * specification, "Determining Support" and "Pulling manifests".
  */
@@ -15,21 +15,30 @@
 #include "probes/http/challenge.h"
 #include "probes/params.h"
 
-/* Fits a token URL: a realm plus a percent-encoded service and scope. */
+/*
+ * Fits the URL of a token request: the token server's URL plus the percent-encoded service and
+ * scope parameters.
+ */
 #define PROBE_REQUEST_URL_BYTES 1408
 
 /* The steps of an attempt. Every probe type starts with step 0, and most have no other step. */
 enum probe_request_step {
-    /* Registry: request /v2/ to check that it is a registry. s3: read an object. */
+    /*
+     * The first request. A registry probe requests /v2/ to check that the server is a registry; an
+     * s3 probe reads an object.
+     */
     PROBE_STEP_INITIAL,
-    PROBE_STEP_REGISTRY_READ, /* Registry: read a manifest or blob to check that its storage responds. */
-    PROBE_STEP_GET_TOKEN,     /* Registry: get a token from the server named in the challenge. */
-    PROBE_STEP_DEBUG_HEALTH,  /* Registry: query the health endpoint of its debug server. */
-    PROBE_STEP_S3_WRITE,      /* s3: write the canary object. */
-    PROBE_STEP_S3_DELETE,     /* s3: delete the canary object again. */
-    PROBE_STEP_PULL_MANIFEST, /* Pull: fetch a manifest that an index refers to. */
-    PROBE_STEP_PULL_BLOB,     /* Pull: fetch a blob. */
-    PROBE_STEP_PULL_REDIRECT, /* Pull: follow the redirect to the blob. */
+    /* Registry probes: read a manifest or blob to check that the registry's storage responds. */
+    PROBE_STEP_REGISTRY_READ,
+    /* Registry probes: get a bearer token from the server named in the WWW-Authenticate header. */
+    PROBE_STEP_GET_TOKEN,
+    /* Registry probes: query the health endpoint of the registry's debug server. */
+    PROBE_STEP_DEBUG_HEALTH,
+    PROBE_STEP_S3_WRITE,      /* s3 probes: write the test object. */
+    PROBE_STEP_S3_DELETE,     /* s3 probes: delete the test object. */
+    PROBE_STEP_PULL_MANIFEST, /* Image pull: fetch a manifest that an image index refers to. */
+    PROBE_STEP_PULL_BLOB,     /* Image pull: fetch a blob. */
+    PROBE_STEP_PULL_REDIRECT, /* Image pull: follow the registry's redirect to the blob. */
     PROBE_STEP_COUNT,
 };
 
@@ -42,7 +51,7 @@ const char *probe_request_image_reference(const struct probe_params *params);
 void probe_request_get_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
 
 /*
- * Builds the URL of the manifest (step IMAGE) or blob (step BLOB) with this digest in the probed
+ * Builds the URL of the manifest or blob, depending on `step`, with this digest in the probed
  * repository.
  */
 void probe_request_build_digest_url(const struct probe_params *params, unsigned step,
@@ -59,8 +68,8 @@ void probe_request_build_connect_to(const struct probe_params *params,
                                     char text[PROBE_REQUEST_URL_BYTES]);
 
 /*
- * Builds the URL to request a pull token from, given a valid challenge. Returns false if it is too
- * long.
+ * Builds the URL for requesting a pull token from the server named in `challenge`, the parsed and
+ * validated WWW-Authenticate header. Returns false if the URL is too long.
  */
 bool probe_request_build_token_url(const struct probe_params *params,
                                    const struct probe_auth_challenge *challenge,
@@ -70,9 +79,9 @@ bool probe_request_build_token_url(const struct probe_params *params,
 bool probe_request_is_same_server(const struct probe_params *params, const char *url);
 
 /*
- * Builds the URL for any step that has no function of its own above. The parameters must be valid.
- * If server_name is set, it replaces the host. A tcp probe only connects to the URL, and for an s3
- * probe it is the S3 endpoint.
+ * Builds the URL for every step except token requests and image pulls. The parameters must be
+ * valid. If server_name is set, it replaces the host. For a tcp probe the URL is only connected to;
+ * for an s3 probe it is the S3 endpoint.
  */
 void probe_request_build_url(const struct probe_params *params, unsigned step,
                              char url[PROBE_REQUEST_URL_BYTES]);

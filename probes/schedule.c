@@ -7,7 +7,7 @@
 #define FRACTION_SCALE            1024
 #define JITTER_FRACTION           102 /* 10 % of FRACTION_SCALE. */
 #define START_TIME_GRANULARITY_NS (4 * NS_PER_MS)
-/* The minimum pause between two attempts is the interval divided by this. */
+/* The minimum pause between two attempts is the probe's interval divided by this number. */
 #define INTERVAL_TO_MIN_PAUSE_RATIO 20
 
 /* SplitMix64 (Steele, Lea, Flood 2014): every input bit affects every output bit. */
@@ -29,8 +29,8 @@ uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name)
 }
 
 /*
- * Multiplies `duration_ns` by a random factor between `from` and `to`, in units of
- * 1/FRACTION_SCALE.
+ * Multiplies `duration_ns` by a random factor between `min_fraction` and `max_fraction`, which are
+ * in units of 1/FRACTION_SCALE.
  */
 static int64_t scale_randomly(int64_t duration_ns, int64_t min_fraction, int64_t max_fraction,
                               uint64_t random_bits)
@@ -53,7 +53,10 @@ static int64_t attempt_period_ns(const struct probe_params *params, bool health_
     return MAX(half_interval_ns, min_ns);
 }
 
-/* Rounds down to the grid, so that probes due at almost the same time run in one loop iteration. */
+/*
+ * Rounds a start time down to a multiple of 4 ms, so that probes due at almost the same time run in
+ * one loop iteration.
+ */
 static struct monotime round_start_time(struct monotime when)
 {
     return (struct monotime){when.ns - when.ns % START_TIME_GRANULARITY_NS};
@@ -79,7 +82,7 @@ struct monotime probe_schedule_next_start(const struct probe_params *params, uin
 
 /*
  * Assumes that every attempt times out. All attempts but the first run at the faster rate that
- * applies while a health change is pending.
+ * applies while a probe is counting failures towards `fall`.
  */
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts)
 {

@@ -7,9 +7,9 @@
  * between the first two attempts is random, from half an interval to a full one, which spreads out
  * probes that started together.
  *
- * While a health change is pending, the probe runs twice as often. The period is not shortened
- * below the timeout, so that a slow server is not overloaded. Start times are aligned to a 4 ms
- * grid to coalesce wakeups. The same seed gives the same times.
+ * While a probe is counting results towards `rise` or `fall`, it runs twice as often. The period is
+ * not shortened below the timeout, so that a slow server is not overloaded. Start times are rounded
+ * to multiples of 4 ms to coalesce wakeups. The same seed gives the same times.
  */
 #ifndef PROBES_SCHEDULE_H
 #define PROBES_SCHEDULE_H
@@ -43,7 +43,7 @@ struct monotime probe_schedule_next_start(const struct probe_params *params, uin
 struct monotime probe_schedule_earliest_start(const struct probe_params *params,
                                               struct monotime last_ended, struct monotime now);
 
-/* Derives a probe's jitter seed from the process-wide random seed and the probe's name. */
+/* Computes a probe's jitter seed from the process-wide random seed and the probe's name. */
 uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name);
 
 #endif

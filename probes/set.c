@@ -21,7 +21,7 @@ struct probe {
     /* Fires at the start of the next attempt, or at the deadline of the running one. */
     struct loop_timer timer;
     uint64_t jitter_seed;   /* Seed for the schedule's jitter. */
-    uint64_t attempt_count; /* Number of attempts since the probe became applicable. */
+    uint64_t attempt_count; /* Number of attempts since the probe was last started. */
     bool attempt_running;
     bool rerun_requested; /* Run another attempt right after the current one. */
     unsigned step;
@@ -37,7 +37,7 @@ struct probe_set {
     struct probe_exec_runner exec_runner;
     struct probe_s3_config_source s3_config_source;
     struct histogram start_delays;
-    uint64_t process_seed; /* Random seed from which the probes' seeds are derived. */
+    uint64_t process_seed; /* Random seed from which each probe's jitter seed is computed. */
     struct probe **probes;
     size_t count;
 };
@@ -95,7 +95,7 @@ static bool end_step(struct probe *probe, enum probe_transfer_result transfer, s
 
 static void begin_step(struct probe *probe, struct monotime now)
 {
-    /* A local error always finishes the attempt. */
+    /* The result is ignored, because a local error always finishes the attempt. */
     if (probe->prober->ops->start(probe->prober, probe->step, now) < 0)
         (void)end_step(probe, PROBE_TRANSFER_LOCAL_ERROR, now);
 }
@@ -117,7 +117,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct probe *const probe = timer->owner;
 
-    /* A timeout always finishes the attempt. */
+    /* The result is ignored, because a timeout always finishes the attempt. */
     if (probe->attempt_running)
         (void)end_step(probe, PROBE_TRANSFER_TIMEOUT, now);
     else

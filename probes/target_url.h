@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * locator - parses the URLs of non-HTTP probes: ping://ADDRESS, file:///PATH and exec:///PROGRAM.
+ * target_url - parses the URLs of non-HTTP probes: ping://ADDRESS, file:///PATH and
+ * exec:///PROGRAM.
  *
  * Pure: no I/O, clock or global state. A ping takes an address rather than a name, because it tests
  * the network path and not DNS.
@@ -13,8 +14,8 @@
 #define PROBE_TARGET_URL_HOST_BYTES 64 /* Fits an IPv6 address with an interface name. */
 
 /*
- * Validates the URL of a ping, file or exec probe. Returns the error as a sentence fragment, or
- * NULL. Of a ping address only the characters are checked here.
+ * Validates the URL of a ping, file or exec probe. Returns an error message, or NULL if the URL is
+ * valid. A ping address is only checked for invalid characters, not parsed.
  */
 const char *probe_target_url_validate(const struct probe_params *params);
 

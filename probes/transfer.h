@@ -9,7 +9,7 @@
 
 #include "probes/verdict/verdict.h"
 
-/* Errors that the remote side did not cause map to PROBE_TRANSFER_OTHER. */
+/* Errors that the remote side did not cause map to PROBE_TRANSFER_OTHER_ERROR. */
 enum probe_transfer_result probe_transfer_from_errno(int error);
 
 #endif

@@ -7,12 +7,15 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-/* One `name = value` parameter of a challenge, or a bare token such as the scheme. */
+/*
+ * One element of a WWW-Authenticate header: a `name = value` parameter, or a bare token such as the
+ * scheme.
+ */
 struct header_item {
     const char *name;
     size_t name_bytes;
     bool has_value;
-    const char *value; /* Without the quotes, if it is quoted. */
+    const char *value; /* The parameter's value, without its enclosing quotes. */
     size_t value_bytes;
     bool is_quoted;
 };
@@ -138,8 +141,8 @@ static void keep_preferred_scheme(const struct probe_auth_challenge *candidate,
 }
 
 /*
- * Commas separate both challenges and their parameters, so a token without '=' starts a new
- * challenge.
+ * In a WWW-Authenticate header, commas separate both the challenges and their parameters. A token
+ * without '=' is therefore a scheme and starts a new challenge.
  */
 void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_challenge)
 {

@@ -17,23 +17,26 @@
 #define PROBE_CHALLENGE_SERVICE_BYTES 128
 
 enum probe_auth_scheme {
-    PROBE_AUTH_SCHEME_NONE, /* No challenge, or only unsupported schemes. */
+    /* The WWW-Authenticate header is absent or offers only unsupported schemes. */
+    PROBE_AUTH_SCHEME_NONE,
     PROBE_AUTH_SCHEME_BASIC,
     PROBE_AUTH_SCHEME_BEARER,
 };
 
 struct probe_auth_challenge {
     enum probe_auth_scheme scheme;
-    char realm[PROBE_CHALLENGE_REALM_BYTES]; /* Bearer only: URL of the token server. */
+    /* Bearer authentication only: URL of the token server. */
+    char realm[PROBE_CHALLENGE_REALM_BYTES];
     char service[PROBE_CHALLENGE_SERVICE_BYTES];
 };
 
-/* Parses the comma-separated challenges in `text`, which is "" if the header was absent. */
+/* Parses `text`, the value of the WWW-Authenticate header, or "" if the header was absent. */
 void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_challenge);
 
 /*
- * Checks whether the password may be sent to the realm. Returns NULL if so, otherwise the reason as
- * a sentence fragment ("names no host"). An HTTPS registry must not refer to a plain HTTP realm.
+ * Checks whether the password may be sent to the token server URL (the realm). Returns NULL if so,
+ * otherwise the reason, such as "names no host". An HTTPS registry must not refer to a plain HTTP
+ * token server.
  */
 const char *probe_challenge_validate_realm(const struct probe_auth_challenge *challenge,
                                            const char *registry_url);

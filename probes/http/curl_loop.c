@@ -20,9 +20,9 @@ struct socket_watch {
 };
 
 /*
- * libcurl scans all cached connections of a multi handle once per second, and restarts the scan for
- * each dead one. With a thousand connections that close together, this takes 100 ms. Transfers are
- * therefore sharded over several multi handles.
+ * Transfers are spread over several libcurl multi handles (shards). libcurl scans all cached
+ * connections of a multi handle once per second, and restarts the scan for each dead one. With a
+ * single handle and a thousand connections that close together, this takes 100 ms.
  */
 #define SHARD_BITS  4
 #define SHARD_COUNT (1 << SHARD_BITS)
@@ -35,14 +35,15 @@ struct socket_watch {
 
 struct shard {
     struct probe_curl_loop *curl_loop;
-    CURLM *multi; /* Created on first use. */
+    CURLM *multi; /* The libcurl multi handle; created on first use. */
     int transfer_count;
     struct loop_timer timer;
 };
 
 struct probe_curl_loop {
     struct loop *loop;
-    struct monotime now; /* Current time of the event loop callback that entered libcurl. */
+    /* Timestamp of the event loop callback that is currently calling libcurl. */
+    struct monotime now;
     struct socket_watch *free_watches;
     struct shard shards[SHARD_COUNT];
 };

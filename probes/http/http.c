@@ -13,8 +13,8 @@
 #include "probes/request.h"
 
 /*
- * The connection lifetime varies between clients, so that connections opened together do not expire
- * together.
+ * Each probe gets a connection lifetime from this range, so that connections opened together do not
+ * expire together.
  */
 #define CONNECTION_LIFETIME_MIN_S 6L
 #define CONNECTION_LIFETIME_MAX_S 10L
@@ -32,8 +32,8 @@ struct probe_http_client {
     struct curl_slist *connect_to;
     struct probe_http_request request;
     bool connect_only;
-    bool
-        uses_s3_ca_settings; /* The last S3 request replaced the trusted CAs with those of the registry. */
+    /* The last S3 request replaced the trusted CAs with those from the registry's S3 settings. */
+    bool uses_s3_ca_settings;
     /* The last request was an anonymous GET, and libcurl's options are still set for that. */
     bool last_was_anonymous_get;
     bool is_in_curl_loop; /* The handle is added to the curl loop. */
@@ -55,7 +55,7 @@ static size_t receive_header(char *line, size_t item_size, size_t bytes, void *o
 {
     struct probe_http_client *const http = owner;
 
-    (void)item_size; /* Always 1. */
+    (void)item_size; /* libcurl always passes an item size of 1. */
     http->headers_too_long = !probe_reply_add_header(&http->reply, line, bytes);
     return http->headers_too_long ? 0 : bytes;
 }
@@ -194,8 +194,8 @@ static int set_s3_request(struct probe_http_client *http)
     struct err err;
 
     /*
-     * Restore the default CAs first, because the registry's CA settings can change between two
-     * attempts.
+     * Undo the previous request's CA settings first, because the registry's S3 configuration can
+     * change between two attempts.
      */
     if (http->uses_s3_ca_settings && probe_http_tls_reset_cas(http->easy, http->prober->params) < 0)
         return -ENOMEM;
@@ -262,8 +262,8 @@ static int build_headers(struct probe_http_client *http, const struct probe_para
     char line[sizeof("Host: ") + PROBE_HOST_BYTES];
 
     /*
-     * Without these media types, a registry converts the manifest to an older format or reports it
-     * as missing.
+     * Without these media types in the Accept header, a registry converts the manifest to an older
+     * format or reports it as missing.
      */
     if (params->type == PROBE_TYPE_REGISTRY)
         return add_header(&http->headers,
@@ -353,7 +353,8 @@ static int setup_reply(struct probe_http_client *http, const struct probe_params
     if (!needs_body_buffer(params))
         return 0;
     /*
-     * Add a trailing NUL, because sanitizers read up to it even though REG_STARTEND sets the end.
+     * Allocate one byte more for a NUL. The sanitizers' regexec() wrapper reads up to a NUL even
+     * though REG_STARTEND gives the length.
      */
     http->reply.body_buffer = calloc(1, BODY_BUFFER_BYTES + 1);
     http->reply.body_buffer_capacity_bytes = BODY_BUFFER_BYTES;

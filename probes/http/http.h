@@ -36,13 +36,16 @@ struct probe_http_request {
     } method;
     enum probe_http_auth auth;
     bool force_tls_verify; /* Verify the server certificate regardless of tls_verify. */
-    /* Third-party server: send no client certificate, and always check the host name. */
+    /*
+     * The request goes to a server other than the registry: send no client certificate, and always
+     * check the host name.
+     */
     bool is_third_party;
     const char *user, *password; /* For PROBE_HTTP_BASIC. */
     const char *token;           /* For PROBE_HTTP_BEARER. */
     /*
-     * If not NULL, `s3_request` is signed with these settings and sent. The members above are then
-     * ignored, except for the scheme of `url`.
+     * For S3 requests: the settings with which `s3_request` is signed and sent; otherwise NULL. If
+     * set, the members above are ignored, except for the scheme of `url`.
      */
     const struct s3_config *s3_config;
     struct s3_request s3_request;
@@ -64,7 +67,7 @@ int probe_http_start(struct probe_http_client *http, const struct probe_http_req
                      struct monotime now);
 
 /*
- * Cancels the request if it is still running. If you need probe_http_stage(), call it before this.
+ * Cancels the request if it is still running. If you need probe_http_get_stage(), call it before this.
  */
 void probe_http_stop(struct probe_http_client *http, struct monotime now);
 
@@ -74,7 +77,7 @@ const struct probe_reply *probe_http_get_reply(const struct probe_http_client *h
 /* Returns the absolute URL that the response redirects to, or "". Valid until the next request. */
 const char *probe_http_get_redirect_url(const struct probe_http_client *http);
 
-/* Returns the server's certificate as PEM, or NULL; see probe_http_tls_certificate(). */
+/* Returns the server's certificate as PEM, or NULL; see probe_http_tls_get_certificate(). */
 const char *probe_http_get_certificate(const struct probe_http_client *http);
 
 /* Wipes a response body that contains a secret. */

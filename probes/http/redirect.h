@@ -10,12 +10,13 @@
 
 #include "probes/params.h"
 
-/* A presigned URL with a session token needs about half of this. */
+/* Size of a redirect URL. A presigned S3 URL with a session token needs about half of this. */
 #define PROBE_REDIRECT_URL_BYTES 4096
 
 struct probe_redirect {
     enum probe_redirect_kind {
-        PROBE_REDIRECT_INVALID, /* Not an http(s) URL, contains a user name, or is too long. */
+        /* The target is not an http(s) URL, contains a user name, or is too long. */
+        PROBE_REDIRECT_INVALID,
         /*
          * A loopback address. It works on this node, but a remote client would connect to itself.
          */

@@ -170,7 +170,8 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
         const char *name;
         enum { HEADER_FLAG, HEADER_NUMBER, HEADER_STRING, HEADER_WWW_AUTH, HEADER_VERSION_ID } kind;
         size_t offset;
-        const char *prefix; /* For a FLAG: the prefix that the value must have. */
+        /* For HEADER_FLAG: the flag is set only if the header's value starts with this prefix. */
+        const char *prefix;
     } fields[] = {
         {"docker-distribution-api-version:", HEADER_FLAG, OFFSET(has_registry_api_header),
          "registry/2."},

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http/reply - incrementally collects the parts of an HTTP response that a verdict needs.
+ * http/reply - incrementally collects the parts of an HTTP response that a probe evaluates.
  *
  * Pure: no I/O, clock or global state. Memory use is fixed, however long the response is. Header
  * lines are passed in as received. Those of an informational (1xx) response are discarded when the
@@ -43,7 +43,8 @@ struct probe_reply {
     /* All WWW-Authenticate values, joined by commas. A value that does not fit is omitted. */
     char www_authenticate[PROBE_REPLY_AUTH_HEADER_BYTES];
     bool has_expected_header; /* The header named in `expected_header` is present. */
-    bool header_matches;      /* That header also has the expected value, if one is specified. */
+    /* The expected header is present and has the expected value, if one is specified. */
+    bool header_matches;
     size_t header_bytes;
     size_t body_bytes; /* Body bytes received so far. */
     size_t body_prefix_bytes;
@@ -52,7 +53,10 @@ struct probe_reply {
     char body_prefix[PROBE_REPLY_BODY_PREFIX_BYTES]; /* Start of the body; not NUL-terminated. */
     /* The caller sets the following members before the first response. */
     const char *expected_header; /* "Name" or "Name: value"; NULL if no header is expected. */
-    char *body_buffer;           /* Buffer for a larger part of the body; NULL if not needed. */
+    /*
+     * Buffer for a body that is parsed or searched, larger than `body_prefix`; NULL if not needed.
+     */
+    char *body_buffer;
     size_t body_buffer_capacity_bytes;
 };
 
@@ -82,7 +86,7 @@ bool probe_reply_get_registry_error(const struct probe_reply *reply,
 bool probe_reply_get_s3_error(const struct probe_reply *reply,
                               char ret_code[PROBE_REPLY_HEADER_VALUE_BYTES]);
 
-/* Returns true if the body did not fit into `full_body`. */
+/* Returns true if the body did not fit into `body_buffer`. */
 bool probe_reply_is_truncated(const struct probe_reply *reply);
 
 /* Returns true if the body starts with `text`. */

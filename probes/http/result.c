@@ -29,7 +29,10 @@ enum probe_transfer_result probe_http_result_classify(const struct probe_http_re
                                       : probe_transfer_from_errno(result->error);
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_RESOLVE_HOST:
-        /* libcurl's message if it cannot get a thread or descriptor for the lookup. */
+        /*
+         * libcurl reports "thread failed" if it cannot get a thread or descriptor for the DNS
+         * lookup, which is a local error.
+         */
         return strstr(result->detail, "thread failed") ? PROBE_TRANSFER_LOCAL_ERROR
                                                        : PROBE_TRANSFER_DNS_ERROR;
     case CURLE_OPERATION_TIMEDOUT:
@@ -47,7 +50,8 @@ enum probe_transfer_result probe_http_result_classify(const struct probe_http_re
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
         return PROBE_TRANSFER_RESET;
-    case CURLE_UNSUPPORTED_PROTOCOL: /* HTTP/0.9, which means any non-HTTP response. */
+    /* Libcurl takes any non-HTTP response for HTTP/0.9 and rejects it with this code. */
+    case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
     case CURLE_BAD_CONTENT_ENCODING:
         return PROBE_TRANSFER_BAD_PROTOCOL;

@@ -13,8 +13,9 @@
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params);
 
 /*
- * True for the system's CA bundle if libcurl also has a directory of the same CAs. Parsing the bundle
- * for each connection would stall the event loop.
+ * Returns true if `ca_file` is the system's CA bundle and libcurl also has a directory with the
+ * same CAs. The directory is preferable, because parsing the bundle for each connection would stall
+ * the event loop.
  */
 bool probe_http_tls_is_ca_file_redundant(const char *ca_file);
 
@@ -25,8 +26,8 @@ int probe_http_tls_reset_cas(CURL *easy, const struct probe_params *params);
 int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable);
 
 /*
- * Returns the server's certificate as PEM. Available only for probes with `pull` set; NULL if the
- * last request made no TLS handshake.
+ * Returns the server's certificate as PEM. Available only for probes with `test_pull` set; NULL if
+ * the last request made no TLS handshake.
  */
 const char *probe_http_tls_get_certificate(CURL *easy);
 

@@ -8,7 +8,10 @@
 #define ICMPV6_TYPE_ECHO_REQUEST 128
 #define ICMPV6_TYPE_ECHO_REPLY   129
 
-/* The header holds type, code, checksum, identifier and sequence number. Our payload follows. */
+/*
+ * Layout of an ICMP echo packet: type, code, checksum, identifier and sequence number, followed by
+ * the payload.
+ */
 #define SEQUENCE_OFFSET 6
 #define HEADER_BYTES    8
 #define TOKEN_BYTES     8

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The prober for exec probes. reghad may not start processes, so regha-launcher runs the command.
- * Each attempt has a serial number; a result with any other number is stale and ignored.
+ * Runs exec probes. reghad may not start processes, so regha-launcher runs the command. Each
+ * attempt has a serial number; a result with any other number is stale and ignored.
  */
 #include <errno.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The prober for file probes.
+ * Runs file probes.
  *
  * A process that accesses a file on an unreachable file server sleeps in the kernel and cannot even
  * be killed. A helper process therefore does the check, one request at a time, and reghad waits for
@@ -122,7 +122,10 @@ static void check_path(const char *path, struct probe_file_observation *ret_obse
         return;
     }
     if (statvfs(path, &fs) == 0) {
-        /* Use the limits for unprivileged users. Some file systems report no inode counts. */
+        /*
+         * Use the free block and inode counts available to unprivileged users. Some file systems
+         * report no inode counts.
+         */
         ret_observation->is_full = fs.f_bavail * fs.f_frsize < FREE_SPACE_MIN_BYTES ||
                                    (fs.f_files > 0 && fs.f_favail == 0);
         ret_observation->is_readonly = is_readonly(&status, &fs);

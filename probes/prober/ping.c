@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The prober for ping probes: one ICMP echo per attempt, over an unprivileged ping socket.
+ * Runs ping probes: one ICMP echo per attempt, over an unprivileged ping socket.
  *
  * The kernel allows ping sockets only for the groups in net.ipv4.ping_group_range, which also
  * applies to IPv6. If reghad is in none of them, the probe reports that. Source: icmp(7).
@@ -30,7 +30,7 @@
 #include "probes/transfer.h"
 
 #define DATAGRAM_BYTES             512 /* Receive buffer size. A longer packet is not a reply to our request. */
-#define DATAGRAMS_PER_CALLBACK_MAX 16 /* Maximum number read in one callback. */
+#define DATAGRAMS_PER_CALLBACK_MAX 16 /* Maximum number of packets read in one callback. */
 
 /*
  * If the host answered a ping within this time, a missing reply is a failure. Otherwise the host
@@ -101,8 +101,12 @@ static int parse_address(const struct probe_params *params, struct sockaddr_stor
     struct addrinfo *addresses = NULL;
 
     probe_target_url_host(params, host);
+    /*
+     * The address syntax was validated earlier, so most likely the interface after the '%' does not
+     * exist.
+     */
     if (getaddrinfo(host, NULL, &hints, &addresses) != 0)
-        return -ENODEV; /* The address was validated, so most likely its interface is missing. */
+        return -ENODEV;
     memcpy(ret_address, addresses->ai_addr, addresses->ai_addrlen);
     *ret_bytes = addresses->ai_addrlen;
     freeaddrinfo(addresses);
@@ -182,7 +186,10 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
         return set_error_detail(ping, fd);
     r = send_echo(ping, fd, &address, bytes);
     if (r < 0) {
-        /* A missing route is a probe result, not a local error. */
+        /*
+         * A send error such as a missing route counts as a failure to reach the target, not as a
+         * local error.
+         */
         ping->start_error = probe_transfer_from_errno(-r);
         return set_error_detail(ping, r);
     }

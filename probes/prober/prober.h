@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * prober/prober - the transport of a probe: HTTP, ICMP echo, Redis or a helper process.
+ * prober/prober - interface of the probers. A prober does the I/O of a probe: HTTP, ICMP echo,
+ * Redis or a helper process.
  *
  * The probe set creates and owns one prober per probe, and maps each probe type to its operations.
  * An attempt consists of one or more steps (requests). A prober runs one step at a time and never
- * blocks. It has no timeout of its own: the set stops a step that takes too long. The result of a
- * step is reported in struct probe_facts, from which the verdict is computed.
+ * blocks. It has no timeout of its own: the probe set stops a step that takes too long. The result
+ * of a step is reported in struct probe_observation, which is then evaluated as success, failure or
+ * unknown.
  */
 #ifndef PROBES_PROBER_PROBER_H
 #define PROBES_PROBER_PROBER_H
@@ -18,7 +20,7 @@
  */
 struct probe_prober {
     const struct probe_prober_ops *ops;
-    const struct probe_params *params; /* Already validated. */
+    const struct probe_params *params; /* The probe's parameters, already validated. */
     struct loop *loop;
     struct probe_curl_loop *curl_loop;
     const struct probe_exec_runner *exec_runner;
@@ -37,7 +39,7 @@ struct probe_prober_ops {
     int (*open)(struct probe_prober *prober);
     /*
      * Starts a step; no other step may be running. Returns 0 or a negative errno. An error counts
-     * as a local one (PROBE_TRANSFER_LOCAL_ERROR) unless report() overrides that.
+     * as PROBE_TRANSFER_LOCAL_ERROR unless get_observation() reports another result.
      */
     int (*start)(struct probe_prober *prober, unsigned step, struct monotime now);
     /*

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The prober for redis probes: connects, sends AUTH if credentials are configured, and sends PING.
+ * Runs redis probes: connects, sends AUTH if credentials are configured, and sends PING.
  *
  * Each attempt opens a new connection, because accepting connections is part of the check. libcurl
  * makes the connection, so names are resolved as for all other probes. Since Redis 6 the unnamed

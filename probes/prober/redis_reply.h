@@ -17,7 +17,8 @@
 
 enum probe_redis_parse_status {
     PROBE_REDIS_NEED_MORE, /* The reply is incomplete. */
-    PROBE_REDIS_DONE, /* All replies are complete, or the first one already decides the result. */
+    /* All replies are complete, or AUTH has failed, so the reply to PING is not needed. */
+    PROBE_REDIS_DONE,
     PROBE_REDIS_BAD_PROTOCOL, /* The server does not speak the Redis protocol. */
 };
 

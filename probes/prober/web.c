@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The prober for all HTTP-based probe types. It selects the URL, method and authentication of each
- * step, and inspects the response body.
+ * Runs all HTTP-based probe types. It selects the URL, method and authentication of each request,
+ * and inspects the response body.
  *
- * It holds the configured credentials, and a registry's bearer token while that is valid. Both are
- * wiped when they are no longer needed.
+ * It keeps the configured credentials in memory, and a registry's bearer token while that is valid.
+ * Both are wiped when they are no longer needed.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,7 +19,7 @@
 #include "probes/http/http.h"
 #include "probes/request.h"
 
-/* A token is renewed when 1/RENEWAL_DIVISOR of its lifetime is left. */
+/* A bearer token is renewed when one fifth of its lifetime is left. */
 #define TOKEN_RENEWAL_DIVISOR 5
 
 struct token {
@@ -32,16 +32,19 @@ struct token {
 struct web {
     struct probe_prober prober;
     struct probe_http_client *main_http;
-    /* Separate client for token servers and redirect targets, whose name lookups may hang. */
+    /*
+     * Second HTTP client, for token servers and redirect targets. A DNS lookup that hangs for them
+     * then does not delay requests to the registry.
+     */
     struct probe_http_client *external_http;
     struct probe_http_client *http; /* The client used by the current step. */
     unsigned step;
     struct monotime attempt_started_at;
     struct probe_web_observation observation;
-    /* Valid if facts.credentials is PROBE_WEB_CREDENTIALS_LOADED. */
+    /* Valid if observation.credentials is PROBE_WEB_CREDENTIALS_LOADED. */
     struct probe_credential credential;
     struct token *token; /* NULL if this probe never needs a token. */
-    char *redirect_url;  /* URL of the last redirect; NULL if the probe does not pull. */
+    char *redirect_url;  /* URL of the last redirect; NULL unless the probe tests image pulls. */
     struct probe_bucket_state *bucket; /* NULL unless this is an s3 probe. */
     bool has_pattern;
     regex_t pattern;
@@ -140,9 +143,9 @@ static enum probe_web_body_check check_harbor_body(struct web *web, const struct
 }
 
 /*
- * Checks that the registry's certificate matches its host name. This is done after the TLS
- * handshake, because a registry logs every aborted handshake. If the probe has only an IP address,
- * any name is accepted, because the name that clients use is unknown.
+ * Checks that the registry's certificate matches its host name. The check runs after the TLS
+ * handshake instead of aborting it, because a registry logs every aborted handshake. If the probe
+ * has only an IP address, any name is accepted, because the name that clients use is unknown.
  */
 static void check_certificate_name(struct web *web)
 {
@@ -192,8 +195,9 @@ static void inspect_pull_response(struct web *web, const struct probe_reply *rep
 }
 
 /*
- * Parses tokens, patterns and JSON in the response for the verdict. This is done here because the
- * verdict code is pure and may not call the libraries involved.
+ * Parses bearer tokens and JSON in the response and matches the body pattern. This is not left to
+ * the evaluators in verdict/, because they must be free of side effects and may not call json-c or
+ * regexec().
  */
 static void inspect_response(struct web *web, struct monotime now)
 {
@@ -348,8 +352,8 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
         if (!probe_request_build_token_url(prober->params, &web->observation.challenge, web->url))
             return -ENAMETOOLONG;
         /*
-         * Turning tls_verify off applies only to the registry itself, not to other servers that it
-         * names.
+         * A disabled tls_verify applies only to the registry itself. The certificate of a separate
+         * token server is always verified.
          */
         request.force_tls_verify = !probe_request_is_same_server(prober->params, web->url);
     } else if (step == PROBE_STEP_PULL_REDIRECT) {

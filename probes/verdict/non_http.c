@@ -23,7 +23,7 @@ bool probe_verdict_non_http_evaluate_ping(const struct probe_observation *observ
 }
 
 /*
- * Appends the Redis reply to the message. Of a reply to AUTH only the first word is shown, because
+ * Appends the Redis reply to the message. For a reply to AUTH only the first word is shown, because
  * some servers echo the command, including the password.
  */
 static void append_redis_reply(const struct probe_redis_reply *reply, struct probe_verdict *verdict)
@@ -57,8 +57,8 @@ bool probe_verdict_non_http_evaluate_redis(const struct probe_observation *obser
                                                       : "refuses the credentials: ");
     append_redis_reply(reply, verdict);
     /*
-     * Our credentials are missing, wrong or lack permissions. Clients with the right ones may still
-     * be served.
+     * The result is inconclusive if the probe's credentials are missing, wrong or lack permissions,
+     * because clients with valid credentials may still be served.
      */
     if (needs_auth || (reply->is_error && (probe_redis_reply_starts_with_word(reply, "WRONGPASS") ||
                                            probe_redis_reply_starts_with_word(reply, "NOPERM") ||

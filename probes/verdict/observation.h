@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * verdict/facts - input and output of the probe evaluators. The input, struct probe_facts, is what
- * the prober observed in one step. The output, struct probe_verdict, is the resulting outcome.
+ * verdict/observation - input and output of the functions that evaluate a probe's response.
+ *
+ * The input, struct probe_observation, describes how one request went. The output, struct
+ * probe_verdict, is the resulting success, failure or unknown outcome, with a message.
  */
 #ifndef PROBES_VERDICT_OBSERVATION_H
 #define PROBES_VERDICT_OBSERVATION_H
@@ -12,7 +14,7 @@
 #include "probes/json.h"
 #include "probes/message.h"
 
-/* How the transfer ended. */
+/* How a probe's request ended. */
 enum probe_transfer_result {
     PROBE_TRANSFER_DONE,        /* Complete response; for a tcp probe, an established connection. */
     PROBE_TRANSFER_TIMEOUT,     /* The deadline expired. */
@@ -27,7 +29,7 @@ enum probe_transfer_result {
     PROBE_TRANSFER_OTHER_ERROR,
 };
 
-/* How far the transfer got. */
+/* How far a probe's request got. */
 enum probe_transfer_stage {
     PROBE_STAGE_DNS_LOOKUP,
     PROBE_STAGE_CONNECT,
@@ -40,7 +42,7 @@ enum probe_transfer_stage {
     PROBE_STAGE_COUNT,
 };
 
-/* State of the credentials that the parameters name. */
+/* State of the credentials that are configured for the probe. */
 enum probe_web_credential_state {
     PROBE_WEB_CREDENTIALS_NONE, /* No credentials are configured. */
     PROBE_WEB_CREDENTIALS_UNREADABLE,
@@ -49,7 +51,7 @@ enum probe_web_credential_state {
 
 enum probe_web_token_state {
     PROBE_WEB_TOKEN_NONE,
-    PROBE_WEB_TOKEN_EXPIRING, /* Still valid, but due for renewal. */
+    PROBE_WEB_TOKEN_EXPIRING, /* The bearer token is still valid, but due for renewal. */
     PROBE_WEB_TOKEN_VALID,
 };
 
@@ -69,7 +71,7 @@ enum probe_web_body_check {
  */
 struct probe_web_observation {
     enum probe_web_credential_state credentials;
-    /* WWW-Authenticate challenge from the first step of this attempt. */
+    /* Parsed WWW-Authenticate header of the first response in this attempt. */
     struct probe_auth_challenge challenge;
     enum probe_web_token_state token;
     bool token_requested; /* A token was requested in this attempt. */
@@ -83,15 +85,17 @@ struct probe_web_observation {
     /* Version ID of the written object; "" if the bucket keeps no versions. */
     char version_id[PROBE_REPLY_VERSION_ID_BYTES];
     /*
-     * The write was only checked and not stored, because an earlier object version is still
-     * undeleted; see probes/bucket.h.
+     * The write had a wrong checksum on purpose, so that the storage checks it but stores nothing.
+     * This avoids piling up object versions while an earlier one cannot be deleted; see
+     * probes/bucket.h.
      */
     bool is_dry_run_write;
-    /* State of the image pull of a registry probe. */
-    enum probe_json_pull_target pull_target; /* What to fetch next. */
-    char digest[PROBE_JSON_DIGEST_BYTES];    /* Digest of `part`. */
-    struct probe_redirect redirect;          /* Target of the last redirect. */
-    unsigned redirect_count;                 /* Number of redirects followed. */
+    /* Progress of the image pull that a registry probe performs as a test. */
+    /* What to fetch next: a manifest, a blob or nothing. */
+    enum probe_json_pull_target pull_target;
+    char digest[PROBE_JSON_DIGEST_BYTES]; /* Digest of the manifest or blob to fetch next. */
+    struct probe_redirect redirect;       /* Target of the last redirect. */
+    unsigned redirect_count;              /* Number of redirects followed. */
     /*
      * The certificate of the last handshake, possibly from an earlier attempt, does not match the
      * host name.
@@ -119,12 +123,13 @@ struct probe_observation {
     enum probe_transfer_result transfer;
     enum probe_transfer_stage stage;
     int64_t elapsed_ns;
-    int64_t timer_delay_ns; /* How long after the timeout reghad handled it. */
+    int64_t timer_delay_ns; /* How late reghad handled the attempt's timeout. */
     bool has_arp_entry;     /* Ping probes: no echo reply, but the target has an ARP entry. */
     const char *detail;     /* Error message for a failed transfer, or "". */
     const struct probe_reply *reply; /* HTTP response received so far; NULL for non-HTTP probes. */
-    const struct probe_web_observation *web; /* Additional facts of an HTTP-based probe, or NULL. */
-    const struct probe_redis_reply *redis;   /* Redis probes only. */
+    /* Additional observations of an HTTP-based probe; NULL for other probes. */
+    const struct probe_web_observation *web;
+    const struct probe_redis_reply *redis;     /* Redis probes only. */
     const struct probe_file_observation *file; /* File probes only. */
     const struct probe_exec_result *exec;      /* Exec probes only. */
 };
@@ -133,10 +138,11 @@ struct probe_verdict {
     enum probe_outcome outcome;
     enum probe_failure_reason reason;
     char text[PROBE_RESULT_TEXT_BYTES];
-    size_t cause_text_offset; /* Offset in `text` at which the cause starts. */
+    /* Offset in the message `text` at which the description of a failure's cause starts. */
+    size_t cause_text_offset;
     enum probe_failure_origin failure_origin;
     enum probe_pull_error pull_error;
-    /* A server responded, so the values below that come from the server are valid. */
+    /* A server responded, so `storage_untested` and the MinIO values below are valid. */
     bool server_responded;
     bool storage_untested;
     unsigned next_step; /* Step to run next, if the verdict is not final yet. */
@@ -149,10 +155,10 @@ struct probe_verdict {
 };
 
 /*
- * Evaluates a response; there is one such function per probe type. Returns true if the verdict is
- * final, or false if step `next_step` has to run first.
+ * Evaluates a response; there is one such function per probe type. Returns true if the outcome of
+ * the attempt is decided, or false if step `next_step` has to run first.
  *
- * verdict/verdict.c has the dispatch table, and evaluates most failed transfers itself.
+ * verdict/verdict.c has the dispatch table, and evaluates most failed requests itself.
  */
 
 typedef bool probe_verdict_evaluator(const struct probe_observation *observation,

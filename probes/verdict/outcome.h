@@ -2,10 +2,9 @@
 /*
  * verdict/outcome - sets the outcome of a probe attempt and builds its message.
  *
- * Pure: no I/O, clock or global state. The printf-style functions append to the verdict's message.
- * probe_outcome_success(), probe_outcome_failure() and probe_outcome_unknown() also set the
- * outcome. They always return true ("the verdict is final"), so that an evaluator can return their
- * result.
+ * Pure: no I/O, clock or global state. The printf-style functions append to the result message. The
+ * probe_outcome_set_*() functions also set the outcome. They always return true, meaning "the
+ * attempt is finished", so that an evaluator can return their result directly.
  */
 #ifndef PROBES_VERDICT_OUTCOME_H
 #define PROBES_VERDICT_OUTCOME_H
@@ -48,7 +47,7 @@ __attribute__((format(printf, 2, 3))) void probe_outcome_append_text(struct prob
 void probe_outcome_append_wrong_server(struct probe_verdict *verdict,
                                        const struct probe_reply *reply, const char *expected);
 
-/* Like probe_outcome_append_wrong_server(), but also finishes the verdict as a failure. */
+/* Like probe_outcome_append_wrong_server(), but also sets the outcome to failure. */
 bool probe_outcome_fail_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
                                      const char *expected);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Evaluates the steps of a registry probe: /v2/, a token if required, the read, and the debug
- * server's health.
+ * Evaluates the steps of a registry probe: the request for /v2/, a token request if required, the
+ * read of a manifest or blob, and the debug server's health check.
  *
  * Source: the distribution specification, "Determining Support", "Pulling manifests", "Token
  * Authentication".
@@ -13,15 +13,16 @@
 #include "probes/verdict/outcome.h"
 
 /*
- * Evaluates the steps of a pull after the first manifest: an image of an index, a blob, and its
- * redirects.
+ * The following functions evaluate the requests of an image pull after the first manifest: a
+ * manifest listed in an index, a blob, and the blob's redirects.
  *
- * Only a problem that every client would hit is a failure. Clients may have other routes and name
- * servers than this node, and pull other images. A blocker that may not affect them is therefore
- * reported in a successful verdict. Source: the distribution specification, "Pulling blobs".
+ * The attempt fails only on a problem that every client would hit. Clients may have other routes
+ * and name servers than this node, and pull other images. A problem that may not affect them is
+ * recorded in `pull_error`, but the attempt succeeds. Source: the distribution specification,
+ * "Pulling blobs".
  */
 
-#define REDIRECTS_MAX 10 /* The limit of Go's HTTP client, which container engines use. */
+#define REDIRECTS_MAX 10 /* Same redirect limit as Go's HTTP client, which container engines use. */
 
 static bool is_redirect(int status)
 {
@@ -29,8 +30,8 @@ static bool is_redirect(int status)
 }
 
 /*
- * Records what blocks the pull and starts the message. Of a redirect URL only the server is shown,
- * because the query string contains a signature.
+ * Records why the image pull failed and starts the result message. A redirect URL is shown only as
+ * host and port, because its query string contains a signature.
  */
 static void record_pull_error(const struct probe_observation *observation,
                               struct probe_verdict *verdict)
@@ -70,7 +71,8 @@ static bool evaluate_redirect(const struct probe_observation *observation,
 }
 
 /*
- * AccessDenied and NoSuchKey need not affect all clients: the storage may deny access by source
+ * Evaluates an error response during an image pull. The S3 errors AccessDenied and NoSuchKey do not
+ * fail the probe, because they may not affect all clients: the storage may deny access by source
  * address, and a single image may have lost a blob.
  */
 static bool evaluate_error_response(const struct probe_observation *observation,
@@ -236,8 +238,8 @@ static bool evaluate_bearer_challenge(const struct probe_observation *observatio
 }
 
 /*
- * Handles a 401 from /v2/. The next step depends on the challenge and on the credentials that we
- * have.
+ * Handles a 401 from /v2/. The next step depends on the WWW-Authenticate header and on the probe's
+ * credentials.
  */
 static bool evaluate_auth_challenge(const struct probe_observation *observation,
                                     struct probe_verdict *verdict)
@@ -277,7 +279,10 @@ static bool evaluate_api_version_check(const struct probe_observation *observati
                                 : fail_with_status(observation, verdict);
 }
 
-/* The token request failed. A problem with the token server is not the registry's fault. */
+/*
+ * Handles a failed token request. The attempt still succeeds, because a problem with the token
+ * server is not the registry's fault.
+ */
 static bool evaluate_failed_token_request(const struct probe_observation *observation,
                                           struct probe_verdict *verdict)
 {
@@ -303,12 +308,13 @@ static bool evaluate_token_response(const struct probe_observation *observation,
     const struct probe_web_observation *const web = get_web_observation(observation);
     const int status = observation->reply->status;
 
-    verdict->server_responded = true; /* The registry itself has responded. */
+    /* The registry responded to the preceding request, even if the token server does not. */
+    verdict->server_responded = true;
     if (observation->transfer != PROBE_TRANSFER_TIMEOUT && web->token != PROBE_WEB_TOKEN_NONE)
         return continue_with_step(verdict, PROBE_STEP_REGISTRY_READ);
     /*
-     * TLS errors and rejected credentials do not count as blocking pulls, because clients have
-     * their own CAs and passwords.
+     * TLS errors and rejected credentials at the token server are not recorded as pull errors,
+     * because clients have their own CAs and passwords.
      */
     if (observation->params->test_pull && observation->transfer != PROBE_TRANSFER_TLS_ERROR &&
         observation->transfer != PROBE_TRANSFER_LOCAL_ERROR &&

@@ -3,9 +3,10 @@
  * Evaluates the object storage probes: reading from and writing to a bucket, and MinIO's health
  * endpoints.
  *
- * A "no such key" error proves that the storage is readable. A write that times out is UNKNOWN,
- * because one unreachable peer delays all writes of an otherwise healthy MinIO. Sources: the S3
- * API, "Error responses"; MinIO's cmd/api-errors.go; Ceph's rgw_common.cc.
+ * A "no such key" error proves that the storage is readable. A write that times out is
+ * inconclusive, because one unreachable MinIO server delays all writes of an otherwise healthy
+ * MinIO cluster. Sources: the S3 API, "Error responses"; MinIO's cmd/api-errors.go; Ceph's
+ * rgw_common.cc.
  */
 #include <string.h>
 
@@ -90,9 +91,10 @@ static bool read_succeeded(const struct probe_params *params, const struct probe
 }
 
 /*
- * Evaluates an S3 error response, and returns whether the tested operation (read or write) is
- * possible. Rejected credentials prove nothing if the registry uses other credentials than the
- * probe. A clock skew error does count, because the registry and the probe share the host's clock.
+ * Evaluates an S3 error response, and returns whether the tested operation (read or write) works.
+ * Rejected credentials are inconclusive unless the probe uses the registry's own credentials. A
+ * clock skew error always counts as a failure, because the registry uses the same clock as the
+ * probe.
  */
 static enum probe_storage_access
 evaluate_error_response(const struct probe_observation *observation, const char *code,
@@ -172,8 +174,8 @@ static bool evaluate_write(const struct probe_observation *observation,
     const char *const code = get_error_code(reply, code_buffer);
 
     /*
-     * A dry write sends a wrong checksum on purpose, so 400 is the expected status. The error code
-     * varies by product: BadDigest or InvalidDigest.
+     * A dry-run write sends a wrong checksum on purpose so that nothing is stored, and 400 is the
+     * expected status. The error code varies by product: BadDigest or InvalidDigest.
      */
     if (observation->web->is_dry_run_write && reply->status == 400 &&
         !is_storage_full(reply, code)) {
@@ -217,8 +219,8 @@ static bool evaluate_interrupted_write(const struct probe_observation *observati
 }
 
 /*
- * The write succeeded, so the verdict is a success. If the object cannot be deleted, an operator
- * has to fix that.
+ * Evaluates the deletion of the test object. The attempt succeeds either way, because the write
+ * worked. A refused deletion is reported for an operator to fix.
  */
 static bool evaluate_delete(const struct probe_observation *observation,
                             struct probe_verdict *verdict)

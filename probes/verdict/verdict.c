@@ -8,8 +8,8 @@
 #include "probes/verdict/outcome.h"
 
 /*
- * If reghad handles a timeout more than timeout / STALL_DIVISOR late, reghad itself stalled, so the
- * timeout does not count as a server failure.
+ * If reghad handles a timeout late by more than a quarter of that timeout, reghad itself was
+ * stalled. The timeout then does not count as a server failure.
  */
 #define TIMEOUT_TO_MAX_DELAY_RATIO 4
 
@@ -27,7 +27,8 @@ static bool evaluate_timeout(const struct probe_observation *observation,
         [PROBE_STAGE_CONNECT] = "no connection",
         [PROBE_STAGE_TLS_HANDSHAKE] = "connected, but the TLS handshake was not done",
         [PROBE_STAGE_AWAIT_RESPONSE] = "connected, but no answer",
-        [PROBE_STAGE_READ_BODY] = ", but its end did not come", /* Appended to the status code. */
+        /* This text follows the HTTP status code in the message. */
+        [PROBE_STAGE_READ_BODY] = ", but its end did not come",
         [PROBE_STAGE_AWAIT_ECHO_REPLY] = "no echo",
         [PROBE_STAGE_RUN_COMMAND] = "the command did not end",
         [PROBE_STAGE_ACCESS_FILE] = "its file system did not answer",
@@ -108,8 +109,8 @@ static bool evaluate_failed_transfer(const struct probe_observation *observation
 }
 
 /*
- * Returns true if the evaluator of the probe's type handles this transfer result. It handles all
- * completed transfers, and these failed ones:
+ * Returns true if the result goes to the evaluator of the probe's type instead of the generic error
+ * handling. That applies to all completed requests, and to these failed ones:
  * - a request to a token server or blob server, which is not the registry itself;
  * - an interrupted S3 write or delete, which may have succeeded;
  * - an unanswered ping to a host that answers ARP.
