@@ -12,7 +12,11 @@
 /* Shared state of the launcher. It must outlive all subsystems that point to it. */
 struct registry_launcher_context {
     struct loop *loop;
-    const char *state_dir; /* Directory for state files and hook marker files. */
+    /*
+     * Directory for the registries' state files and for the marker files that keep a restarted
+     * launcher from running a hook again.
+     */
+    const char *state_dir;
     /* Base directory of the configuration bundles that registries are started with. */
     const char *bundle_dir;
     /* Path of the root-owned allowlist of users and programs that the launcher may run. */
@@ -23,8 +27,8 @@ struct registry_launcher_context {
     struct registry_cgroups cgroups;
     void *owner;
     /*
-     * Sends `value` to reghad as a message of `layout`. `fd` is attached unless it is -1; the
-     * caller keeps ownership of it.
+     * Sends the struct `value`, serialized as `layout` describes, to reghad. `fd` is attached
+     * unless it is -1; the caller keeps ownership of it.
      */
     void (*send_report)(void *owner, const struct wire_layout *layout, const void *value, int fd);
 };

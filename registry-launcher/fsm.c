@@ -116,10 +116,7 @@ static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
 static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
                                      bool restart_requested, struct monotime now)
 {
-    /*
-     * Changed parameters alone do not restart the registry; they are only reported as configuration
-     * drift.
-     */
+    /* Changed parameters alone do not restart the registry. Only a new restart_serial does. */
     if (fsm->should_run && !restart_requested)
         return 0;
     if (fsm->waits_for_port) {

@@ -2,20 +2,20 @@
 /*
  * fsm - state machine that decides when a registry is started, stopped and restarted.
  *
- * Pure: no I/O, clock or global state. The instance passes in events with their time; the state
+ * Pure: no I/O, clock or global state. The caller passes in events with their time; the state
  * machine returns actions and a deadline.
  *
- *     STOPPED -> STARTING -> RUNNING -> STOPPING -> STOPPED  as the goal requires
+ *     STOPPED -> STARTING -> RUNNING -> STOPPING -> STOPPED  as the desired state requires
  *     STARTING or RUNNING -> BACKOFF -> STARTING             after a crash; see restart.h
- *     any -> FAILED                                          restart budget spent, or cannot run
+ *     any -> FAILED                                          restart limit hit, or cannot run
  *
- * A start is only an "attempt" until SPAWNED is reported. During an attempt from FAILED the state
- * stays FAILED, so that reghad does not rely on the registry yet.
+ * A start counts only as an attempt until the registry binary has been executed. During an attempt
+ * from FAILED the state stays FAILED, so that reghad does not rely on the registry yet.
  *
  * During a zero-downtime restart (handover) a registry has two processes. The old one releases its
  * port at once and drains until its own deadline; the new one starts as soon as it can bind the
  * port. A registry that does not support this is stopped first. Only crashes count against the
- * restart budget: a start that fails because of a busy port, the allowlist or a missing binary is
+ * restart limit: a start that fails because of a busy port, the allowlist or a missing binary is
  * retried indefinitely.
  */
 #ifndef REGISTRY_LAUNCHER_FSM_H
@@ -27,11 +27,14 @@
 
 /* A process that stays alive this long counts as successfully started. */
 #define REGISTRY_FSM_MIN_UPTIME_NS (1 * NS_PER_S)
-/* Timeout from the start attempt to exec, for example if the user database hangs. */
+/*
+ * Maximum time from the start attempt until the registry binary is executed. It expires, for
+ * example, if the user lookup hangs.
+ */
 #define REGISTRY_FSM_SPAWN_TIMEOUT_NS (10 * NS_PER_S)
 /*
- * Shortened drain timeout, used if a stopping registry is requested to run again. No client is
- * served until the old process exits.
+ * Shortened drain timeout for a stopping registry that is requested to run again. It is short
+ * because no client is served until the old process exits.
  */
 #define REGISTRY_FSM_SHORT_DRAIN_NS (2 * NS_PER_S)
 /*
@@ -70,11 +73,12 @@ struct registry_fsm_goal {
     /* The parameters or the configuration bundle differ from the previously requested ones. */
     bool config_changed;
     /*
-     * True for the first goal message on a connection. Its restart_serial is only recorded and does
-     * not trigger a restart.
+     * This is the first desired state received since reghad connected. Its restart_serial is only
+     * recorded and does not trigger a restart.
      */
     bool is_first_goal;
-    bool can_overlap_processes; /* The serving process may drain while its successor starts. */
+    /* The running process may drain its connections while its successor starts. */
+    bool can_overlap_processes;
     uint32_t restart_serial;
     int64_t drain_timeout_ns;
     struct registry_restart_policy restart_policy;
@@ -82,10 +86,11 @@ struct registry_fsm_goal {
 
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
-    struct registry_fsm_goal goal; /* Desired state; valid only for REGISTRY_FSM_GOAL. */
-    /* Valid only for REGISTRY_FSM_CANNOT_START and REGISTRY_FSM_EXITED. */
+    struct registry_fsm_goal goal; /* Desired state; valid only for REGISTRY_FSM_EVENT_GOAL. */
+    /* Valid only for REGISTRY_FSM_EVENT_CANNOT_START and REGISTRY_FSM_EVENT_EXITED. */
     enum registry_exit_cause cause;
-    struct monotime deadline; /* End of the drain; valid only for REGISTRY_FSM_DRAINING_FOUND. */
+    struct monotime
+        deadline; /* End of the drain; valid only for REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED. */
 };
 
 /* Actions that the caller performs, lowest bit first. */
@@ -93,16 +98,16 @@ enum registry_fsm_action {
     REGISTRY_FSM_ACTION_READ_CONFIG = 1 << 0, /* Read the registry's configuration files again. */
     REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS = 1 << 1,
     /*
-     * Send SIGTERM. The caller must report REGISTRY_FSM_EXITED afterward, even if there was no
+     * Send SIGTERM. The caller must report REGISTRY_FSM_EVENT_EXITED afterward, even if there was no
      * process yet.
      */
     REGISTRY_FSM_ACTION_SEND_SIGTERM = 1 << 2,
     REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND =
-        1 << 3, /* The serving process becomes the draining process. */
+        1 << 3, /* Let the current process drain in the background, so that a new one can start. */
     REGISTRY_FSM_ACTION_SEND_SIGKILL = 1 << 4,
     /*
      * Start the process. The caller must then report one of the events SPAWNED, CANNOT_START,
-     * EXITED or PORT_HELD.
+     * EXITED or PORT_BUSY.
      */
     REGISTRY_FSM_ACTION_SPAWN = 1 << 5,
 };

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * collector - runs regha-gc in a registry's environment, one collector at a time.
+ * gc_runner - runs the garbage collector regha-gc in a registry's environment, one process at a
+ * time.
  *
  * regha-gc gets the user, arguments and environment that the registry's next start would use. It
- * talks to reghad over the socket that came with the goal. If the start fails, reghad sees EOF on
- * that socket.
+ * communicates with reghad over the socket that reghad attached to its request. If the start fails,
+ * reghad sees EOF on that socket.
  */
 #ifndef REGISTRY_LAUNCHER_GC_RUNNER_H
 #define REGISTRY_LAUNCHER_GC_RUNNER_H

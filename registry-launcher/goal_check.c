@@ -7,7 +7,9 @@
 #include "base/monotime.h"
 #include "base/registry_environment.h"
 
-/* A longer drain time most likely has the wrong unit. */
+/*
+ * Upper limit for the drain timeout. A larger value was most likely given in the wrong time unit.
+ */
 #define DRAIN_MAX_NS   (3600 * NS_PER_S)
 #define TIMEOUT_MAX_NS (3600 * NS_PER_S)
 

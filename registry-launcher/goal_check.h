@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goal_check - validates goals and splits their string lists.
+ * goal_check - validates the desired-state messages (goals) from reghad and splits their string
+ * lists.
  *
- * Pure: no I/O, clock or global state. Goals come from another process and are untrusted. Their
- * names become file and unit names, and the other members become program arguments and
+ * Pure: no I/O, clock or global state. The messages come from another process and are untrusted.
+ * The names in them become file and unit names, and the other members become program arguments and
  * environments. A "list" is a sequence of NUL-terminated strings in one buffer.
  */
 #ifndef REGISTRY_LAUNCHER_GOAL_CHECK_H
@@ -16,8 +17,8 @@
 #include "registry-launcher/message.h"
 
 /*
- * Each function validates one kind of goal message. It returns NULL if the message is valid,
- * otherwise an error text.
+ * Each function validates one kind of desired-state message. It returns NULL if the message is
+ * valid, otherwise an error text.
  */
 const char *registry_goal_check_registry(const struct registry_goal *goal);
 const char *registry_goal_check_hook(const struct registry_hook_goal *goal);
@@ -49,7 +50,7 @@ bool registry_goal_check_is_container_engine(const char *program);
  */
 bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, size_t max_count);
 
-/* Like registry_goal_check_is_list(), and every string must be an absolute path. */
+/* Like registry_goal_check_is_string_list(), and every string must be an absolute path. */
 bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count);
 
 #endif

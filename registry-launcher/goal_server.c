@@ -64,7 +64,7 @@ static void handle_connected(void *owner, struct channel_peer *peer)
         (void)channel_send(peer, &registry_message_hook_status_layout, hook, -1);
 }
 
-/* Collects the values of all messages with `layout`. Returns their number. */
+/* Collects the payloads of all received messages of the type `layout`. Returns their number. */
 static size_t filter_messages(const struct channel_goals *received,
                               const struct wire_layout *layout, const void **values,
                               size_t capacity)

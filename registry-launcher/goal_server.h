@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goals - the launcher's end of the channel to reghad: receives goals and sends status reports.
+ * goal_server - the launcher's socket server: receives the desired state (goals) from reghad and
+ * sends status reports.
  */
 #ifndef REGISTRY_LAUNCHER_GOAL_SERVER_H
 #define REGISTRY_LAUNCHER_GOAL_SERVER_H
@@ -16,7 +17,7 @@ struct registry_goal_server_params {
     const char *path; /* Path of the socket. */
     uid_t user;       /* User that may connect, in addition to root and the launcher's user. */
     gid_t group;      /* Group that owns the socket. */
-    /* Subsystems to which the received goal messages (desired state) are dispatched. */
+    /* Subsystems to which the received desired state is dispatched. */
     struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;

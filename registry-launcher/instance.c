@@ -50,7 +50,7 @@ static void try_save_state(struct registry_instance *instance)
                     "registry=%s reason=\"%s\"", instance->status.name, err.text);
 }
 
-/* Clears the record of the serving process after it has exited or begun to drain. */
+/* Forgets the registry's current process after it has exited or begun to drain. */
 static void clear_process(struct registry_instance *instance)
 {
     instance->waits_for_bundle = false;
@@ -201,7 +201,10 @@ static void handle_draining_process_exit(void *owner,
     dispatch_event(instance, &drained_event, NULL, now);
 }
 
-/* Lets the serving process drain until its deadline, making way for the next process. */
+/*
+ * Moves the current process to the background, where it drains until its deadline, so that the next
+ * process can start.
+ */
 static void drain_in_background(struct registry_instance *instance, struct monotime now)
 {
     struct registry_state_file *saved_state = &instance->saved_state;
@@ -389,8 +392,9 @@ void registry_instance_init(struct registry_instance *instance,
 }
 
 /*
- * Serializes only the parameters and the bundle digest of `goal`, so that two goals can be compared
- * with memcmp(). Serializing drops the unused bytes of lists and strings.
+ * Serializes only the parameters and the bundle digest of the desired state `goal`, so that two
+ * configurations can be compared with memcmp(). Serializing drops the unused bytes of lists and
+ * strings.
  */
 static int encode_for_compare(const struct registry_goal *goal,
                               uint8_t bytes[WIRE_MESSAGE_BYTES_MAX])
@@ -451,7 +455,10 @@ void registry_instance_unconfigure(struct registry_instance *instance, struct mo
     instance->is_configured = false;
     apply_goal(instance, &goal, false, now);
     registry_config_capture_stop(&instance->config_capture);
-    /* If the registry is added again later, this makes the launcher read its files again. */
+    /*
+     * Forget the desired state, so that the configuration files are read again if the registry is
+     * added back later.
+     */
     instance->has_goal = false;
 }
 
@@ -515,7 +522,8 @@ void registry_instance_adopt(struct registry_instance *instance,
     }
     if (!saved_state->has_goal) {
         registry_report_status(instance);
-        return; /* The parameters arrive with reghad's next goal. */
+        /* The state file has no usable parameters; wait for reghad to send the desired state. */
+        return;
     }
     apply_goal(instance, &goal, true, now);
     registry_config_capture_refresh(&instance->config_capture, now);

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * instance - keeps one registry on this host in the state that its goal describes.
+ * instance - keeps one registry on this host in its desired state.
  *
- * supervise owns the instances and passes each its goal and bundle. An instance feeds events to its
- * state machine (fsm) and performs the resulting actions. Its components are:
+ * The supervisor (supervisor.c) owns the instances and passes each its desired state and
+ * configuration. An instance feeds events to its state machine and performs the resulting actions.
+ * Its components are:
  *
- * - capture: reads the registry's configuration as the registry's user, for reghad;
- * - bundle: selects the bundle to start with and writes it to a directory;
- * - port: checks whether the port is free, and who owns it if not;
- * - pair or unit: the processes, as children of the launcher or as systemd units.
+ * - `config_capture`: reads the registry's configuration files as the registry's user, for reghad;
+ * - `bundle_selector`: selects the configuration to start with and writes it to a directory;
+ * - `port`: checks whether the listen port is free, and which process owns it if not;
+ * - `processes` or `unit`: the registry's processes, as children of the launcher or as systemd
+ *   units.
  *
  * A component that has to wait calls back later, and the instance then resumes the start. The
- * instance publishes its state in `status` for reghad, and in `saved` for the next launcher, which
- * adopts the registry if this launcher is killed.
+ * instance keeps its state in `status` for reghad, and in `saved_state` for the next launcher,
+ * which adopts the registry if this launcher is killed.
  */
 #ifndef REGISTRY_LAUNCHER_INSTANCE_H
 #define REGISTRY_LAUNCHER_INSTANCE_H
@@ -25,7 +27,7 @@ void registry_instance_init(struct registry_instance *instance,
                             const struct registry_goal *goal);
 
 /*
- * Applies a new desired state. `is_first` marks the first goal message on a connection, whose
+ * Applies a new desired state. `is_first_goal` marks the first one since reghad connected, whose
  * restart_serial does not trigger a restart.
  */
 void registry_instance_set_goal(struct registry_instance *instance,
@@ -44,8 +46,8 @@ void registry_instance_receive_bundle(struct registry_instance *instance,
 void registry_instance_unconfigure(struct registry_instance *instance, struct monotime now);
 
 /*
- * Takes over a registry from the state that the previous launcher saved. The goal passed to
- * registry_instance_init() applies.
+ * Takes over a registry from the state file that the previous launcher saved. The desired state
+ * passed to registry_instance_init() applies.
  */
 void registry_instance_adopt(struct registry_instance *instance,
                              const struct registry_state_file *saved_state, struct monotime now);

@@ -15,9 +15,12 @@
 struct registry_instance {
     const struct registry_launcher_context *context;
     struct registry_goal goal;
-    bool is_configured; /* reghad currently lists this registry in its desired state. */
+    bool is_configured; /* The registry is part of the desired state that reghad sent last. */
     bool has_goal;      /* The member `goal` holds a desired state received from reghad. */
-    /* The previous launcher exited while it was starting the registry's systemd unit. */
+    /*
+     * The previous launcher exited while it was starting the registry's systemd unit, so this
+     * launcher resumes that start.
+     */
     bool unit_start_interrupted;
     /* A start is waiting for its configuration bundle to be written to disk. */
     bool waits_for_bundle;

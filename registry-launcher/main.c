@@ -2,9 +2,9 @@
 /*
  * regha-launcher - starts, stops and supervises registries on behalf of reghad.
  *
- * On SIGTERM or SIGINT the launcher drains and stops all registries and then exits, unless systemd
- * is only restarting its unit. In that case, on SIGUSR2, and if the launcher is killed, the
- * registries keep running and the next launcher adopts them.
+ * On SIGTERM or SIGINT the launcher drains and stops all registries and then exits. It leaves the
+ * registries running, for the next launcher to adopt, in three cases: systemd is only restarting
+ * the launcher's unit, the launcher receives SIGUSR2, or it is killed.
  */
 #include <errno.h>
 #include <grp.h>
@@ -41,7 +41,8 @@ struct launcher {
     struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
-    struct registry_goal_server *goal_server; /* NULL during startup. */
+    /* The socket server for reghad; NULL during startup. */
+    struct registry_goal_server *goal_server;
     /* Limits the wait for systemd to report whether it is restarting the launcher's unit. */
     struct loop_timer restart_query_timer;
     bool is_stopping;
@@ -279,8 +280,9 @@ static int exec_registry(const char *instance)
             .no_descriptor_cache = goal.no_descriptor_cache};
 
         /*
-         * A registry alternates between two systemd units. The second unit's journal stream is
-         * tagged with the unit's name, so it is replaced by a stream with the registry's name.
+         * A registry alternates between two systemd units, NAME and NAME:2. systemd labels the
+         * second unit's log lines with that unit's name, so in it the launcher opens a journal
+         * stream under the registry's name instead.
          */
         registry_program_exec(&start, !is_alternate_unit, &failure);
     }

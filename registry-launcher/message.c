@@ -10,7 +10,7 @@
         type, version, sizeof(struct owner), fields, name                                          \
     }
 
-/* Shorthands for the wire fields of members of registry_goal.params. */
+/* Shorthands that describe how members of registry_goal.params are serialized. */
 #define PARAMS_INT_FIELD(name)  WIRE_INT(registry_goal, params.name)
 #define PARAMS_LIST_FIELD(name) WIRE_VARIABLE_BYTES(registry_goal, params.name, params.name##_bytes)
 
@@ -47,7 +47,8 @@ const struct wire_layout registry_message_goal_layout =
     LAYOUT(registry_goal, REGISTRY_MESSAGE_GOAL, 3, goal_fields, "registry goal");
 
 /*
- * One wire field per counter, because wire layouts support arrays of structs but not of integers.
+ * Each exit counter is serialized as a field of its own, because the serializer supports arrays of
+ * structs but not of integers.
  */
 #define EXIT_COUNT_FIELD(cause) WIRE_INT(registry_status, exit_counts[cause])
 

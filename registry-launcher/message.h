@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the goals that regha-launcher receives and the reports that it sends.
+ * message - the desired-state messages (goals) that regha-launcher receives and the reports that it
+ * sends.
  *
- * reghad sends one registry_goal per registry. Users and permitted programs come from a root-owned
- * allowlist (the "local policy" in messages and the manual), not from the goal, so that a
- * compromised reghad cannot run arbitrary programs.
+ * reghad sends one registry_goal per registry. The users and permitted programs do not come from
+ * reghad but from a root-owned allowlist, so that a compromised reghad cannot run arbitrary
+ * programs. Log messages and the manual call this allowlist the "local policy".
  */
 #ifndef REGISTRY_LAUNCHER_MESSAGE_H
 #define REGISTRY_LAUNCHER_MESSAGE_H
@@ -56,13 +57,18 @@ enum registry_exit_cause {
 struct registry_goal {
     struct registry_params params;
     bool should_run;
-    uint32_t restart_serial; /* A new value restarts the registry and resets its crash history. */
+    /* Changing this number restarts the registry and resets its crash history. */
+    uint32_t restart_serial;
     /*
-     * Options for the next start of the registry; they do not affect the digest of the
-     * configuration bundle.
+     * This and the next two members are options for the registry's next start. They do not count as
+     * a configuration change.
      */
     bool readonly;
-    bool no_upload_purging;   /* Disables upload purging because another node does it. */
+    /*
+     * Disables the registry's periodic purging of abandoned uploads, because another node does the
+     * purging.
+     */
+    bool no_upload_purging;
     bool no_descriptor_cache; /* Starts the registry without its blob descriptor cache. */
     /* Digest of the configuration bundle to start with; "" selects the local files. */
     char bundle_digest[REGISTRY_DIGEST_BYTES];
@@ -96,13 +102,15 @@ struct registry_status {
         [192]; /* Why the local configuration files cannot be read; "" if they can. */
     /* Why the configuration bundle could not be written to disk; "" on success. */
     char bundle_write_error[192];
-    uint32_t config_read_serial;  /* Serial of the last completed registry_read_goal. */
+    /* Serial number of the last completed registry_read_config_request. */
+    uint32_t config_read_serial;
     int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
 };
 
 /*
  * One-shot request to read this registry's configuration files now. If they have changed, the
- * launcher first sends the new bundle. It then sends a status whose read_serial is `serial`.
+ * launcher first sends their content as a configuration bundle. It then sends a status whose
+ * `config_read_serial` is `serial`.
  */
 struct registry_read_config_request {
     char name[REGISTRY_NAME_BYTES];
@@ -123,8 +131,8 @@ struct registry_run_gc_request {
  */
 struct registry_bundle {
     char name[REGISTRY_NAME_BYTES];
-    char path
-        [REGISTRY_PATH_BYTES]; /* Path of the captured configuration file; "" if sent by reghad. */
+    /* Path of the configuration file that the launcher read; "" if the bundle is sent by reghad. */
+    char path[REGISTRY_PATH_BYTES];
     char digest[REGISTRY_DIGEST_BYTES];
     uint32_t bundle_bytes;
 };
@@ -146,13 +154,17 @@ enum registry_hook_state {
     REGISTRY_HOOK_STATE_BACKUP,
     REGISTRY_HOOK_STATE_FAULT,
     REGISTRY_HOOK_STATE_STOP,
-    REGISTRY_HOOK_FIRST_REGISTRY_STATE, /* Offset at which the values of enum registry_state begin. */
+    /* The registry states follow: each is this value plus the enum registry_state. */
+    REGISTRY_HOOK_FIRST_REGISTRY_STATE,
     REGISTRY_HOOK_STATE_COUNT = REGISTRY_HOOK_FIRST_REGISTRY_STATE + REGISTRY_STATE_COUNT,
 };
 
 struct registry_hook_goal {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the virtual router or registry. */
-    /* VRID of the virtual router; for a registry, of the virtual router whose state it tracks. */
+    /*
+     * VRID of the virtual router. For a registry's hook: VRID of the virtual router whose state the
+     * registry tracks.
+     */
     uint8_t vrid;
     bool is_registry;
     uint8_t state;

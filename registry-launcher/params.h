@@ -19,7 +19,7 @@
 
 /*
  * In the registry's command line and environment, "{bundle}" expands to the directory of the
- * configuration bundle. REGISTRY_BUNDLE_FILE is the configuration file in that directory.
+ * configuration bundle. REGISTRY_BUNDLE_CONFIG_NAME is the configuration file in that directory.
  */
 #define REGISTRY_BUNDLE_PLACEHOLDER "{bundle}"
 #define REGISTRY_BUNDLE_CONFIG_NAME "registry.yml"
@@ -44,8 +44,8 @@ enum registry_backend {
 struct registry_restart_policy {
     uint32_t max_restarts; /* Maximum number of restarts after crashes within `window_ns`. */
     /*
-     * Time window for counting restarts. If there are more than `budget`, the registry stays failed
-     * until reghad changes its desired state.
+     * Time window for counting restarts. After `max_restarts` within it, the next crash leaves the
+     * registry failed until reghad changes its desired state.
      */
     int64_t window_ns;
     int64_t first_delay_ns; /* Delay before the second restart; the first is immediate. */
@@ -72,7 +72,8 @@ struct registry_params {
     uint8_t backend;
     int64_t drain_timeout_ns; /* Time from SIGTERM to SIGKILL. */
     /*
-     * The registry releases its port when it starts draining, so its successor can start at once.
+     * The registry releases its port when it starts draining, so during a restart the new process
+     * can start at once.
      */
     bool supports_handover;
     struct registry_restart_policy restart_policy;
@@ -87,7 +88,10 @@ struct registry_params {
     char certificate_path[REGISTRY_CERTIFICATE_PATH_BYTES];
 };
 
-/* Builds the struct registry_environment_source that registry_environment_file_compose() takes. */
+/*
+ * Collects the environment settings of `params` as the argument for
+ * registry_environment_file_compose().
+ */
 #define REGISTRY_PARAMS_ENVIRONMENT(params)                                                        \
     ((struct registry_environment_source){(params)->environment, (params)->environment_bytes,      \
                                           (params)->environment_file})

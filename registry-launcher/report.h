@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * report - reports a registry's status and exits to reghad and the log.
+ * report - sends a registry's status to reghad, and counts and logs the exits of its process.
  */
 #ifndef REGISTRY_LAUNCHER_REPORT_H
 #define REGISTRY_LAUNCHER_REPORT_H
@@ -10,9 +10,9 @@
 #define REGISTRY_REPORT_TEXT_BYTES 192
 
 /*
- * Formats an exit for the operator, for example "exited with status 1; 5 restarts within 60s are
- * spent". `fsm` is the state machine after the exit. `capture_error` is the reason why the
- * registry's files are unreadable, or "".
+ * Describes an exit for the operator, for example "exited with status 1", and adds whether the
+ * restart limit is reached. `fsm` is the state machine after the exit. `config_read_error` is the
+ * reason why the registry's files are unreadable, or "".
  */
 void registry_report_format_exit(const struct registry_backend_exit_info *exit_info,
                                  const char *config_read_error, const struct registry_fsm *fsm,

@@ -3,9 +3,9 @@
  * restart - backoff for restarting a crashed registry.
  *
  * Pure: no I/O, clock or global state. The first restart is immediate, because a registry needs
- * only about 40 ms to serve again. After that the delay doubles each time. If the restarts within
- * the window exceed the budget, the registry stays failed until an operator or a new goal starts
- * it.
+ * only about 40 ms to serve again. After that the delay doubles each time. If there are too many
+ * restarts within the configured time window, the registry stays failed until an operator or a
+ * changed desired state starts it.
  */
 #ifndef REGISTRY_LAUNCHER_RESTART_H
 #define REGISTRY_LAUNCHER_RESTART_H
@@ -15,7 +15,10 @@
 #include "base/monotime.h"
 #include "registry-launcher/params.h"
 
-/* Upper limit for the configured number of restarts per window (registry_restart.budget). */
+/*
+ * Upper limit for the configured number of restarts per time window
+ * (registry_restart_policy.max_restarts).
+ */
 #define REGISTRY_RESTART_LIMIT_MAX 32
 
 /* Scheduled times of the recent restarts, oldest first. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * supervise - manages all registries on this host, including removed ones that are still stopping.
+ * supervisor - manages all registries on this host, including removed ones that are still stopping.
  *
  * At startup it adopts the registries that the previous launcher left running. Each registry stays
- * in its last requested state until a new goal arrives, even while reghad is not running.
+ * in its last desired state until reghad sends a new one, even while reghad is not running.
  */
 #ifndef REGISTRY_LAUNCHER_SUPERVISOR_H
 #define REGISTRY_LAUNCHER_SUPERVISOR_H
@@ -18,9 +18,9 @@ int registry_supervisor_new(const struct registry_launcher_context *context,
 void registry_supervisor_free(struct registry_supervisor *supervisor);
 
 /*
- * The desired state of several registries. If `partial` is set, registries that are not listed stay
- * unchanged. `is_first` marks the first such set on a connection. An invalid entry is logged and
- * ignored.
+ * The desired state of several registries. If `is_partial` is set, registries that are not listed
+ * stay unchanged. `is_first_goal` marks the first such list since reghad connected. An invalid
+ * entry is logged and ignored.
  */
 struct registry_supervisor_goal_list {
     const struct registry_goal *const *goals;
@@ -38,8 +38,8 @@ struct registry_instance *registry_supervisor_find(const struct registry_supervi
                                                    const char *name);
 
 /*
- * Stops all registries and ignores later changes of the desired state. Calls stopped() once, when
- * all registries have exited.
+ * Stops all registries and ignores later changes of the desired state. Calls on_stopped() once,
+ * when all registries have exited.
  */
 void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owner,
                               void (*on_stopped)(void *owner), struct monotime now);

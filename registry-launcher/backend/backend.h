@@ -4,7 +4,7 @@
  * unit (a systemd unit).
  *
  * Both backends can start the registry and send it SIGTERM and SIGKILL. They report the outcome
- * through struct registry_backend_events.
+ * through struct registry_backend_callbacks.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_BACKEND_H
 #define REGISTRY_LAUNCHER_BACKEND_BACKEND_H
@@ -18,7 +18,7 @@
 
 /*
  * How the registry exited, as far as the backend can determine. Only the state machine assigns
- * REGISTRY_CAUSE_STOP_REQUESTED and REGISTRY_CAUSE_KILLED.
+ * REGISTRY_EXIT_STOP_REQUESTED and REGISTRY_EXIT_KILLED_BY_LAUNCHER.
  */
 struct registry_backend_exit_info {
     enum registry_exit_cause cause;
@@ -29,8 +29,8 @@ struct registry_backend_exit_info {
 
 struct registry_backend_callbacks {
     /*
-     * Called when the process exists; if possible, the backend pauses it before exec. The callee
-     * saves the PID so that a restarted launcher can adopt the process.
+     * Called as soon as the process exists; if possible, the backend pauses it before exec. The
+     * callback saves the PID so that a restarted launcher can adopt the process.
      */
     void (*on_forked)(void *owner, const struct registry_process *process);
     /* The process has executed the registry binary. */

@@ -33,7 +33,7 @@
 _Static_assert(sizeof(PERMISSION_TEST_UNIT_INSTANCE) > REGISTRY_NAME_BYTES,
                "a registry may have this name");
 
-/* Indices of registry_bus_watch.slots. */
+/* Indices of registry_dbus_watch.slots. */
 enum slot {
     BUS_SLOT_SIGNAL_MATCH,
     BUS_SLOT_START_STOP_CALL,
@@ -46,8 +46,10 @@ struct registry_dbus {
     struct loop_io io;
     struct loop_timer timer;
     struct registry_dbus_watch *watches;
-    bool is_permission_denied; /* The launcher may not start units. */
-    void *on_reply_user_data;  /* User data for on_reply() of the restart query. */
+    /* Systemd or polkit denies the launcher permission to start units. */
+    bool is_permission_denied;
+    /* User data for on_reply(), the callback of registry_dbus_query_launcher_restart(). */
+    void *on_reply_user_data;
     void (*on_reply)(void *owner, bool restart, struct monotime now);
 };
 
@@ -170,7 +172,10 @@ static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *err
     if (sd_bus_message_read(message, "s", &interface) < 0 ||
         read_properties(message, &watch->state) < 0)
         return 0;
-    /* systemd signals the Service properties first and the Unit properties last. */
+    /*
+     * Notify only on the Unit properties: systemd sends them after the Service properties, so the
+     * state is then complete.
+     */
     if (strcmp(interface, UNIT_INTERFACE) == 0)
         watch->on_changed(watch->owner, monotime_now());
     return 0;

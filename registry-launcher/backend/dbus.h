@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backend/bus - talks to systemd over the system bus; the only module that uses sd-bus.
+ * backend/dbus - communicates with systemd over the D-Bus system bus; the only module that uses
+ * sd-bus.
  *
- * All registries share one connection. Each registry that runs as a unit (backend/unit.c) owns a
- * watch, whose callbacks run when systemd has queued a start or stop and when the unit's properties
- * change. systemd signals such changes, but signals are lost with the connection, so a watch can
- * also query the properties.
+ * All registries share one connection. Each registry that runs as a systemd unit has a struct
+ * registry_dbus_watch. Its callbacks run when systemd has queued a start or stop job and when the
+ * unit's properties change. systemd signals such changes, but signals are lost with the connection,
+ * so the properties can also be queried.
  *
  * All calls are asynchronous because systemd may be busy. A lost connection is retried every
- * second, and all watches are refreshed after a reconnect.
+ * second, and all watched units are queried again after a reconnect.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_DBUS_H
 #define REGISTRY_LAUNCHER_BACKEND_DBUS_H
@@ -44,7 +45,7 @@ struct registry_dbus_watch {
      */
     void (*on_job_queued)(void *owner, const char *error, struct monotime now);
     struct registry_dbus_unit_properties state;
-    void *slots[3]; /* sd_bus_slot pointers. */
+    void *slots[3]; /* sd_bus_slot pointers of the signal match and of the pending calls. */
     struct registry_dbus_watch *next;
 };
 
@@ -61,12 +62,12 @@ int registry_dbus_watch(struct registry_dbus *bus, struct registry_dbus_watch *w
                         const char *instance);
 void registry_dbus_unwatch(struct registry_dbus_watch *watch);
 
-/* Queries the unit's properties; changed() is called when they arrive. */
+/* Queries the unit's properties; on_changed() is called when they arrive. */
 void registry_dbus_query_unit(struct registry_dbus_watch *watch);
 
 /*
- * These ask systemd to start or stop the unit; the queued() callback reports the result. They
- * return 0, or a negative errno if D-Bus is not connected.
+ * These request that systemd start or stop the unit; the on_job_queued() callback reports the
+ * result. They return 0, or a negative errno if D-Bus is not connected.
  */
 int registry_dbus_start_unit(struct registry_dbus_watch *watch);
 int registry_dbus_stop_unit(struct registry_dbus_watch *watch);

@@ -71,7 +71,10 @@ classify_exit(const struct registry_exec_backend *exec,
     if (!exit_info->is_status_known)
         return result;
     result.cause = exit_info->was_signaled ? REGISTRY_EXIT_SIGNALLED : REGISTRY_EXIT_ON_ITS_OWN;
-    /* The OOM killer increments its counter and then sends SIGKILL. */
+    /*
+     * Attribute a SIGKILL that the launcher did not send to the OOM killer if the OOM kill count
+     * has risen. The kernel increments the count before it sends the signal.
+     */
     if (exit_info->was_signaled && exit_info->code == SIGKILL && !exec->sigkill_sent &&
         registry_cgroup_read_host_oom_kills() != exec->oom_kills_baseline)
         result.cause = REGISTRY_EXIT_OOM;

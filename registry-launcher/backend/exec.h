@@ -20,15 +20,18 @@ struct registry_exec_backend {
     const struct registry_backend_callbacks *callbacks;
     void *owner;
     struct registry_process process;
-    /* Suffix of the cgroup name, which separates the two processes of one registry. */
+    /*
+     * Suffix of the cgroup name. It keeps a registry's new process apart from its old, draining
+     * one.
+     */
     const char *cgroup_suffix;
     char cgroup[REGISTRY_CGROUP_PATH_BYTES];
     bool sigkill_sent;
     struct registry_program_exec_failure
         failure; /* Why the exec failed; the process is about to exit. */
     /*
-     * The host's OOM kill count at the second-to-last sample. A higher count at exit indicates an
-     * OOM kill.
+     * The host's OOM kill count at the second-to-last sample, which predates any kill of this
+     * process. A higher count at exit indicates an OOM kill.
      */
     uint64_t oom_kills_baseline;
     /*
@@ -40,7 +43,10 @@ struct registry_exec_backend {
     struct loop_io pidfd_io; /* Watches the pidfd. */
     /* Socket to the child: data means the start failed, EOF means exec succeeded. */
     struct loop_io exec_result_io;
-    /* Retries reading the exit status of a process that another parent reaps. */
+    /*
+     * Timer for retrying to read the exit status of an adopted process, which is available only
+     * after its parent has reaped it.
+     */
     struct loop_timer reap_timer;
 };
 
@@ -48,8 +54,8 @@ void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop 
                                 const struct registry_backend_callbacks *events, void *owner);
 
 /*
- * Forks the registry process. Calls the forked() event now, and spawned() or exited() later.
- * Returns 0, or a negative errno if no process was started.
+ * Forks the registry process. Calls on_forked() now, and on_spawned() or on_exited() later. Returns
+ * 0, or a negative errno if no process was started.
  */
 int registry_exec_backend_start(struct registry_exec_backend *exec,
                                 const struct registry_cgroups *cgroups,

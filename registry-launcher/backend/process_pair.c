@@ -18,7 +18,7 @@ void registry_process_pair_init(struct registry_process_pair *pair, struct loop 
     pair->draining_events = draining_events;
 }
 
-/* Returns the index of the slot that is not serving. */
+/* Returns the index of the element of `backends` that does not belong to the current process. */
 static size_t other_index(const struct registry_process_pair *pair)
 {
     return pair->current == &pair->backends[0];

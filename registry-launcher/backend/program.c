@@ -134,8 +134,8 @@ static bool build_argv_and_environment(const struct registry_backend_start_param
 }
 
 /*
- * Adds the environment variables for the start options readonly, no_purging and no_cache. They are
- * not part of the configuration bundle.
+ * Adds the environment variables that make the registry read-only, or disable its upload purging or
+ * descriptor cache. They are not part of the configuration bundle.
  */
 static bool add_start_option_variables(const struct registry_backend_start_params *start,
                                        struct registry_environment *environment, struct err *err)
@@ -170,7 +170,10 @@ void registry_program_exec_tool(const struct registry_backend_start_params *star
         return;
     snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=%s",
              program.argv[0]);
-    /* If this fails, the executed tool cannot determine the registry's version. */
+    /*
+     * A failure is ignored: without this variable the executed tool merely cannot determine the
+     * registry's version.
+     */
     (void)registry_environment_add(&program.environment, variable);
     program.argv[0] = path;
     const int r = registry_child_execute(program.argv, program.environment.variables);

@@ -2,8 +2,8 @@
 /*
  * backend/program - sets up the user, output and environment of a registry and executes it.
  *
- * Runs both in the child of the exec backend and in a unit (regha-launcher --exec NAME), so the
- * same code confines the registry in both cases.
+ * This code runs in the launcher's forked child, or in the registry's systemd unit (regha-launcher
+ * --exec NAME). The registry is therefore confined in the same way with both backends.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_PROGRAM_H
 #define REGISTRY_LAUNCHER_BACKEND_PROGRAM_H

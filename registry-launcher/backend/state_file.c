@@ -49,7 +49,7 @@ static const struct wire_layout state_layout = {
     .name = "state of a registry",
 };
 
-/* Content of the file: wire messages, each prefixed with its 16-bit length. */
+/* Content of the state file: serialized messages, each prefixed with its 16-bit length. */
 struct state_buffer {
     uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES_MAX)];
     size_t length_bytes;

@@ -3,10 +3,10 @@
  * backend/state_file - persists what a restarted launcher needs to adopt a running registry.
  *
  * The file is NAME.state in the launcher's runtime directory, with mode 0600 because it contains
- * the registry's environment. It holds the process (PID and start time) followed by the goal. Every
- * launcher version can read the process; if the goal is from another version, the launcher waits
- * for reghad to send a new one. A registry's unit (regha-launcher --exec NAME) also reads its goal
- * from this file.
+ * the registry's environment. It contains the process record (PID and start time), followed by the
+ * desired state. Every launcher version can read the process record. If the desired state was
+ * written by another version, the launcher waits for reghad to send a new one. A registry's systemd
+ * unit (regha-launcher --exec NAME) also reads the desired state from this file.
  *
  * The boot ID only decides whether a registry that is gone is restarted. It does not identify the
  * process, because a container may show a different boot ID in each mount namespace.
@@ -52,8 +52,8 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
 
 /*
  * Reads the state file of registry `name`; returns -ENOENT if there is none. If the file has no
- * valid goal (desired state), `has_goal` is false and `ret_goal` is a default that keeps the
- * registry running.
+ * valid desired state, `has_goal` is false and `ret_goal` is a default that keeps the registry
+ * running.
  */
 int registry_state_file_read(const char *dir, const char *name,
                              struct registry_state_file *ret_state, struct registry_goal *ret_goal,
@@ -65,7 +65,7 @@ void registry_state_file_remove(const char *dir, const char *name);
 size_t registry_state_file_list(const char *dir,
                                 char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES]);
 
-/* Returns true if the serving or the draining process is alive. */
+/* Returns true if the registry's current process or its old, draining process is alive. */
 bool registry_state_file_has_live_process(const struct registry_state_file *state);
 
 #endif

@@ -17,8 +17,8 @@
 /* Retry interval for the start request while D-Bus is not connected, as during launcher startup. */
 #define START_RETRY_NS (50 * NS_PER_MS)
 /*
- * Numbers of polls after the main process has exited: before the unit's remaining processes are
- * killed, and before the launcher stops waiting for systemd.
+ * After the main process has exited, the launcher polls systemd for the exit status. It kills the
+ * unit's remaining processes after POLLS_BEFORE_KILL polls and gives up after EXIT_POLLS_MAX.
  */
 #define POLLS_BEFORE_KILL 2
 #define EXIT_POLLS_MAX    10

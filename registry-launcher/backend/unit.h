@@ -2,13 +2,14 @@
 /*
  * backend/unit - backend that runs a registry as the systemd unit regha-registry@NAME.service.
  *
- * The launcher starts the unit over the bus. systemd provides the cgroup and the journal stream and
+ * The launcher starts the unit over D-Bus. systemd provides the cgroup and the journal stream and
  * records the exit status. The unit runs "regha-launcher --exec NAME" with the capabilities to
- * switch user. That process reads the goal from the state file and the user and binary from the
- * allowlist, then executes the registry. If it fails, it leaves a report in the launcher's state
- * directory. SIGTERM, SIGKILL and exit detection use the pidfd, because systemd may be busy.
+ * switch user. That process reads the desired state from the state file and the user and binary
+ * from the allowlist, then executes the registry. If it fails, it leaves a failure report in the
+ * launcher's state directory. SIGTERM, SIGKILL and exit detection use the pidfd, because systemd
+ * may be busy.
  *
- * Bus signals can be lost, so a unit that is starting or stopping is polled every half second.
+ * D-Bus signals can be lost, so a unit that is starting or stopping is polled every half second.
  * While one process drains in its unit, the next starts in the alternate unit,
  * regha-registry@NAME:2.service.
  */
@@ -31,7 +32,8 @@
 enum registry_unit_phase {
     REGISTRY_UNIT_IDLE,
     REGISTRY_UNIT_STARTING,
-    REGISTRY_UNIT_RUNNING, /* The main process is known. */
+    /* Systemd has reported the unit's main process, and the launcher watches it. */
+    REGISTRY_UNIT_RUNNING,
     REGISTRY_UNIT_EXITING, /* The process has exited; waiting for its status from systemd. */
 };
 
@@ -76,8 +78,8 @@ bool registry_unit_kill(struct registry_unit *unit);
 void registry_unit_detach(struct registry_unit *unit);
 
 /*
- * Transfers the draining process to the caller. The next start uses the other of the registry's two
- * systemd units.
+ * Hands the unit's main process, which is draining, over to the caller. The registry has two
+ * systemd units, NAME and NAME:2; the next start uses the one that is free.
  */
 struct registry_process registry_unit_release_process(struct registry_unit *unit);
 
@@ -86,7 +88,7 @@ bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGIS
                                        bool *ret_is_alternate);
 
 /*
- * Opens the file in which the unit reports a registry_program_failure to the launcher. Call this
+ * Opens the file in which the unit reports a registry_program_exec_failure to the launcher. Call this
  * before switching user. Returns the descriptor or a negative errno.
  */
 int registry_unit_open_failure_report(const char *dir, const char *name);

@@ -24,7 +24,7 @@
 #define REFRESH_INTERVAL_NS (10 * NS_PER_S)
 #define BINARY_BYTES_MAX    (1024LL * 1024 * 1024)
 
-/* Runs in the short-lived child, so the buffers are never freed. */
+/* Reads a file in the short-lived helper process, which never frees the buffer. */
 static int read_file(const struct registry_config_capture *capture, const char *path,
                      size_t max_bytes, struct file *ret_file, struct err *err)
 {

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle/capture - reads a registry's configuration files into a bundle and keeps that bundle up to
- * date.
+ * bundle/config_capture - reads a registry's configuration files into a bundle and keeps that
+ * bundle up to date.
  *
- * regha itself may not read these files, because they contain the storage credentials, and it must
- * not block on them. A helper process therefore reads them as the registry's user: regular files
- * only, with limits on size and time. It packs everything that determines the registry's behavior
- * into a bundle (base/bundle) in a sealed memfd, whose digest identifies the configuration. reghad
- * compares the digest with other nodes and parses the configuration from the bundle. The registry
- * is started with this bundle unless the cluster has committed another one (bundle/choice).
+ * A bundle (base/bundle.h) is one archive of everything that determines the registry's behavior. It
+ * is kept in a sealed memfd, and its digest identifies the configuration. reghad compares the
+ * digest with other nodes and parses the configuration from the bundle. The registry is started
+ * with this bundle unless the cluster has agreed on another one; see bundle/selector.h.
+ *
+ * regha's own users may not read the files, because they contain the storage credentials, and the
+ * launcher must not block on them. A helper process therefore reads them as the registry's user:
+ * regular files only, with limits on size and time.
  *
  * The registry binary is not part of the bundle, because packages are upgraded node by node. Only
  * its digest is reported.
  *
- * A capture runs at each start, when the goal changes, every ten seconds and when reghad requests
- * one, with one helper at a time. The last good bundle is kept while the files are unreadable.
+ * The files are read at each start, when the desired configuration changes, every ten seconds and
+ * when reghad requests it, by one helper at a time. The last good bundle is kept while the files
+ * are unreadable.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_CONFIG_CAPTURE_H
 #define REGISTRY_LAUNCHER_BUNDLE_CONFIG_CAPTURE_H
@@ -48,11 +51,12 @@ struct registry_config_capture_result {
 
 struct registry_config_capture {
     const struct registry_launcher_context *context;
-    const struct registry_params *params; /* Points to the owner's current parameters. */
+    /* Points to the registry's current parameters, which the caller keeps. */
+    const struct registry_params *params;
     void *owner;
     /*
-     * Called after the files have been read. `is_fresh` is true if the read began after the last
-     * registry_capture_refresh().
+     * Called after the configuration files have been read. `is_up_to_date` is false if another read
+     * was requested after this one began.
      */
     void (*on_captured)(void *owner, bool is_up_to_date, struct monotime now);
     char user[REGISTRY_ALLOWLIST_USER_BYTES]; /* User that reads the files. */
@@ -64,7 +68,7 @@ struct registry_config_capture {
      */
     bool should_hash_binary;
     bool refresh_pending;      /* Another read of the files was requested while one was running. */
-    uint32_t requested_serial; /* Serial of the last registry_capture_request(). */
+    uint32_t requested_serial; /* Serial of the last registry_config_capture_request(). */
     uint32_t completed_serial; /* Serial of the last completed request. */
     /* Result of the latest read of the files, successful or not, without its file descriptor. */
     struct registry_config_capture_result last_result;
@@ -72,7 +76,11 @@ struct registry_config_capture {
     struct registry_bundle captured_bundle;
     /* Sealed memfd with the content of `captured_bundle`; -1 if there is none yet. */
     int bundle_fd;
-    bool bundle_changed; /* True during the changed() callback if `bundle_fd` was replaced. */
+    /*
+     * True during the on_captured() callback if the configuration has changed, so that `bundle_fd`
+     * was replaced.
+     */
+    bool bundle_changed;
 };
 
 void registry_config_capture_init(struct registry_config_capture *capture,
@@ -83,8 +91,8 @@ void registry_config_capture_init(struct registry_config_capture *capture,
 void registry_config_capture_refresh(struct registry_config_capture *capture, struct monotime now);
 
 /*
- * Reads the configuration files at reghad's request. `read_serial` becomes `serial` when that read
- * has finished.
+ * Reads the configuration files at reghad's request. `completed_serial` becomes `serial` when that
+ * read has finished.
  */
 void registry_config_capture_request(struct registry_config_capture *capture, uint32_t serial,
                                      struct monotime now);

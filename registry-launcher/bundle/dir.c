@@ -16,9 +16,13 @@
 #include "registry-launcher/bundle/paths.h"
 #include "registry-launcher/spawn/child.h"
 
-#define ENCODED_BUNDLE_FILE "bundle" /* The encoded bundle, stored next to its extracted files. */
+/* Name of the file that stores the packed bundle next to its extracted files. */
+#define ENCODED_BUNDLE_FILE "bundle"
 #define TEMP_DIR_NAME       ".new"
-/* Extra space, because paths grow when they are rewritten into the bundle directory. */
+/*
+ * Extra buffer space, because file paths in the configuration get longer when they are rewritten to
+ * point into the bundle directory.
+ */
 #define PATH_REWRITE_EXTRA_BYTES (256 * 1024)
 
 struct helper_report {
@@ -35,8 +39,9 @@ int registry_bundle_dir_path(const char *base_dir, const char *name, const char 
 }
 
 /*
- * Runs in the child, still as the launcher's user. Creates BASE/NAME, writable by the registry's
- * group. A new directory gets the group of its creator, so CAP_CHOWN is not needed.
+ * Creates BASE/NAME, writable by the registry's group. Runs in the child, still as the launcher's
+ * user. The child first switches to that group, so that the new directory inherits it without
+ * CAP_CHOWN.
  */
 static void create_parent_dir(const void *argument)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle/dir - the directory from which a registry reads its bundle: BASE/NAME/DIGEST.
+ * bundle/dir - the directory BASE/NAME/DIGEST, into which a configuration bundle is unpacked for
+ * the registry to read.
  *
  * A helper process running as the registry's user verifies the digest and writes the directory,
  * which only that user can access. The process that is about to execute the registry reads its
@@ -19,7 +20,7 @@
 
 /*
  * Describes a configuration bundle to write to disk. The pointers need to be valid only during
- * registry_bundle_dir_start().
+ * registry_bundle_dir_start_write().
  */
 struct registry_bundle_dir_write_job {
     const char *base_dir; /* Base directory, shared by all registries. */

@@ -45,8 +45,8 @@ static void handle_write_done(void *owner, struct registry_helper_reply *reply, 
     if (error[0] != '\0' && !selector->last_write_had_content &&
         find_content_fd(selector, selector->writing_digest) >= 0) {
         /*
-         * The bundle's content arrived while the helper was only checking for an existing
-         * directory. The next attempt writes the bundle.
+         * Not a failure: the helper had no content to write and only looked for the bundle on disk.
+         * The content has arrived since, so the next attempt writes it.
          */
     } else if (error[0] != '\0') {
         record_failure(selector, selector->writing_digest, error);
@@ -137,8 +137,9 @@ static int start_write(struct registry_bundle_selector *selector, int content_fd
     }
     if (r == 0)
         r = registry_bundle_dir_start_write(&selector->helper, &job, now, err);
+    /* The forked helper process has its own copy of the mapping. */
     if (bytes != NULL)
-        (void)munmap(bytes, job.length_bytes); /* The child has its own mapping. */
+        (void)munmap(bytes, job.length_bytes);
     return r;
 }
 
@@ -160,9 +161,8 @@ static void write_bundle(struct registry_bundle_selector *selector, const char *
 }
 
 /*
- * Returns the digest of the configuration bundle to start with. This is the one that reghad
- * requested, or else that of the local files. If those are unreadable, it is the bundle written
- * last.
+ * Returns the digest of the configuration bundle to start with. In order of preference: the bundle
+ * that reghad requested, the local files if they are readable, or the bundle written last.
  */
 static const char *select_bundle_digest(const struct registry_bundle_selector *selector)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle/choice - selects the bundle to start a registry with and installs it on disk.
+ * bundle/selector - selects the configuration bundle to start a registry with and installs it on
+ * disk.
  *
- * The goal names the bundle that the cluster has committed. If this node's own files have the same
- * digest, their capture is used; otherwise reghad sends the bundle's content. Until the cluster has
- * committed a bundle, the goal names none and this node's captured files are used.
+ * The desired state contains the digest of the bundle that the cluster has agreed on. If this
+ * node's own configuration files have the same digest, they provide the content; otherwise reghad
+ * sends it. Until the cluster has agreed on a bundle, this node's own files are used.
  *
  * The bundle is written to its directory as soon as it is known, so that a start does not have to
  * wait for it.
@@ -17,9 +18,9 @@
 
 struct registry_bundle_selector {
     const struct registry_launcher_context *context;
-    /* Points to the registry's current desired state, which the owner keeps. */
+    /* Points to the registry's current desired state, which the caller keeps. */
     const struct registry_goal *goal;
-    /* Points to the owner's snapshot of the local configuration files. */
+    /* Points to the snapshot of the local configuration files, which the caller keeps. */
     const struct registry_config_capture *capture;
     void *owner;
     void (*on_write_done)(void *owner, struct monotime now);
@@ -29,8 +30,8 @@ struct registry_bundle_selector {
     /* Digest of the bundle being written; "" if none. */
     char writing_digest[REGISTRY_DIGEST_BYTES];
     /*
-     * The last write attempt had the bundle's content; if false, it only checked whether the
-     * directory exists.
+     * The bundle's content was available for the last write attempt. If false, that attempt only
+     * checked whether the bundle was already on disk.
      */
     bool last_write_had_content;
     /* Digest of the last bundle written successfully. */
@@ -59,18 +60,22 @@ void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
 enum registry_bundle_selector_result {
     REGISTRY_BUNDLE_READY, /* The configuration bundle has been written to its directory. */
     /*
-     * The bundle is not on disk yet. Try again after the done() callback, a change of the local
-     * files or the arrival of a bundle.
+     * The bundle is not on disk yet. Try again after the on_write_done() callback, a change of the
+     * local files or the arrival of a bundle.
      */
     REGISTRY_BUNDLE_PENDING,
     /* There is no bundle directory; start the registry with its original configuration files. */
     REGISTRY_BUNDLE_USE_LOCAL_FILES,
-    REGISTRY_BUNDLE_WRITE_FAILED, /* The bundle differs from the local files and cannot be written. */
+    /*
+     * The requested bundle cannot be written to disk, and the local files are no substitute because
+     * they differ from it.
+     */
+    REGISTRY_BUNDLE_WRITE_FAILED,
 };
 
 /*
  * Determines the bundle that a start would use now, and starts writing it if necessary. With
- * REGISTRY_BUNDLE_USE_ORIGINALS, `ret_digest` is "" if the local files could not be read yet.
+ * REGISTRY_BUNDLE_USE_LOCAL_FILES, `ret_digest` is "" if the local files could not be read yet.
  */
 enum registry_bundle_selector_result
 registry_bundle_selector_select(struct registry_bundle_selector *selector, struct monotime now,

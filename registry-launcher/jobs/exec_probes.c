@@ -14,9 +14,9 @@
 struct command {
     struct registry_exec_probes *probes;
     bool is_configured;
-    bool is_pending; /* The probe attempt described by `goal` has not been started yet. */
+    bool is_pending; /* reghad has requested a probe attempt that has not been started yet. */
     struct registry_exec_probe_goal goal;
-    uint32_t attempt_serial; /* Serial of the running attempt. */
+    uint32_t attempt_serial; /* Sequence number that reghad gave to the running probe attempt. */
     struct registry_runner runner;
 };
 
@@ -113,7 +113,11 @@ static struct command *add_command(struct registry_exec_probes *probes,
         return NULL;
     command->probes = probes;
     command->goal = *goal;
-    command->attempt_serial = ~goal->serial; /* Any value that differs from the requested serial. */
+    /*
+     * Start with a number that differs from the requested one, so that the first attempt is not
+     * skipped as a repeat.
+     */
+    command->attempt_serial = ~goal->serial;
     registry_runner_init(&command->runner, probes->context->loop, "probe-command", command);
     command->runner.on_done = handle_command_exit;
     probes->commands[probes->count++] = command;
@@ -179,7 +183,8 @@ void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
     for (size_t i = 0; i < probes->count && !partial; i++)
         probes->commands[i]->is_configured =
             goals_contain_probe(goals, count, probes->commands[i]->goal.name);
-    remove_unconfigured_probes(probes); /* Frees slots for new probes. */
+    /* Remove old probes first, so that their array slots are free for new ones. */
+    remove_unconfigured_probes(probes);
     for (size_t i = 0; i < count; i++) {
         const char *error_message = registry_goal_check_exec_probe(goals[i]);
         if (error_message != NULL) {

@@ -13,14 +13,14 @@
 
 struct registry_exec_probes;
 
-/* Returns 0 or a negative errno. */
+/* Creates an empty set of exec probes. Returns 0 or a negative errno. */
 int registry_exec_probes_new(const struct registry_launcher_context *context,
                              struct registry_exec_probes **ret_probes, struct err *err);
 void registry_exec_probes_free(struct registry_exec_probes *probes);
 
 /*
- * Runs the probe attempts that reghad requests in `goals`. Unless `partial` is set, probes that are
- * not listed are removed.
+ * Runs the probe attempts that reghad requests in `goals`, which has one entry per probe. Unless
+ * `partial` is set, probes that are not listed are removed.
  */
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
                                     const struct registry_exec_probe_goal *const *goals,

@@ -28,11 +28,11 @@ struct hook {
     bool is_configured;
     struct registry_hook_goal
         latest_goal; /* The newest state and program list received from reghad. */
-    /* The state and program list for which the programs are running (queue.current). */
+    /* The state and program list for which the programs are running now. */
     struct registry_hook_goal current_goal;
     struct registry_hook_queue queue;
     struct registry_runner runner;
-    const char *program; /* The running program; points into `current`. */
+    const char *program; /* Path of the running program; points into `current_goal`. */
     struct registry_hook_status status;
 };
 
@@ -323,8 +323,8 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
 
 /*
  * Returns true if `goal` only repeats the current state, so that the hook must not run again. This
- * happens after a restart of reghad or regha-vrrp. A new registry process does count as a state
- * change.
+ * happens after a restart of reghad or regha-vrrp. The start of a new registry process is never
+ * treated as a repeat.
  */
 static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
 {
@@ -341,7 +341,10 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
     hook->is_configured = true;
     if (goal->state == REGISTRY_HOOK_STATE_NONE)
         return;
-    /* Store the goal anyway, because a reload may have changed the list of programs. */
+    /*
+     * The state has not changed, but store the message anyway, because a reload may have changed
+     * the list of programs.
+     */
     if (is_repeated_state(hook, goal)) {
         hook->latest_goal = *goal;
         hook->latest_goal.previous_state = previous_state;

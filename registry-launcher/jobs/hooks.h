@@ -2,11 +2,11 @@
 /*
  * jobs/hooks - runs the operator's programs when a virtual router or registry changes state.
  *
- * For each virtual router and registry, reghad sends a goal with the current state and a list of
- * programs. If the state differs from the last one delivered, the programs run in sequence
- * (jobs/hook_queue), each with a timeout and as the user that the allowlist names. A failover never
- * waits for hooks; only the launcher's shutdown does. Once a change is delivered to all programs,
- * it is recorded in a marker file so that the next launcher does not deliver it again.
+ * For each virtual router and registry, reghad sends the current state and a list of programs. If
+ * the state has changed, the programs run in sequence (see hook_queue.h), each with a timeout and
+ * as the user that the allowlist names. A failover never waits for hooks; only the launcher's
+ * shutdown does. Once all programs have run, the change is recorded in a marker file so that a
+ * restarted launcher does not run them again.
  */
 #ifndef REGISTRY_LAUNCHER_JOBS_HOOKS_H
 #define REGISTRY_LAUNCHER_JOBS_HOOKS_H
@@ -15,14 +15,15 @@
 
 struct registry_hooks;
 
-/* Returns 0 or a negative errno. */
+/* Creates an empty set of hooks. Returns 0 or a negative errno. */
 int registry_hooks_new(const struct registry_launcher_context *context,
                        struct registry_hooks **ret_hooks, struct err *err);
 void registry_hooks_free(struct registry_hooks *hooks);
 
 /*
- * Runs the hooks for the states that reghad reports in `goals`. Unless `partial` is set, hooks that
- * are not listed run once more with the state STOP and are then removed.
+ * Runs the hook programs for the states that reghad reports in `goals`, which has one entry per
+ * virtual router or registry. Unless `partial` is set, hooks that are not listed run once more with
+ * the state STOP and are then removed.
  */
 void registry_hooks_set_goals(struct registry_hooks *hooks,
                               const struct registry_hook_goal *const *goals, size_t count,

@@ -30,7 +30,7 @@ bool registry_listen_parse(const char *text, struct registry_listen_address *ret
         length--;
     if (length == 0 || length > sizeof(listen.host) || !parse_port(text + length, &listen.port))
         return false;
-    length--; /* Drop the colon. */
+    length--; /* Exclude the colon from the host part. */
     if (length >= 2 && text[0] == '[' && text[length - 1] == ']') {
         text++;
         length -= 2;

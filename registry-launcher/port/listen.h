@@ -15,11 +15,12 @@
 #include "registry-launcher/params.h"
 
 struct registry_listen_address {
-    char host[REGISTRY_LISTEN_ADDRESS_BYTES]; /* Without brackets; "" is the wildcard address. */
+    /* Host part without brackets; "" is the wildcard address. */
+    char host[REGISTRY_LISTEN_ADDRESS_BYTES];
     uint16_t port;
 };
 
-/* Returns false if `text` has no valid port. */
+/* Parses a listen address such as ":5000". Returns false if `text` has no valid port. */
 bool registry_listen_parse(const char *text, struct registry_listen_address *ret_listen);
 
 #endif

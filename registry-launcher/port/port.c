@@ -47,7 +47,7 @@ struct port_owner {
     uint64_t cgroup_id; /* cgroup ID, which is the inode of its directory; 0 if unknown. */
     char cgroup_dir[PATH_MAX];
     char systemd_unit[UNIT_NAME_BYTES];
-    pid_t pid; /* 0 if unknown. */
+    pid_t pid; /* Process that listens on the port; 0 if unknown. */
     char name[PROCESS_NAME_BYTES];
 };
 
@@ -166,7 +166,7 @@ static void copy_printable(char *destination, size_t size_bytes, const char *sou
 }
 
 /*
- * Finds the unit from the last component of the cgroup path, as in
+ * Finds the systemd unit of the port's owner from the last component of its cgroup path, as in
  * "/system.slice/docker-registry.service".
  */
 static void find_systemd_unit(struct port_owner *owner)
@@ -327,7 +327,10 @@ static socklen_t to_socket_address(const char *host, uint16_t port,
     return sizeof(ret_address->ipv4);
 }
 
-/* Returns 0 or a negative errno. */
+/*
+ * Checks whether the address is free by binding a temporary socket to it. Returns 0 or a negative
+ * errno.
+ */
 static int try_bind(const char *host, uint16_t port)
 {
     union socket_address address;
@@ -349,7 +352,10 @@ static int try_bind(const char *host, uint16_t port)
 
 bool registry_port_is_address_in_use(const struct registry_listen_address *listen)
 {
-    /* The wildcard covers both address families if IPv6 is available. */
+    /*
+     * For the wildcard address, bind to "::", which covers IPv4 too. Fall back to "0.0.0.0" if IPv6
+     * is not available.
+     */
     const bool is_wildcard = listen->host[0] == '\0';
     int r = try_bind(is_wildcard ? "::" : listen->host, listen->port);
 
@@ -391,8 +397,9 @@ static void handle_search_reply(void *owner, struct registry_helper_reply *reply
     if (reply->error_message == NULL && reply->length_bytes > 1)
         snprintf(port->owner_description, sizeof(port->owner_description), "%.*s",
                  (int)reply->length_bytes, (const char *)reply->bytes);
+    /* The search failed, so repeat it at the next attempt to start the registry. */
     else
-        port->next_search_time = now; /* Search again at the next start attempt. */
+        port->next_search_time = now;
     port->on_owner_found(port->owner, now);
 }
 

@@ -19,7 +19,7 @@ struct registry_port_checker {
     const struct registry_launcher_context *context;
     const char *name; /* Name of the registry. */
     void *owner;
-    /* Called when `description` has been updated. */
+    /* Called when `owner_description` has been updated. */
     void (*on_owner_found)(void *owner, struct monotime now);
     /*
      * Listen addresses for clients and for the debug server. An entry with port 0 is not checked.
@@ -41,7 +41,8 @@ void registry_port_init(struct registry_port_checker *port,
                         void *owner);
 
 /*
- * Sets the ports to check from `params`. No port is checked if the program is a container engine.
+ * Sets the ports to check from the listen addresses in `params`. No port is checked if the registry
+ * is started through a container engine.
  */
 void registry_port_set_addresses(struct registry_port_checker *port,
                                  const struct registry_params *params);
@@ -58,7 +59,7 @@ bool registry_port_is_address_in_use(const struct registry_listen_address *liste
 /*
  * Returns what is known about the process that occupies the port, such as "port 5000 is taken by
  * docker-registry (pid 123, docker-registry.service)". Also starts a background search for details,
- * which calls owner_found().
+ * which calls on_owner_found().
  */
 const char *registry_port_describe_owner(struct registry_port_checker *port, struct monotime now);
 

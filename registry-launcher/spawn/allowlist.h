@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * spawn/allowlist - loads the allowlist (the "local policy"), a file that only root may write.
+ * spawn/allowlist - loads the allowlist of programs that the launcher may run.
  *
- * The file is read on every lookup, because it is small and root may have changed it.
+ * Only root may write the file; messages call it the "local policy". It is read on every lookup,
+ * because it is small and root may have changed it.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_H
 #define REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_H
@@ -12,7 +13,7 @@
 
 /*
  * Looks up the allowlist entry of the registry `name`; `program` is then NULL. For a hook or probe
- * command, pass REGISTRY_ALLOWLIST_HOOK or REGISTRY_ALLOWLIST_EXEC as `name` and its path as
+ * command, pass REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD as `name` and its path as
  * `program`. Returns 0, or a negative errno with a message in `err`.
  */
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,

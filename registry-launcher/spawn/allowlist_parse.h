@@ -16,7 +16,8 @@
 #include "registry-launcher/params.h"
 
 #define REGISTRY_ALLOWLIST_FILE_BYTES_MAX (64 * 1024)
-#define REGISTRY_ALLOWLIST_USER_BYTES     33 /* The limit of useradd(8), plus a NUL. */
+/* Maximum length of a user name in useradd(8), plus a NUL. */
+#define REGISTRY_ALLOWLIST_USER_BYTES 33
 
 struct registry_allowlist_entry {
     char user[REGISTRY_ALLOWLIST_USER_BYTES];
@@ -29,12 +30,13 @@ enum registry_allowlist_result {
     REGISTRY_ALLOWLIST_FILE_TOO_LARGE, /* The file exceeds the size limit. */
     /* A line does not have three fields, has an overlong field, or contains control characters. */
     REGISTRY_ALLOWLIST_BAD_LINE,
-    REGISTRY_ALLOWLIST_BAD_PATH,  /* BINARY is not an absolute path. */
-    REGISTRY_ALLOWLIST_DUPLICATE, /* Two lines have the same NAME. */
+    REGISTRY_ALLOWLIST_BAD_PATH,  /* The path of a line's executable is not absolute. */
+    REGISTRY_ALLOWLIST_DUPLICATE, /* Two lines match the same registry or program. */
 };
 
 struct registry_allowlist_query {
-    const char *name;    /* A registry name, REGISTRY_ALLOWLIST_HOOK or REGISTRY_ALLOWLIST_EXEC. */
+    const char *
+        name; /* A registry name, REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD. */
     const char *program; /* NULL matches any program. */
 };
 

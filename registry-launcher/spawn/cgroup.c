@@ -62,13 +62,17 @@ void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
     char procs_path[REGISTRY_CGROUP_PATH_BYTES + 16];
 
     cgroups->dir[0] = '\0';
+    /*
+     * Without a cgroup of its own (the root cgroup does not count), the launcher cannot create
+     * cgroups for registries.
+     */
     if (!find_cgroup2_mount(mount) || !find_own_cgroup(own_cgroup) || strcmp(own_cgroup, "/") == 0)
-        return; /* The root cgroup is not delegated to the launcher. */
+        return;
     if (!join_path(cgroups->dir, sizeof(cgroups->dir), mount, own_cgroup))
         cgroups->dir[0] = '\0';
     /*
-     * Moving a process also needs write access to this cgroup.procs; see "Delegation" in
-     * cgroup-v2.rst.
+     * To move a process into a child cgroup, the launcher also needs write access to cgroup.procs
+     * of its own cgroup; see "Delegation" in the kernel's cgroup-v2.rst.
      */
     if (!join_path(procs_path, sizeof(procs_path), cgroups->dir, "/cgroup.procs") ||
         access(cgroups->dir, W_OK) < 0 || access(procs_path, W_OK) < 0)

@@ -34,7 +34,10 @@ static void reset_oom_score(void)
     (void)prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
     CLEANUP(cleanup_close)
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-    /* If the write is not permitted, the launcher did not lower the score either. */
+    /*
+     * Ignore a failed write: if this process may not write the file, the launcher could not lower
+     * the score in the first place.
+     */
     if (fd >= 0)
         (void)!write(fd, "0", 1);
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
@@ -65,7 +68,10 @@ static void reset_limits(void)
 int registry_child_reset(struct err *err)
 {
     loop_reset_signals();
-    /* EPERM: in a systemd unit the process is already a session leader. */
+    /*
+     * EPERM is harmless: it means that the process already leads a session, as the main process of
+     * a systemd unit does.
+     */
     if (setsid() < 0 && errno != EPERM)
         return err_set_from_errno(err, "cannot make a session");
     reset_oom_score();
@@ -96,9 +102,9 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
 }
 
 /*
- * Sets no_new_privs and empties the capability bounding set. EPERM is tolerated, because
- * no_new_privs alone already disables file capabilities. The unit therefore need not grant
- * CAP_SETPCAP.
+ * Sets no_new_privs and empties the capability bounding set. Emptying the set may fail with EPERM,
+ * which is tolerated because no_new_privs already prevents gaining capabilities through exec. The
+ * launcher's systemd unit therefore need not grant CAP_SETPCAP.
  */
 static int clear_bounding_set(struct err *err)
 {

@@ -116,7 +116,8 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
     struct registry_helper *helper = io->owner;
     struct message message;
     union cmsg_buffer cmsg_buffer;
-    struct iovec iov = {&message, sizeof(message) - 1}; /* Leaves space for a terminating NUL. */
+    /* Receive one byte less than the buffer holds, to leave space for a terminating NUL. */
+    struct iovec iov = {&message, sizeof(message) - 1};
     struct msghdr header = {.msg_iov = &iov,
                             .msg_iovlen = 1,
                             .msg_control = cmsg_buffer.bytes,
@@ -235,7 +236,7 @@ void registry_helper_stop(struct registry_helper *helper)
         close(helper->reply_io.fd);
     helper->reply_io.fd = -1;
     helper->has_replied = true;
-    /* The pidfd stays in the loop because the child must still be reaped. */
+    /* Keep watching the pidfd, because the killed child must still be reaped. */
 }
 
 void registry_helper_fini(struct registry_helper *helper)

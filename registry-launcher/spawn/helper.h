@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * spawn/helper - runs work in a child process because it needs the registry's user or may block.
+ * spawn/helper - runs a job in a child process because it needs the registry's user or may block.
  *
- * The child switches to the user, does the work and replies with one message and at most one file
- * descriptor. At the deadline it is killed and the owner continues without it. A killed child may
- * linger in uninterruptible sleep, and no new one is started until it is gone.
+ * The child switches to that user, does the job and replies with one message and at most one file
+ * descriptor. At the deadline the child is killed and the caller's on_done() callback receives a
+ * failure. A killed child may linger in uninterruptible sleep, and no new one is started until it
+ * is gone.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_HELPER_H
 #define REGISTRY_LAUNCHER_SPAWN_HELPER_H
@@ -25,7 +26,7 @@ struct registry_helper_reply {
     const void *bytes;
     size_t length_bytes;
     /*
-     * Received file descriptor, or -1. It is closed after the done() callback; to keep it, the
+     * Received file descriptor, or -1. It is closed after the on_done() callback; to keep it, the
      * callback sets this to -1.
      */
     int fd;
@@ -38,14 +39,14 @@ struct registry_helper {
     void (*on_done)(void *owner, struct registry_helper_reply *reply, struct monotime now);
     /* Optional: called when the child is gone and another can start. */
     void (*on_idle)(void *owner, struct monotime now);
-    bool has_replied; /* done() has been called for the current child. */
+    bool has_replied; /* on_done() has been called for the current child. */
     struct registry_process process;
     struct loop_io reply_io;
     struct loop_io exit_io;
     struct loop_timer timeout_timer;
 };
 
-/* Work for the child. work() replies with registry_helper_send(). */
+/* A job for the helper process. run() sends its result with registry_helper_send_reply(). */
 struct registry_helper_job {
     const char *user;
     void (*run)(const void *argument, int socket);
@@ -60,14 +61,20 @@ void registry_helper_init(struct registry_helper *helper, struct loop *loop, con
 /* Returns true if the previous child has not been reaped yet. */
 bool registry_helper_is_busy(const struct registry_helper *helper);
 
-/* Returns 0 or a negative errno. On error, done() is not called. */
+/*
+ * Starts `job` in a helper process. Returns 0 or a negative errno. On error, on_done() is not
+ * called.
+ */
 int registry_helper_start(struct registry_helper *helper, const struct registry_helper_job *job,
                           int64_t timeout_ns, struct monotime now, struct err *err);
 
-/* Cancels the running job without calling done(). */
+/* Cancels the running job without calling on_done(). */
 void registry_helper_stop(struct registry_helper *helper);
 
-/* A child that is still running is left for init to reap. */
+/*
+ * Cancels the job and releases its resources. A child that has not exited yet is left for init to
+ * reap.
+ */
 void registry_helper_fini(struct registry_helper *helper);
 
 /* Sends the reply from the child. `fd` is attached unless it is -1. */

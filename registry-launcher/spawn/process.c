@@ -118,7 +118,8 @@ void registry_process_signal_group(const struct registry_process *process, int s
     if (process->pid <= 0)
         return;
     /*
-     * Signalling by pidfd cannot hit another group, even if the leader is gone and its PID reused.
+     * Signal the process group through the pidfd. Unlike kill(), this cannot reach an unrelated
+     * group after the PID has been reused.
      */
     if (pidfd_send_signal(process->pidfd, signal, NULL, COMPAT_PIDFD_SIGNAL_GROUP) == 0 ||
         errno == ESRCH)

@@ -18,8 +18,8 @@
 struct registry_process {
     pid_t pid; /* 0 if there is no process. */
     /*
-     * Becomes readable when the process exits. Without pidfd support it is a substitute; see
-     * process_watch_open().
+     * Becomes readable when the process exits. If the kernel has no pidfds, this is a pipe instead;
+     * see process_watch_open().
      */
     int pidfd;
     bool is_child; /* The launcher is the parent and must reap the process. */
@@ -40,7 +40,7 @@ struct registry_process_exit {
 
 /*
  * Forks a child that runs `work` and exits with its return value. Returns 0, or a negative errno if
- * no child is running.
+ * the child could not be started.
  */
 int registry_process_start(int (*work)(void *argument), void *argument,
                            struct registry_process *ret_process, struct err *err);
@@ -49,11 +49,13 @@ int registry_process_start(int (*work)(void *argument), void *argument,
 int registry_process_open(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process);
 
 /*
- * Like registry_process_find(), for whichever process has this PID now; also reads its start time.
+ * Like registry_process_open(), for whichever process has this PID now; also reads its start time.
  */
 int registry_process_open_by_pid(pid_t pid, struct registry_process *ret_process);
 
-/* Returns 0 or a negative errno; -ESRCH if the process has exited. */
+/*
+ * Sends `signal` to the process. Returns 0 or a negative errno; -ESRCH if the process has exited.
+ */
 int registry_process_signal(const struct registry_process *process, int signal);
 
 /* Signals the whole process group, even if its leader has exited but is not reaped yet. */

@@ -2,10 +2,11 @@
 /*
  * spawn/runner - runs a short-lived program: a hook, the command of an exec probe, or regha-gc.
  *
- * hooks and exec_probes own one runner per virtual router, registry or probe, so the programs of
- * each run one at a time. The child switches to the user from the allowlist and has none of regha's
- * privileges. It gets no input and has a timeout. The start of its output is kept, and the rest is
- * read and discarded so that a full pipe does not block it. done() is called after it exits.
+ * A runner runs one program at a time. Each exec probe has its own runner, and so do the hooks of
+ * each virtual router or registry. The child switches to the user from the allowlist and has none
+ * of regha's privileges. It gets no input and has a timeout. The start of its output is kept, and
+ * the rest is read and discarded so that a full pipe does not block it. on_done() is called after
+ * it exits.
  *
  * The child is killed when the launcher dies, because nothing else would enforce its timeout.
  * Processes that it leaves behind keep running, but their output is no longer read.
@@ -69,14 +70,17 @@ void registry_runner_init(struct registry_runner *runner, struct loop *loop, con
 
 bool registry_runner_is_busy(const struct registry_runner *runner);
 
-/* The runner must not be busy. Returns 0 or a negative errno; on error, done() is not called. */
+/*
+ * Starts the program of `job`; no other program may be running. Returns 0 or a negative errno; on
+ * error, on_done() is not called.
+ */
 int registry_runner_start(struct registry_runner *runner, const struct registry_runner_job *job,
                           struct monotime now, struct err *err);
 
-/* Kills the running program and its process group early. done() is called after the exit. */
+/* Kills the running program and its process group early. on_done() is called after the exit. */
 void registry_runner_kill(struct registry_runner *runner);
 
-/* Kills the running program without calling done(). */
+/* Kills the running program without calling on_done(). */
 void registry_runner_fini(struct registry_runner *runner);
 
 #endif
