@@ -157,8 +157,8 @@ static int parse_options(int argc, char **argv, struct options *options)
 }
 
 /*
- * All of reghad's state: the decision-making core, and the control, HTTP and remote command
- * servers.
+ * All of reghad's state: the core that makes the failover decisions, and the servers for the
+ * control socket, HTTP and commands from other nodes.
  */
 struct daemon {
     struct loop *loop;
@@ -255,7 +255,7 @@ static int run_daemon(const struct options *options)
         free(daemon);
         return EXIT_FAILURE;
     }
-    process_raise_file_limit(); /* Each probe keeps a connection open. */
+    process_raise_file_limit(); /* Raise the limit because each probe keeps a connection open. */
     /*
      * Metrics pages and configuration texts are large and short-lived, so return their memory to
      * the kernel at once.
@@ -266,8 +266,8 @@ static int run_daemon(const struct options *options)
     if (open_result < 0) {
         log_err("cannot start with this configuration", "file=%s", options->path);
         /*
-         * -EINVAL means an invalid configuration. Other errors may be transient, so they allow a
-         * restart.
+         * -EINVAL means an invalid configuration, for which a restart would not help. Other errors
+         * may be transient, so exit with a status that lets systemd restart reghad.
          */
         status = open_result == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE;
     } else if (open_listeners(daemon, &err) < 0) {
@@ -300,7 +300,10 @@ static int print_allowlist(const char *path)
         return EXIT_FAILURE;
     }
     host_lookups = host_get_callbacks(host);
-    /* A broken registry configuration must not prevent the programs from starting. */
+    /*
+     * Do not read the registries' own configuration files here: an error in one of them must not
+     * prevent the launcher's allowlist from being generated.
+     */
     host_lookups.get_registry_info = host_skip_registry_info;
     const int r = settings_read(path, &host_lookups, stderr, stderr, &settings);
     host_free(host);
@@ -311,7 +314,10 @@ static int print_allowlist(const char *path)
     return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/* Executes regha-import, so that its parser stays out of the daemon that holds the cluster key. */
+/*
+ * Executes regha-import to convert keepalived.conf files. It is a separate program, so that its
+ * parser is not part of the daemon that holds the cluster key.
+ */
 static int import_keepalived_files(struct options *options)
 {
     char path[PATH_MAX], end_of_options[] = "--";
