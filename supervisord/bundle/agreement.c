@@ -106,7 +106,10 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     /* Log only once, because the save is retried. */
     if (strcmp(previous_message, agreement->disk_error_message) != 0)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_error_message);
-    /* A vote that is not on disk does not count as cast. */
+    /*
+     * The save failed, so revert to the last vote that is on disk. An unsaved vote must not count,
+     * because it would be forgotten in a crash.
+     */
     state->own_report.last_vote =
         saved_report->last_vote.generation > state->own_report.current.generation
             ? saved_report->last_vote
@@ -120,7 +123,10 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 {
     const struct bundle_consensus_version *current = &state->own_report.current;
 
-    /* A bundle that was damaged on disk and fetched again is already in the history. */
+    /*
+     * Do not add the same generation twice. It is saved again if its file was damaged and had to be
+     * fetched from another node.
+     */
     if (current->generation == 0 ||
         (state->history_count > 0 && state->history[0].generation == current->generation))
         return;
@@ -192,8 +198,8 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     if (r < 0) {
         /*
-         * Without a valid state file, this node's past votes are unknown. A fallback copy shows at
-         * most which bundle was current.
+         * Without a valid state file, this node's past votes are unknown. The backup of that file
+         * may be outdated, so the vote in it is discarded.
          */
         saved_report->last_vote = (struct bundle_consensus_version){.generation = 0};
         saved_report->lacks_vote_record = true;
@@ -209,11 +215,12 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
     agreement->state.own_report = *saved_report;
 }
 
-/* Changes of the consensus state. */
+/* Functions that change the voting state. */
 
 /*
- * Remembers the digest of local files that another bundle has superseded. These files are not
- * published automatically until they change.
+ * Remembers the digest of the local configuration files if the cluster has adopted a different
+ * bundle, for example in a rollback. These files are then not published automatically until they
+ * are edited.
  */
 static void record_superseded_files(struct agreement *agreement)
 {
@@ -280,7 +287,7 @@ void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, s
     agreement->is_dirty = true;
 }
 
-/* Proposals. */
+/* Proposing a new bundle version to the other nodes. */
 
 void agreement_begin_proposal(struct agreement *agreement,
                               const struct bundle_consensus_version *version, struct blob *blob,

@@ -19,18 +19,18 @@
 #include "supervisord/bundle/show.h"
 
 /*
- * Sends bundle requests to the other nodes and handles their replies.
+ * Sends requests about configuration bundles to the other nodes and handles their replies.
  *
- * Each request has a deadline. Replies update an agreement and mark it dirty.
+ * Each request has a deadline. A reply only updates the registry's voting state and sets is_dirty.
  */
 
 #define REPLY_TIMEOUT_NS (2 * NS_PER_S)
 #define FETCH_TIMEOUT_NS (10 * NS_PER_S)
 #define PEER_UNREACHABLE_AFTER_NS                                                                  \
     (6 *                                                                                           \
-     NS_PER_S) /* A peer is unreachable after this time without a reply. It exceeds two polls at the idle interval. */
+     NS_PER_S) /* A peer counts as unreachable after this time without a reply. This covers two polls at the slowest polling interval. */
 
-/* Polling the peers for their bundle reports. */
+/* Polling the peers for their votes and current configuration bundles. */
 
 static void set_peer_reachable(struct bundles *bundles, size_t node, bool is_reachable)
 {
@@ -66,8 +66,8 @@ static void apply_peer_reports(struct bundles *bundles, size_t node,
 }
 
 /*
- * Compares a peer's node list with ours. A peer with a different list is ignored, because
- * majorities of different lists need not overlap.
+ * Checks that a peer's configuration lists the same cluster nodes as ours. If not, the peer is
+ * ignored, because nodes with different lists could each form a majority for a different bundle.
  */
 static void check_node_list(struct bundles *bundles, size_t node, const char *list_digest,
                             struct monotime now)
@@ -108,7 +108,10 @@ static void handle_state_reply(void *owner, const struct request_reply *reply, s
         apply_peer_reports(bundles, reply->node, &state);
 }
 
-/* Polls every peer for its bundle reports, except peers whose previous poll is still pending. */
+/*
+ * Polls every peer for its votes and current configuration bundles, except peers whose previous
+ * poll is still pending.
+ */
 static void poll_peer_states(struct bundles *bundles, struct monotime now)
 {
     static const uint8_t include_verification_flag[] = {1};
@@ -181,8 +184,8 @@ static bool send_version_request(const struct agreement *agreement,
 }
 
 /*
- * Frees the callback data and returns its agreement and version. Returns NULL if the registry is
- * gone.
+ * Frees the callback data of a request. Returns the registry's voting state, or NULL if the
+ * registry is gone, and stores the requested bundle version in `ret_version`.
  */
 static struct agreement *release_request_context(struct request_context *request_context,
                                                  struct bundle_consensus_version *ret_version)
@@ -230,7 +233,7 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
     struct bundle_step_state *state = &agreement->state;
     const struct blob *blob = agreement_find_bundle(agreement, state->ballot.version.digest);
 
-    (void)now; /* The proposal has its own deadline. */
+    (void)now; /* Unused: the requests use the deadline of the proposal. */
     state->is_offer_sent = true;
     bundle_consensus_record_vote(&state->ballot, state->consensus.self_index, true);
     for (size_t node = 0; node < state->consensus.node_count; node++) {
@@ -345,9 +348,9 @@ static bool bundle_has_file(const struct bundle *bundle, const char *path)
 }
 
 /*
- * Whether the local bundle lacks a file that the registry's configuration references. This happens
- * at first, because regha-launcher captures the configuration before it receives the list of
- * referenced files.
+ * Whether the bundle built from the local files lacks a file that the registry's configuration
+ * references. This is the case briefly at startup, until reghad has parsed the configuration and
+ * sent the list of referenced files to regha-launcher.
  */
 static bool lacks_referenced_file(const struct agreement *agreement)
 {
@@ -501,8 +504,9 @@ static bool update_running_config(const struct agreement *agreement, const char 
 }
 
 /*
- * Whether the active bundle, its readiness or its confirmation by a majority has changed since
- * registry->bundle was last updated. Also logs a change of the confirmation.
+ * Whether the bundle that the registry should run with, or its is_ready or is_confirmed flag, has
+ * changed since registry->bundle was last updated. Also logs when the bundle gains or loses its
+ * confirmation by a majority.
  */
 static bool has_active_bundle_changed(const struct agreement *agreement, struct monotime now)
 {
@@ -653,7 +657,10 @@ static bool update_node_digests(struct bundles *bundles)
     return strcmp(previous, bundles->unsorted_node_list_digest) != 0;
 }
 
-/* Discards the other nodes' reports, which are invalid after the node list has changed. */
+/*
+ * Discards the votes and bundle versions that the other nodes reported. They are stored by node
+ * index, which is invalid after the node list has changed.
+ */
 static void reset_peer_reports(struct agreement *agreement, size_t self_index, struct monotime now)
 {
     struct bundle_consensus *order = &agreement->state.consensus;

@@ -47,8 +47,8 @@
 struct bundles;
 
 /*
- * Returns NULL if out of memory. Requests of the types REQUESTS_BUNDLE_* must be passed to
- * bundle_server_handle_request().
+ * Returns NULL if out of memory. The caller must pass bundle requests from other nodes
+ * (REQUESTS_BUNDLE_*) to bundle_server_handle_request().
  */
 struct bundles *bundles_new(struct loop *loop, struct world *world,
                             struct request_transport *requests,
@@ -67,8 +67,15 @@ void bundles_handle_local_snapshot(struct world_registry *registry,
                                    const struct registry_bundle *snapshot, int fd);
 
 struct bundles_changes {
-    bool must_send_goals; /* A registry's bundle has changed, or the registry must be restarted. */
-    /* A registry's listen address or storage has changed, so the settings must be derived again. */
+    /*
+     * The desired state must be sent to regha-launcher again, because a registry's bundle has
+     * changed or the registry must be restarted.
+     */
+    bool must_send_goals;
+    /*
+     * A registry's listen address or storage has changed, so the defaults that are computed from
+     * them must be recomputed.
+     */
     bool must_recompute_defaults;
 };
 
@@ -79,8 +86,8 @@ struct bundles_changes {
 struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now);
 
 /*
- * Sends the registry's active bundle to the launcher. Returns 0, also if there is none, or a
- * negative errno.
+ * Sends regha-launcher the configuration bundle that the registry should run with. Returns 0, also
+ * if there is no such bundle, or a negative errno.
  */
 int bundles_send_to_launcher(const struct world_registry *registry,
                              struct channel_client *launcher);

@@ -62,7 +62,10 @@ static bool is_valid_version(const struct bundle_consensus_version *version)
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
-/* Rejects control characters, because the reason is shown to operators. */
+/*
+ * Validates a peer's result of verifying a new bundle. Control characters in its `reason` are
+ * rejected, because that text is shown to operators.
+ */
 static bool is_valid_verification(const struct bundle_consensus_trial *verification)
 {
     for (const char *cursor = verification->reason; *cursor != '\0'; cursor++)

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - encodes and decodes the bodies of bundle requests and replies.
+ * message - encodes and decodes the bodies of requests about configuration bundles, and their
+ * replies.
  *
- * A state message holds a node's report on each of its registries. A version message names the
- * bundle to fetch, commit or offer; in an offer, the bundle itself follows. Later releases may
- * append fields to both, as described in base/ipc/wire.
+ * There are three messages:
+ * - A state message holds a node's votes and current bundle for each of its registries.
+ * - A version message names the bundle to fetch, commit or offer. In an offer, the bundle follows.
+ * - A verification message reports whether each registry works with its newest bundle. It follows a
+ *   state message, but only if the request had a body: older releases send no body and cannot
+ *   decode it.
  *
- * A trials message, with the verification state of each registry's newest bundle, may follow a
- * state message. It is sent only if the request had a body, because a node that sends no body
- * cannot decode it.
+ * Later releases may append fields, as described in base/ipc/wire.h.
  */
 #ifndef SUPERVISORD_BUNDLE_MESSAGE_H
 #define SUPERVISORD_BUNDLE_MESSAGE_H
@@ -20,12 +22,14 @@
 #define BUNDLE_MESSAGE_REGISTRIES_MAX      16
 #define BUNDLE_MESSAGE_STATE_BYTES         8192
 #define BUNDLE_MESSAGE_VERIFICATIONS_BYTES 8192
-#define BUNDLE_MESSAGE_VERSION_BYTES       256 /* Maximum size of a version message. */
+/* Maximum size of a message that names one version of a configuration bundle. */
+#define BUNDLE_MESSAGE_VERSION_BYTES 256
 
 struct bundle_message_registry {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
-    struct bundle_consensus_report report; /* The sender's report on itself. */
-    /* The requesting node's store_id as known to the sender; 0 if unknown. */
+    /* The sender's votes and current bundle for this registry. */
+    struct bundle_consensus_report report;
+    /* ID of the requesting node's on-disk vote record, as last seen by the sender; 0 if unknown. */
     uint64_t requester_vote_record_id;
 };
 
@@ -35,23 +39,24 @@ struct bundle_message_state {
     struct bundle_message_registry registries[BUNDLE_MESSAGE_REGISTRIES_MAX];
 };
 
-/*
- * The encoders return the encoded length or a negative errno. -EPROTONOSUPPORT means an unsupported
- * layout version.
- */
+/* The encoders return the encoded length or a negative errno. */
 int bundle_message_encode_state(const struct bundle_message_state *state,
                                 uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES]);
 int bundle_message_encode_verifications(const struct bundle_message_state *state,
                                         uint8_t bytes[BUNDLE_MESSAGE_VERIFICATIONS_BYTES]);
 
-/* Decodes a state message, and the trials message if one follows. */
+/* Decodes a node's votes and current bundles, and the verification results if they follow. */
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
                                 struct bundle_message_state *ret_state);
 
 struct bundle_message_version {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_consensus_version version;
-    uint64_t vote_record_id;                  /* Random ID of the sender's on-disk vote record. */
+    /*
+     * Random ID of the sender's on-disk vote record. A new ID shows that the sender has lost its
+     * saved votes.
+     */
+    uint64_t vote_record_id;
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
 };
 

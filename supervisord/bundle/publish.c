@@ -10,8 +10,9 @@
 #include "supervisord/bundle/show.h"
 
 /*
- * Generations that "bundle forget" skips. The unreachable nodes cannot have started this many on
- * their own.
+ * Number of bundle generations that the command "bundle forget" skips, so that a node that lost its
+ * saved votes cannot vote twice on one generation. The unreachable nodes cannot have proposed this
+ * many in the meantime.
  */
 #define GENERATIONS_SKIPPED_ON_FORGET 1000
 
@@ -96,8 +97,8 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
         return -ENOENT;
     memcpy(version.digest, blob->digest, sizeof(version.digest));
     /*
-     * A bundle that is still being verified (on trial) may be published again; this accepts it and
-     * prevents a rollback.
+     * Publishing the current bundle again is normally refused. It is allowed while that bundle is
+     * still being verified: the operator thereby accepts it and prevents an automatic rollback.
      */
     const bool is_current =
         strcmp(version.digest, current.digest) == 0 &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * publish - operator commands on the bundle of a registry.
+ * publish - implements the operator commands that publish, roll back and compare a registry's
+ * configuration bundle.
  */
 #ifndef SUPERVISORD_BUNDLE_PUBLISH_H
 #define SUPERVISORD_BUNDLE_PUBLISH_H
@@ -18,8 +19,9 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
                          struct err *err);
 
 /*
- * Implements "bundle forget": a node that lost its saved votes resumes voting although some nodes
- * are unreachable. It skips the generations that those nodes may have seen. Returns -EALREADY if no
+ * Implements the command "bundle forget". A node that has lost its saved votes normally votes again
+ * only after it has reached all other nodes. This command lets it resume with just a majority, by
+ * skipping the generation numbers that the unreachable nodes may have used. Returns -EALREADY if no
  * votes were lost.
  */
 int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid, struct err *err);

@@ -17,8 +17,8 @@ static bool is_error_reply(const struct probe_state *probe)
 }
 
 /*
- * Whether the registry is crash-looping. The first exit does not count, because the restart is
- * immediate.
+ * Whether the registry is crash-looping. A single exit does not count: the first restart is
+ * immediate, so the registry does not enter the backoff state.
  */
 static bool is_crash_looping(const struct registry_status *status)
 {
@@ -27,8 +27,9 @@ static bool is_crash_looping(const struct registry_status *status)
 }
 
 /*
- * Whether the readiness probe reports the current registry process as down. This counts only if the
- * process has served before or its start timeout has expired.
+ * Whether the readiness probe reports the current registry process as down. A registry that is
+ * still starting is not down: it must have been ready before, or its start timeout must have
+ * expired.
  */
 static bool is_registry_down(const struct world *world, const struct world_registry *registry,
                              const struct probe_state *probe, struct monotime now)
@@ -42,8 +43,8 @@ static bool is_registry_down(const struct world *world, const struct world_regis
 
 /*
  * Adds the result of the S3 bucket probe, because a reply from the registry does not prove that its
- * storage works. Only attempts after the registry's start count, because the probe switches to a
- * new bundle's credentials earlier.
+ * storage works. Probe attempts from before the registry's start are ignored, because the probe and
+ * the registry do not switch to new S3 credentials at the same time.
  */
 static void add_bucket_probe_result(const struct probe_state *bucket,
                                     const struct registry_status *status,
@@ -86,7 +87,7 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
     return inputs;
 }
 
-/* Returns the probe whose last result explains why the registry does not serve, or NULL. */
+/* Returns the probe whose last result explains why the registry is not working, or NULL. */
 static const struct probe_state *find_failing_probe(const struct world *world,
                                                     const struct world_registry *registry)
 {

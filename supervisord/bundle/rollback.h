@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * rollback - checks whether the local registry works with a new configuration bundle, and rolls
- * back to the previous bundle if not. policy/bundle_trial makes the decision.
+ * back to the previous bundle if not. The decision itself is made in policy/bundle_trial.h.
  */
 #ifndef SUPERVISORD_BUNDLE_ROLLBACK_H
 #define SUPERVISORD_BUNDLE_ROLLBACK_H
@@ -16,8 +16,8 @@ void bundle_rollback_begin(struct agreement *agreement,
                            const struct bundle_consensus_version *version, struct monotime now);
 
 /*
- * Logs a success if the verification (trial) of the current generation has just ended with a
- * serving registry. `previous_trial` is the trial's state before this evaluation.
+ * Logs a message if the registry has just proved to work with a newly published configuration
+ * bundle. `previous_verification` is the state of that check before this evaluation.
  */
 void bundle_rollback_log_success(const struct agreement *agreement,
                                  const struct bundle_consensus_trial *previous_verification,

@@ -39,8 +39,8 @@ static void send_state(const struct bundles *bundles, const struct incoming_requ
 }
 
 /*
- * Counts a peer's bundle offer and logs our vote. Repeats are not logged, because the peer retries
- * a refused offer.
+ * Counts a peer's proposal of a configuration bundle and logs our vote. Repeats are not logged,
+ * because the peer retries a refused proposal.
  */
 static void log_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
                              const struct bundle_consensus_version *offer, int result,
@@ -67,7 +67,7 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
 }
 
 /*
- * Checks an offered bundle. Returns our vote as an enum bundle_order_vote, or a negative errno.
+ * Checks an offered bundle. Returns our vote as an enum bundle_consensus_vote, or a negative errno.
  * `blob` is NULL if allocation failed.
  */
 static int validate_bundle_offer(struct agreement *agreement, size_t node,
@@ -94,7 +94,10 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
     return (int)bundle_step_check_offer(&agreement->state, &offer->version);
 }
 
-/* Handles an offer. A new vote is sent only after it has been saved to disk. */
+/*
+ * Votes on a configuration bundle that a peer proposes. A new vote is sent only after it has been
+ * saved to disk.
+ */
 static int handle_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
                                const struct bundle_message_version *offer, size_t header_bytes,
                                struct monotime now)

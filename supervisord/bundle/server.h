@@ -7,11 +7,17 @@
 
 #include "supervisord/bundle/agreement.h"
 
-/* The requests_handler for the types REQUESTS_BUNDLE_*. `owner` is the struct bundles. */
+/*
+ * Handles a request about a configuration bundle (REQUESTS_BUNDLE_*) from another node. `owner` is
+ * the struct bundles.
+ */
 void bundle_server_handle_request(void *owner, const struct incoming_request *call,
                                   struct monotime now);
 
-/* Replies to the pending offer once our vote has been saved or the save has failed. */
+/*
+ * Sends our vote to the peer that proposed a bundle, once the vote has been saved to disk or the
+ * save has failed.
+ */
 void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime now);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * show - fills a registry's struct world_bundle for `show` commands and metrics.
+ * show - collects the replication status of a registry's configuration (struct world_bundle) for
+ * `show` commands and metrics.
  */
 #ifndef SUPERVISORD_BUNDLE_SHOW_H
 #define SUPERVISORD_BUNDLE_SHOW_H
@@ -10,8 +11,8 @@
 void bundle_show_update(struct agreement *agreement);
 
 /*
- * Returns true if a majority is reachable but cannot vote, because a node has lost its saved votes.
- * `message` then names that node and the remedy.
+ * Returns true if a majority of the nodes is reachable but cannot vote on configuration bundles,
+ * because one of them has lost its saved votes. `message` then names that node and the remedy.
  */
 bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *message,
                                      size_t size_bytes);

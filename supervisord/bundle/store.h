@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store - persists this node's last vote and the last current bundle.
+ * store - saves a registry's configuration bundles, and this node's last vote on them, to disk.
  *
  * Each registry has a directory, /var/lib/regha/bundles/NAME. It holds the bundles, named by their
  * digests, and a state file that ends with its own digest. A file with a wrong digest is ignored. A
@@ -41,7 +41,7 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
 struct bundle_store_write_job {
     char dir[BUNDLE_STORE_PATH_BYTES];
     struct bundle_store_state state;
-    const struct blob *bundles[2]; /* Unused entries are NULL. */
+    const struct blob *bundles[2]; /* Bundles to write; unused entries are NULL. */
 };
 
 /*
