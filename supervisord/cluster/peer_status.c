@@ -11,7 +11,7 @@
 #include "probes/message.h"
 
 /*
- * A cursor for reading or writing the value of one item in a peer status.
+ * A cursor for reading or writing the value of one tag-length-value (TLV) item in a peer status.
  *
  * Pure: no I/O, clock or global state. Reading past the end yields zeros, and writing past the end
  * is ignored. Numbers are little-endian.
@@ -40,7 +40,10 @@ static void tlv_put_number(struct tlv *tlv, uint64_t number, size_t length_bytes
     tlv_put_bytes(tlv, bytes, length_bytes);
 }
 
-/* An age is encoded in milliseconds and saturates at 49 days. -1 means never or absent. */
+/*
+ * Writes the time since an event as 32-bit milliseconds, capped at 49 days. A negative `age_ns`
+ * means that the event never happened.
+ */
 static void tlv_put_age(struct tlv *tlv, int64_t age_ns)
 {
     const int64_t age_ms = age_ns / NS_PER_MS;
@@ -53,7 +56,7 @@ static void tlv_put_age(struct tlv *tlv, int64_t age_ns)
 }
 
 /*
- * Strings take up the rest of an item. item_get_text() truncates them to fit, and needs a zeroed
+ * Strings take up the rest of an item. tlv_get_text() truncates them to fit, and needs a zeroed
  * `text` buffer.
  */
 static void tlv_put_text(struct tlv *tlv, const char *text)
@@ -97,7 +100,7 @@ static uint64_t tlv_get_u64(struct tlv *tlv)
 }
 
 /*
- * An address is encoded as a family byte and the address bytes. The caller of item_get_address()
+ * An address is encoded as a family byte and the address bytes. The caller of tlv_get_address()
  * reads the family byte first. The result has family 0 if the family is unknown or the item is
  * truncated.
  */
@@ -134,21 +137,44 @@ static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
  * see peer_status.h.
  */
 enum tag {
-    TLV_NODE = 1,             /* Serial (4), mode (1), paused (1). */
-    TLV_REGHA_VERSION = 2,    /* Version string. */
-    TLV_ELIGIBLE_ROUTERS = 3, /* One bit per VRID. */
-    TLV_REGISTRY_STATUS = 4, /* State (1), flags (1), failure age (4), digest (6), name hash (4). */
-    TLV_PROBE_RESULT = 5,    /* Name hash (4), health (1), success age (4), failure age (4). */
-    TLV_FORCED_HANDOVERS = 6, /* One bit per VRID. */
-    TLV_HANDOVER_TARGET =
-        7, /* Hash of the handover's target node (4), VRID count (1), each VRID (1). */
-    TLV_SETTINGS_HASH = 8,  /* Settings hash (4). */
-    TLV_ADVERT_SOURCES = 9, /* A sequence of family (1) and address. */
-    TLV_WALL_CLOCK = 10,    /* Seconds (4). */
-    /* ID (4), serves (1), reserve (1), family (1), address, hash (4), counters (4 + 3 * 8). */
+    TLV_NODE = 1,          /* Sequence number (4 bytes), operator mode (1), paused flag (1). */
+    TLV_REGHA_VERSION = 2, /* The node's regha version, as a string. */
+    /* Bitmap with one bit per VRID: the node may become Active for that virtual router. */
+    TLV_ELIGIBLE_ROUTERS = 3,
+    /*
+     * Registry state (1 byte), flags (1), time since the last failure (4), configuration digest
+     * (6), hash of the registry's name (4).
+     */
+    TLV_REGISTRY_STATUS = 4,
+    /*
+     * Hash of the probe's name (4 bytes), health (1), time since the last success (4), time since
+     * the failures began (4).
+     */
+    TLV_PROBE_RESULT = 5,
+    /* Bitmap with one bit per VRID: the handover of that virtual router is forced. */
+    TLV_FORCED_HANDOVERS = 6,
+    /*
+     * Hash of the name of the node that is to take over (4 bytes), number of VRIDs (1), each VRID
+     * (1).
+     */
+    TLV_HANDOVER_TARGET = 7,
+    TLV_SETTINGS_HASH = 8, /* Hash of the node's configuration text (4 bytes). */
+    /* The source addresses of the node's adverts, each as its family (1 byte) and the address. */
+    TLV_ADVERT_SOURCES = 9,
+    TLV_WALL_CLOCK = 10, /* The node's wall clock in seconds since 1970 (4 bytes). */
+    /*
+     * Status of one load-balanced port: ID (4 bytes), is_serving (1), is_fallback_only (1), address
+     * family (1), the node's address, hash of the VIPs (4), reset connections (4), and connections,
+     * sent bytes and received bytes (8 each).
+     */
     TLV_LB_PORT = 11,
-    TLV_PULL_BLOCKER = 12, /* Name hash of an earlier probe item (4), enum probe_blocker (1). */
-    TLV_LB_PORTS_NOT_READY = 13, /* No value. The node cannot report its load-balanced ports yet. */
+    /*
+     * Why image pulls fail: hash of the name of a probe listed earlier (4 bytes), enum
+     * probe_pull_error (1).
+     */
+    TLV_PULL_BLOCKER = 12,
+    /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
+    TLV_LB_PORTS_NOT_READY = 13,
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_BYTES / 2)

@@ -32,13 +32,15 @@
 #define PEER_STATUS_AGE_NEVER          (-1)
 
 enum peer_status_flag {
-    PEER_STATUS_REGISTRY_READONLY = 1 << 0, /* Registry flag: it rejects pushes. */
+    PEER_STATUS_REGISTRY_READONLY = 1 << 0, /* The registry is read-only and rejects pushes. */
     PEER_STATUS_REGISTRY_READY =
-        1 << 1, /* Registry flag: its probe has succeeded since it started. */
-    PEER_STATUS_REGISTRY_STOPPED = 1 << 2,  /* Registry flag: an operator has stopped it. */
-    PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0, /* Router flag: the node may become Active. */
+        1 << 1, /* The registry's probe has succeeded since the registry started. */
+    PEER_STATUS_REGISTRY_STOPPED = 1 << 2, /* An operator has stopped the registry. */
+    /* The node is eligible to become Active for this virtual router. */
+    PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0,
     /*
-     * Router flag: the handover is forced, so the target node takes over even if it is unhealthy.
+     * The handover of this virtual router is forced, so the target node takes over even if it is
+     * unhealthy.
      */
     PEER_STATUS_HANDOVER_FORCED = 1 << 1,
 };
@@ -49,7 +51,7 @@ struct peer_status_registry {
     char digest[PEER_STATUS_DIGEST_BYTES];
     uint8_t state; /* An enum registry_state. */
     uint8_t flags;
-    /* Time since the registry last failed on the reporting node, or PEER_STATUS_NEVER. */
+    /* Time since the registry last failed on the reporting node, or PEER_STATUS_AGE_NEVER. */
     int64_t last_failure_age_ns;
 };
 
@@ -57,11 +59,18 @@ struct peer_status_registry {
 struct peer_status_probe {
     uint32_t name_hash;
     uint8_t health; /* An enum probe_health. */
-    /* Time since the last successful attempt started, or PEER_STATUS_NEVER. */
+    /* Time since the last successful attempt started, or PEER_STATUS_AGE_NEVER. */
     int64_t success_age_ns;
-    /* Time since the first failed attempt after the last success started, or PEER_STATUS_NEVER. */
+    /*
+     * Time since the current run of failed attempts began, or PEER_STATUS_AGE_NEVER if the last
+     * attempt did not fail.
+     */
     int64_t failure_age_ns;
-    uint8_t pull_blocker; /* An enum probe_blocker, or a value from a later version. */
+    /*
+     * Why image pulls fail although the registry responds: an enum probe_pull_error, or a value
+     * from a later version.
+     */
+    uint8_t pull_blocker;
 };
 
 struct peer_status_router {
@@ -77,32 +86,35 @@ struct peer_status_router {
 struct peer_status_lb_port {
     uint64_t connections, sent_bytes, received_bytes;
     uint32_t id;
-    /* Number of connections that the node has reset because no node owned them. */
+    /*
+     * Number of client connections that the node has reset because no node had a socket for them.
+     */
     uint32_t orphan_reset_count;
     struct address address; /* The node's own address on the virtual router's link. */
     bool is_serving;
     /*
-     * The node accepts connections only if no other node does, because it is degraded or runs the
-     * previous configuration bundle.
+     * The node is only a fallback: it gets new connections only if no other node accepts them. This
+     * applies while it is degraded or still runs the previous registry configuration.
      */
     bool is_fallback_only;
-    uint32_t vips_hash; /* Hash of the virtual addresses. */
+    uint32_t vips_hash; /* Hash of the virtual IP addresses on which the port is load-balanced. */
 };
 
 struct peer_status {
     /*
-     * Changes with each update. The ages in the status are relative to the time at which the
-     * receiver first saw this serial.
+     * Sequence number that changes with each update of the status. The receiver counts the *_age_ns
+     * fields from the time at which it first saw this number.
      */
     uint32_t sequence_number;
     char version[PEER_STATUS_VERSION_BYTES];
-    uint8_t mode; /* An enum operator_mode. */
+    /* The mode that an operator has set on the node, such as maintenance (enum operator_mode). */
+    uint8_t mode;
     bool is_paused;
     /* The node has just started and cannot report its load-balanced ports yet. */
     bool lb_ports_not_ready;
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
-    /* Number of entries in `sources`; 0 if they were not reported or do not all fit. */
+    /* Number of entries in `advert_sources`; 0 if they were not reported or do not all fit. */
     size_t advert_source_count;
     struct address advert_sources
         [PEER_STATUS_ADVERT_SOURCES_MAX]; /* All source addresses of the node's adverts. */
@@ -112,8 +124,11 @@ struct peer_status {
     struct peer_status_lb_port lb_ports[PEER_STATUS_LB_PORTS_MAX];
     size_t probe_count;
     struct peer_status_probe probes[PEER_STATUS_PROBES_MAX];
-    struct peer_status_router
-        routers[PEER_STATUS_VRID_COUNT]; /* Indexed by VRID; see world_leader_router_id(). */
+    /*
+     * Status of each virtual router, indexed by world_sync_group_router_id(), which is normally the
+     * VRID.
+     */
+    struct peer_status_router routers[PEER_STATUS_VRID_COUNT];
 };
 
 /* Whether the probe is UP and its last attempt succeeded. */
@@ -131,7 +146,10 @@ bool peer_status_decode(const uint8_t *bytes, size_t length_bytes, struct peer_s
 /* Hashes a name for use in a peer status. Never returns 0. */
 uint32_t peer_status_hash_name(const char *name);
 
-/* Whether the node reported a digest that is not a prefix of the full `digest`. */
+/*
+ * Whether the peer reported a different configuration digest for the registry. Peers send only a
+ * prefix, so only that part of `digest` is compared.
+ */
 bool peer_status_digest_differs(const struct peer_status_registry *registry, const char *digest);
 
 /* These functions look up an entry by name or ID, and return NULL if the status has none. */

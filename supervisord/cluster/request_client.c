@@ -15,7 +15,8 @@ struct pending_request {
     uint8_t *body;
     int attempt_count;
     bool is_connected;
-    struct request_link link; /* Valid only while is_connected. */
+    /* The encrypted connection to the other node; valid only while is_connected is set. */
+    struct request_link link;
     struct loop_io io;
     struct loop_timer timer;
     int result; /* Error to report when the timer fires; 0 if none yet. */

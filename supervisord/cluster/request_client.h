@@ -27,7 +27,10 @@ void request_client_init(struct request_client *client, struct request_context *
 /* Pending requests complete with -ECANCELED. */
 void request_client_fini(struct request_client *client);
 
-/* Returns 0, -EBUSY if too many requests are pending, or -ENOMEM. */
+/*
+ * Starts sending a request to another node. Returns 0, -EBUSY if too many requests are pending, or
+ * -ENOMEM.
+ */
 int request_client_send(struct request_client *client, const struct outgoing_request *request);
 
 /*

@@ -13,7 +13,10 @@
 
 struct request_context {
     struct loop *loop;
-    /* Derived from the cluster keys. Without a key, requests are disabled. */
+    /*
+     * Encryption keys computed from the cluster keys. Without a cluster key, requests between nodes
+     * are disabled.
+     */
     struct request_link_keys keys;
     struct request_counters counters;
     uint16_t port;

@@ -8,8 +8,8 @@
 #include "base/integer.h"
 
 /*
- * ID of the subkey for requests, derived from the cluster key with crypto_kdf. ID 1 is the
- * registries' secret, and ID 2 is the heartbeat key.
+ * crypto_kdf subkey ID for encrypting requests. It must differ from the other subkeys of the
+ * cluster key: 1 is the secret that is passed to the registries, and 2 authenticates heartbeats.
  */
 #define REQUEST_SUBKEY_ID 3
 #define KDF_CONTEXT       "requests"
@@ -60,7 +60,10 @@ int request_crypto_compute_shared_secret(const struct request_crypto_keypair *ke
                                          const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
                                          uint8_t ret_shared_secret[REQUEST_CRYPTO_KEY_BYTES])
 {
-    /* libsodium rejects small-order points, whose product would be predictable. */
+    /*
+     * libsodium rejects a public key of small order, which would make the shared secret
+     * predictable.
+     */
     return crypto_scalarmult(ret_shared_secret, keypair->secret_key, public_key) == 0 ? 0
                                                                                       : -EBADMSG;
 }

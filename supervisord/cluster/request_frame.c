@@ -71,7 +71,10 @@ enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, 
 
     if (r == -EPROTONOSUPPORT)
         return REQUEST_FRAME_BAD_VERSION;
-    /* INT32_MIN is not a valid errno and cannot be negated. */
+    /*
+     * A result of INT32_MIN is rejected because it is no valid negative errno, and negating it
+     * would overflow.
+     */
     if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_BYTES_MAX || header.kind == 0 ||
         header.result == INT32_MIN)
         return REQUEST_FRAME_MALFORMED;

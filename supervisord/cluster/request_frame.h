@@ -8,7 +8,7 @@
  * header, followed by as many records as the body needs.
  *
  * Later releases may append fields to the header, as described in base/ipc/wire. A change that
- * older nodes would misinterpret needs a new REQUEST_FRAME_MAJOR, which they reject with the reason
+ * older nodes would misinterpret needs a new REQUEST_FRAME_MAJOR_VERSION, which they reject with the reason
  * `version`.
  */
 #ifndef SUPERVISORD_REQUEST_FRAME_H
@@ -47,8 +47,8 @@ enum request_frame_drop_reason {
 struct request_frame_hello {
     uint8_t minor_version;
     /*
-     * Ephemeral key, new for each connection. It therefore also serves as the authentication
-     * challenge.
+     * Ephemeral X25519 public key. It is new for each connection, so recorded traffic cannot be
+     * replayed.
      */
     uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES];
 };
@@ -60,10 +60,10 @@ enum request_frame_kind {
 
 struct request_frame_header {
     enum request_frame_kind kind;
-    uint8_t type; /* An enum requests_type, or a value from a later version. */
+    uint8_t type; /* An enum request_type, or a value from a later version. */
     uint8_t id[REQUEST_FRAME_ID_BYTES];
     uint32_t uid;        /* User who issued the request. */
-    int32_t result;      /* Set in replies only. */
+    int32_t result;      /* Result of the request, negative for an errno; set in replies only. */
     uint32_t body_bytes; /* Length of the body that follows. */
     uint32_t timeout_ms; /* How long the client waits for the reply. */
 };
@@ -85,7 +85,7 @@ void request_frame_encode_length(size_t plaintext_bytes, uint8_t bytes[REQUEST_F
 /* Returns the record's plaintext length, or 0 if it is invalid or exceeds `max`. */
 size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max);
 
-const char *request_frame_drop_reason_name(
-    enum request_frame_drop_reason reason); /* For example "malformed". */
+/* Returns the name of a drop reason, such as "malformed". */
+const char *request_frame_drop_reason_name(enum request_frame_drop_reason reason);
 
 #endif

@@ -9,7 +9,7 @@
 #include "base/macro.h"
 
 /*
- * Maximum number of records per request_link_run(), so that a long body does not starve other
+ * Maximum number of records per request_link_process_io(), so that a long body does not starve other
  * events.
  */
 #define MAX_RECORDS_PER_IO_PASS 64
@@ -78,7 +78,7 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
     link->output.has_message = true;
 }
 
-/* Sending. */
+/* Sending encrypted records. */
 
 static const struct request_crypto_key *get_send_key(const struct request_link *link)
 {
@@ -156,7 +156,7 @@ static enum request_link_event send_until_blocked(struct request_link *link)
     return REQUEST_LINK_WOULD_BLOCK;
 }
 
-/* Receiving. */
+/* Receiving the hello message and encrypted records. */
 
 static enum request_link_event handle_hello(struct request_link *link)
 {
@@ -165,7 +165,10 @@ static enum request_link_event handle_hello(struct request_link *link)
         request_frame_parse_hello(link->input.bytes, &hello);
 
     if (drop_reason == REQUEST_FRAME_BAD_VERSION && !link->is_client) {
-        /* Send our hello anyway, so that the client sees the version mismatch too. */
+        /*
+         * Send the server's hello message anyway, so that the client detects the version mismatch
+         * too.
+         */
         queue_hello(link);
         (void)send_until_blocked(link);
     }
@@ -303,7 +306,7 @@ static enum request_link_event receive_until_blocked(struct request_link *link)
         if (event != REQUEST_LINK_WOULD_BLOCK)
             return event;
         if (link->output.sent_bytes < link->output.length_bytes)
-            break; /* Send our hello first. */
+            break; /* Stop reading until the queued hello message has been sent. */
     }
     return REQUEST_LINK_WOULD_BLOCK;
 }
@@ -316,7 +319,10 @@ enum request_link_event request_link_process_io(struct request_link *link)
         return event;
     const bool had_hello = link->input.has_hello;
     event = receive_until_blocked(link);
-    /* The peer's hello provides the session keys, so we can send now. */
+    /*
+     * The peer's hello message has just completed the key exchange, so queued data may now be
+     * sendable.
+     */
     if (event == REQUEST_LINK_WOULD_BLOCK && !had_hello && link->input.has_hello)
         return send_until_blocked(link);
     return event;

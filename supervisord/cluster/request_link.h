@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request_link - one connection between two nodes: the hellos, one request and one reply.
+ * request_link - one encrypted connection between two nodes, carrying one request and one reply.
  *
- * The link reads and writes a non-blocking descriptor; its owner polls the descriptor and enforces
+ * Each end first sends a hello message with its protocol version and public key. Requests and
+ * replies then travel as encrypted records.
+ *
+ * The link reads and writes a non-blocking descriptor; the caller polls the descriptor and enforces
  * timeouts. An unauthenticated peer costs only a buffer for one record. Memory for the body is
- * allocated after authentication, and only once the owner has seen the header.
+ * allocated after authentication, and only once the caller has seen the header.
  */
 #ifndef SUPERVISORD_REQUEST_LINK_H
 #define SUPERVISORD_REQUEST_LINK_H
@@ -20,11 +23,18 @@ struct request_link_keys {
 };
 
 enum request_link_event {
-    REQUEST_LINK_WOULD_BLOCK, /* Waiting for the events from request_link_poll_events(). */
-    /* An authenticated header has arrived. The caller may continue or close the link. */
+    /*
+     * No progress is possible until the socket has one of the events from
+     * request_link_poll_events().
+     */
+    REQUEST_LINK_WOULD_BLOCK,
+    /*
+     * The peer's message header has arrived and is authentic. The caller may go on to receive the
+     * body, or close the link.
+     */
     REQUEST_LINK_HEADER_RECEIVED,
     REQUEST_LINK_MESSAGE_RECEIVED, /* The peer's message is complete. */
-    REQUEST_LINK_MESSAGE_SENT,     /* Our message has been sent. */
+    REQUEST_LINK_MESSAGE_SENT,     /* The local message has been sent completely. */
     REQUEST_LINK_FAILED,           /* The link failed; see `drop_reason`. */
 };
 
@@ -34,7 +44,11 @@ struct request_link_output {
     size_t length_bytes, sent_bytes;
     uint64_t sequence; /* Sequence number of the next record. */
     struct request_frame_header header;
-    const uint8_t *body; /* Not copied. The caller must keep it valid until it has been sent. */
+    /*
+     * Body of the outgoing message. It is not copied, so the caller must keep it valid until it has
+     * been sent.
+     */
+    const uint8_t *body;
     size_t body_sent_bytes;
     bool has_message, is_header_queued;
 };
@@ -46,7 +60,10 @@ struct request_link_input {
     uint64_t sequence;
     bool has_hello, has_header, is_complete;
     struct request_frame_header header;
-    /* Freed with the link. The caller may take ownership by setting this pointer to NULL. */
+    /*
+     * Body of the incoming message, freed with the link. The caller may take ownership by setting
+     * this pointer to NULL.
+     */
     uint8_t *body;
     size_t body_received_bytes;
 };

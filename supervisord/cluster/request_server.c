@@ -15,8 +15,8 @@
  * The cache of recent requests and their replies.
  *
  * A client that repeats a request ID after a broken connection gets the cached reply, so no request
- * is executed twice. Replies longer than REQUEST_CACHE_BODY_BYTES are not cached. Only read-only
- * requests have such long replies, and they are safe to repeat.
+ * is executed twice. Replies longer than REQUEST_CACHE_MAX_REPLY_BYTES are not cached. Only
+ * read-only requests have such long replies, and they are safe to repeat.
  */
 
 static void clear_cache_entry(struct request_cache_entry *entry)
@@ -127,7 +127,8 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
     if (body_copy)
         memcpy(body_copy, body, body_bytes);
     entry->is_answered = true;
-    entry->updated_at = now; /* Prevents a slow request from being evicted as the oldest entry. */
+    /* Age the entry from its reply, so that a slow request is not the first to be evicted. */
+    entry->updated_at = now;
     entry->result = result;
     entry->body = body_copy;
     entry->body_bytes = body_bytes;
@@ -195,8 +196,8 @@ static void record_rejected_connection(struct request_server *server,
 }
 
 /*
- * Closes a connection. An undelivered reply counts as failed rather than rejected, because the
- * request was valid.
+ * Closes a connection after an error. It is counted as a rejected connection if no request was
+ * accepted on it, and otherwise as a failed request.
  */
 static void drop_connection(struct request_connection *connection,
                             enum request_frame_drop_reason drop_reason)
@@ -267,7 +268,10 @@ void request_server_reply(struct request_server *server, uint64_t call_id, int32
 
 /* Handling requests. */
 
-/* Attaches the connection to a request, and closes any previous connection for that request. */
+/*
+ * Makes this connection the one that gets the reply to request `call_id`, and closes the client's
+ * earlier connection for that request.
+ */
 static void replace_previous_connection(struct request_connection *connection, uint64_t call_id)
 {
     struct request_connection *previous_connection = find_connection(connection->server, call_id);
@@ -277,7 +281,10 @@ static void replace_previous_connection(struct request_connection *connection, u
     connection->call_id = call_id;
 }
 
-/* Handles a repeated request from the cache. Returns whether the connection is still open. */
+/*
+ * Answers a retransmitted request from the reply cache. Returns whether the connection is still
+ * open.
+ */
 static bool handle_repeated_request(struct request_connection *connection,
                                     const struct request_cache_entry *entry)
 {
@@ -309,7 +316,11 @@ static bool start_new_request(struct request_connection *connection,
 {
     struct request_server *server = connection->server;
     struct request_link_input *input = &connection->link.input;
-    uint8_t *body = input->body; /* Take ownership, because a reply may free the connection. */
+    /*
+     * Take ownership of the body, because the handler may reply at once, which can free the
+     * connection.
+     */
+    uint8_t *body = input->body;
     struct incoming_request call = {
         .call_id = entry->call_id,
         .node = node,
@@ -341,7 +352,8 @@ static bool handle_request(struct request_connection *connection, struct monotim
 
     if (entry)
         return handle_repeated_request(connection, entry);
-    if (node < server->context->node_count) /* A reload may have removed the node. */
+    /* A reload may have removed the client's node from the configuration since it connected. */
+    if (node < server->context->node_count)
         entry = request_cache_add(&server->cache, client_address, header, now);
     if (entry)
         return start_new_request(connection, entry, node, now);
@@ -545,8 +557,8 @@ static int open_listener(const struct request_context *context, struct err *err)
     if (fd < 0)
         return err_set_from_errno(err, "cannot open a socket for requests");
     /*
-     * Bind despite connections left by a previous reghad, and even if the address is not configured
-     * yet; see ip(7).
+     * SO_REUSEADDR allows binding while connections of a previous reghad linger. IP_FREEBIND allows
+     * binding before the address is configured; see ip(7).
      */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)

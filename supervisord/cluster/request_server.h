@@ -2,9 +2,9 @@
 /*
  * request_server - the server side of requests between nodes, with one request per connection.
  *
- * A connection has two seconds to prove that it holds the cluster key. An unauthenticated
- * connection is evicted if its source node has too many connections. A program without the key
- * therefore cannot block the real requests of that node.
+ * A connection has two seconds to authenticate with the cluster key. If a node has too many
+ * connections, its oldest unauthenticated connection is closed. A program on that node without the
+ * key therefore cannot block the node's real requests.
  */
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
@@ -29,13 +29,13 @@ struct request_cache_entry {
     int32_t result;
     uint8_t *body; /* Body of the reply. */
     size_t body_bytes;
-    /* When the reply was stored or, before that, when the request arrived. */
+    /* When the reply was stored; while there is no reply yet, when the request arrived. */
     struct monotime updated_at;
     struct monotime deadline; /* After this time the client no longer waits for the reply. */
 };
 
 struct request_cache {
-    /* Total number of requests added so far; the source of the call numbers. */
+    /* Number of requests added to the cache so far, used to assign each a unique `call_id`. */
     uint64_t last_call_id;
     struct request_cache_entry entries[REQUEST_CACHE_MAX_ENTRIES];
 };
@@ -45,7 +45,8 @@ struct request_cache {
 /* Maximum total size of all request bodies that are being received. */
 #define REQUEST_SERVER_MAX_TOTAL_BODY_BYTES (4 * REQUEST_BODY_BYTES_MAX)
 #define REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS                                                        \
-    (2 * NS_PER_S) /* Timeout for the hello and the header. */
+    (2 *                                                                                           \
+     NS_PER_S) /* Time that a new connection has to send its hello message and an authenticated request header. */
 /* Timeout for receiving a request body or sending a reply. */
 #define REQUEST_SERVER_BODY_TIMEOUT_NS        (30 * NS_PER_S)
 #define REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS 300000

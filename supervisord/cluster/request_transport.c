@@ -48,8 +48,8 @@ static void fill_context_from_settings(const struct settings *settings, const ui
     context->node_count = MIN(settings->node_count, SETTINGS_NODES_MAX);
     for (size_t i = 0; i < context->node_count; i++)
         context->nodes[i] = settings->nodes[i].address;
-    request_crypto_wipe(&context->keys,
-                        sizeof(context->keys)); /* Also wipes a key that is no longer in use. */
+    /* Wipe all keys first, so that a key removed from the configuration does not stay in memory. */
+    request_crypto_wipe(&context->keys, sizeof(context->keys));
     if (settings->self_index == SETTINGS_NO_NODE || settings->node_count < 2)
         return;
     context->self_index = (size_t)settings->self_index;

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * requests - request/reply messaging between nodes, for configuration bundles and remote commands.
+ * request_transport - request/reply messaging between nodes, for replicating registry
+ * configurations and for remote commands.
  *
- * Requests use TCP on the cluster port. request_client opens one connection per request. After a
- * hello from each end (request_link), it sends one encrypted record for the header and further
- * records for the body (request_frame, request_crypto).
+ * Requests use TCP on the cluster port. The sender (request_client.c) opens one connection per
+ * request. After a key exchange (request_link.c), it sends one encrypted record for the header and
+ * further records for the body.
  *
- * On the other node, request_server checks that the source address belongs to a node and that the
+ * The receiver (request_server.c) checks that the source address belongs to a node and that the
  * records authenticate with the cluster key. A new request goes to the handler, and the reply
  * returns on the same connection. A repeated request ID is answered from a cache instead of being
  * executed twice.
  *
  * Nothing here blocks, and a hung peer costs a bounded number of descriptors and bytes. For
- * compatibility between versions, an unknown type is answered with -EOPNOTSUPP.
+ * compatibility between versions, an unknown request type is answered with -EOPNOTSUPP.
  */
 #ifndef SUPERVISORD_CLUSTER_REQUEST_TRANSPORT_H
 #define SUPERVISORD_CLUSTER_REQUEST_TRANSPORT_H
@@ -54,8 +55,8 @@ void request_transport_set_handshake_timeout(struct request_transport *transport
 const struct request_counters *
 request_transport_get_counters(const struct request_transport *transport);
 
-const char *
-request_transport_outcome_name(enum request_outcome outcome); /* For example "repeated". */
+/* Returns the outcome's name for metrics, for example "repeated". */
+const char *request_transport_outcome_name(enum request_outcome outcome);
 
 /* Returns the type's name for the journal and metrics, for example "bundle-offer". */
 const char *request_transport_type_name(enum request_type type);

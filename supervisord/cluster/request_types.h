@@ -15,17 +15,25 @@
 #define REQUEST_CLUSTER_KEYS_MAX 2
 
 enum request_type {
-    REQUEST_TYPE_ECHO,    /* Answered by the requests module itself. */
+    /* The reply repeats the request's body. The server answers without calling the handler. */
+    REQUEST_TYPE_ECHO,
     REQUEST_TYPE_COMMAND, /* A command line; the reply is the command's output. */
     REQUEST_TYPE_BUNDLE_STATE,
     REQUEST_TYPE_BUNDLE_OFFER,
     REQUEST_TYPE_BUNDLE_FETCH,
     REQUEST_TYPE_BUNDLE_COMMIT,
-    REQUEST_TYPE_GC, /* A request from a garbage collector; a refusal carries the reason. */
+    /*
+     * A request from the garbage collector of another node. If it is refused, the reply's body
+     * gives the reason.
+     */
+    REQUEST_TYPE_GC,
     REQUEST_TYPE_COUNT,
 };
 
-/* An incoming request as passed to the handler. `call_id` identifies it until it is answered. */
+/*
+ * An incoming request from another node, as passed to the handler. Pass `call_id` to
+ * request_transport_send_reply() to answer it.
+ */
 struct incoming_request {
     uint64_t call_id;
     uint8_t id[REQUEST_ID_BYTES];
@@ -37,8 +45,8 @@ struct incoming_request {
 };
 
 /*
- * Handles an incoming request. The handler must call requests_send_reply() exactly once for it,
- * immediately or later.
+ * Handles an incoming request. The handler must call request_transport_send_reply() exactly once
+ * for it, immediately or later.
  */
 typedef void request_handler_fn(void *owner, const struct incoming_request *call,
                                 struct monotime now);
@@ -73,11 +81,14 @@ struct outgoing_request {
     void *owner; /* Passed to on_reply(). */
 };
 
-/* Outcomes of requests. They are counted per type; index REQUESTS_TYPE_COUNT counts unknown types. */
+/*
+ * Outcomes of requests. They are counted per request type; index REQUEST_TYPE_COUNT counts unknown
+ * types.
+ */
 enum request_outcome {
     REQUEST_OUTCOME_SUCCEEDED,  /* Answered with a result of 0 or more. */
     REQUEST_OUTCOME_REFUSED,    /* Answered with a negative result. */
-    REQUEST_OUTCOME_FROM_CACHE, /* Answered again from the cache. */
+    REQUEST_OUTCOME_FROM_CACHE, /* A retransmitted request, answered from the reply cache. */
     REQUEST_OUTCOME_FAILED,     /* No reply was produced or delivered. */
     REQUEST_OUTCOME_COUNT,
 };
