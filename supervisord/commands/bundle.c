@@ -39,8 +39,8 @@ static int request_config_file_read(struct command_call *call, command_handler *
 }
 
 /*
- * Returns the registry once regha-launcher has reread its configuration files for this command.
- * Otherwise returns NULL and stores the handler's result in `ret_result`.
+ * Returns the command's registry if regha-launcher has finished rereading its configuration files.
+ * Otherwise returns NULL and sets `ret_result` to COMMAND_PENDING or an error result.
  */
 static struct world_registry *get_registry_after_file_read(struct command_call *call,
                                                            int *ret_result)
@@ -112,8 +112,8 @@ static int publish_local_config_files(struct command_call *call)
 }
 
 /*
- * Has regha-launcher read the configuration files a second time, because the new configuration may
- * reference different files.
+ * Once the first read has finished, requests a second read from regha-launcher, because the edited
+ * configuration may reference files that the first read did not include.
  */
 static int request_second_config_file_read(struct command_call *call,
                                            command_handler *on_files_read)

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * call - the state of one command from input to output, as its handler sees it.
+ * call - the state of one control command from input to output, as its handler sees it.
  *
- * main owns the single command_context, which gives commands access to the core. A command_call
- * belongs to its connection, either a session on the control socket or a request from another node
- * (remote). It is reused for successive commands.
+ * reghad has a single command_context, which gives commands access to the daemon's state. Each
+ * client has a command_call, which is reused for successive commands. A client is a connection to
+ * the control socket or a request from another node.
  *
- * command.c finds the table row for the command and calls its handler. The handler calls the core
- * and writes its output to `out`. If the effect takes time, the handler returns
- * command_call_wait(). The connection's owner then calls the poll callback until that returns a
+ * command.c looks the command up in the command table and calls its handler. The handler does the
+ * work and writes its output to `out`. If the effect takes time, the handler returns
+ * command_call_set_pending() with a poll callback. That callback is then called until it returns a
  * result or the deadline passes. The arguments and the output stay valid meanwhile. Nothing here
  * blocks.
  */
@@ -23,9 +23,10 @@
 
 enum command_permission_level {
     COMMAND_LEVEL_NONE,
-    COMMAND_LEVEL_USER,     /* May view the state. */
-    COMMAND_LEVEL_OPERATOR, /* May change what is running. */
-    COMMAND_LEVEL_ADMIN,    /* May change the configuration. */
+    COMMAND_LEVEL_USER, /* May run read-only commands such as `show`. */
+    /* May also change the runtime state, for example drain a node or restart a registry. */
+    COMMAND_LEVEL_OPERATOR,
+    COMMAND_LEVEL_ADMIN, /* May also change the configuration. */
 };
 
 #define COMMAND_USER_UNIX_GROUP     PROCESS_SOCKET_GROUP
@@ -39,8 +40,10 @@ struct command_context {
     int pending_forward_count; /* Number of commands pending on other nodes. */
 };
 
-#define COMMAND_PENDING  (-1) /* No result yet; poll until there is one. */
-#define COMMAND_NO_REPLY (-2) /* Done, and no reply is to be sent. */
+/* Handler result: the command has not finished yet and must be polled. */
+#define COMMAND_PENDING (-1)
+/* Handler result: the command has finished, and no reply is to be sent. */
+#define COMMAND_NO_REPLY (-2)
 
 struct command_call;
 struct forwarded_command;
@@ -51,12 +54,16 @@ typedef int command_handler(struct command_call *call);
 /* Which node executes the command. */
 enum command_target_node {
     COMMAND_RUNS_LOCALLY,
-    COMMAND_RUNS_ON_NAMED_NODE,  /* The node named in an argument, by default the local node. */
-    COMMAND_RUNS_ON_ACTIVE_NODE, /* The Active node, which the handler determines. */
+    COMMAND_RUNS_ON_NAMED_NODE, /* The node named in an argument, by default the local node. */
+    /*
+     * The node on which the virtual router is Active. The handler finds that node and forwards the
+     * command.
+     */
+    COMMAND_RUNS_ON_ACTIVE_NODE,
 };
 
 /*
- * One row of the command table, which is the source for the server, `help`, shell completion and
+ * Definition of one command. The command table is also the source for `help`, shell completion and
  * reghactl(1).
  */
 struct command_definition {
@@ -65,10 +72,13 @@ struct command_definition {
         *argument_synopsis;    /* Synopsis of the arguments, for example "[NAME]"; may be empty. */
     size_t min_args, max_args; /* Allowed number of arguments. */
     enum command_permission_level required_level;
-    /* The command changes something, so it cannot be abbreviated and is logged. */
+    /* The command changes state. Such commands are logged and may not be abbreviated. */
     bool is_mutating;
     enum command_target_node runs_on;
-    /* The handler. If NULL, the command shows the table `topic` and accepts -j. */
+    /*
+     * The command's handler. NULL for a `show` command, which prints `topic` and accepts -j for
+     * JSON.
+     */
     command_handler *handler;
     enum show_topic show_topic;
     const char *help;
@@ -89,7 +99,8 @@ struct command_call {
     enum command_permission_level permission_level;
     bool is_from_other_node; /* The command came from another node. */
     bool is_interactive;     /* Keep the connection open and print a prompt after each line. */
-    bool prints_exit_status; /* End each reply with "# rc=N". */
+    /* End each reply with the line "# rc=N", where N is the command's exit status. */
+    bool prints_exit_status;
     bool should_quit;
 
     /* The running command. Its arguments point into the connection's line buffer. */
@@ -103,7 +114,10 @@ struct command_call {
     struct command_pending_state pending;
 
     /* State that some handlers keep while they are pending. */
-    /* For bundle commands: serial number of the file read requested from regha-launcher. */
+    /*
+     * For `bundle` commands: serial number of the request to regha-launcher to reread the
+     * registry's configuration files.
+     */
     uint32_t file_read_serial;
     /* For "drain" and "maint": the node's mode and flags to restore if the command fails. */
     enum operator_mode previous_node_mode;
@@ -126,7 +140,10 @@ __attribute__((format(printf, 4, 5))) int command_call_set_pending(struct comman
                                                                    int64_t timeout_ns,
                                                                    const char *format, ...);
 
-/* Writes a final line of output and returns `result`, for the handler to return. */
+/*
+ * Writes a final line of output and returns `result` unchanged, so that a handler can end with one
+ * return statement.
+ */
 __attribute__((format(printf, 3, 4))) int command_call_finish(struct command_call *call, int result,
                                                               const char *format, ...);
 

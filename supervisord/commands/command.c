@@ -14,8 +14,8 @@
 /* Looking up the command in the table. */
 
 /*
- * Returns the number of words in the command name `row` if the input starts with these words;
- * otherwise 0. With `exact`, abbreviations do not match.
+ * Returns the number of words in `command_name` if the input starts with these words; otherwise 0.
+ * With `require_exact`, abbreviations do not match.
  */
 static size_t match_command_name(const char *command_name, const struct parsed_command *command,
                                  bool require_exact)
@@ -26,7 +26,10 @@ static size_t match_command_name(const char *command_name, const struct parsed_c
         const size_t length = strcspn(command_name, " ");
         const size_t input_length = count < command->count ? strlen(command->args[count]) : 0;
 
-        /* A two-letter word such as "gc" cannot be abbreviated, so "show g" means "show guard". */
+        /*
+         * Two-letter words cannot be abbreviated, so "show g" matches only "show guard" and not
+         * "show gc".
+         */
         if (input_length == 0 || input_length > length ||
             ((require_exact || length <= 2) && input_length < length) ||
             strncmp(command_name, command->args[count], input_length) != 0)
@@ -39,7 +42,7 @@ static size_t match_command_name(const char *command_name, const struct parsed_c
 }
 
 /*
- * Returns the table row with the longest name that matches the start of the input exactly, or NULL.
+ * Returns the command with the longest name that matches the start of the input exactly, or NULL.
  */
 static const struct command_definition *
 find_command_by_full_name(const struct parsed_command *command)
@@ -90,7 +93,9 @@ static int report_unknown_command(struct command_call *call)
         const size_t name_distance = edit_distance_compute(
             join_words(&call->command, count_words(words), input_words), words);
 
-        /* Suggest a command only if at most a third of its characters differ. */
+        /*
+         * Suggest a command only if the edit distance is at most a third of the length of its name.
+         */
         if (name_distance < best_distance && name_distance * 3 <= strlen(words)) {
             best_distance = name_distance;
             best_match = words;
@@ -102,8 +107,8 @@ static int report_unknown_command(struct command_call *call)
 }
 
 /*
- * If the input is only the first word of commands, such as "show", lists the possible next words.
- * Returns whether there are any.
+ * If the input is just the first word of multi-word commands, such as "show", lists the possible
+ * next words. Returns whether there are any.
  */
 static bool list_subcommands(struct command_call *call)
 {
@@ -266,7 +271,7 @@ static int finish_command(struct command_call *call, int result)
     const int result_for_metrics = result == COMMAND_NO_REPLY ? WORLD_RESULT_DONE : result;
     call->pending.poll_handler = NULL;
     if (fclose(call->out) != 0)
-        call->output_bytes = 0; /* Out of memory. */
+        call->output_bytes = 0; /* Out of memory: discard the incomplete output. */
     call->out = NULL;
     if (!call->definition) {
         command_count_invalid_input(call->context);

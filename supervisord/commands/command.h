@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * command - looks up the command that a line names, and runs it.
+ * command - looks up a parsed control command in the command table, and runs it.
  *
- * The modules session and remote read the command lines, and each keeps a command_call (see
- * commands/call.h). They call command_run() once per command. While the result is COMMAND_PENDING,
- * they call command_poll(). The output is then in call->output_text. Every result is counted for
- * the metrics, and commands that change something are recorded in the journal with the user ID.
+ * Commands come from the control socket (session.c) or from other nodes (remote_executor.c). The
+ * caller keeps a command_call (see call.h) and calls command_run() once per command. While the
+ * result is COMMAND_PENDING, it calls command_poll(). The output is then in call->output_text.
+ * Every result is counted for the metrics, and commands that change state are logged with the user
+ * ID.
  */
 #ifndef SUPERVISORD_COMMAND_H
 #define SUPERVISORD_COMMAND_H

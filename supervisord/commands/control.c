@@ -89,8 +89,9 @@ static int remove_stale_socket(const char *resolved_path, const struct sockaddr_
 {
     struct stat file_status;
 
+    /* Usually the file does not exist. Any other problem is reported by bind() later. */
     if (lstat(resolved_path, &file_status) < 0)
-        return 0; /* bind() reports any real problem. */
+        return 0;
     if (!S_ISSOCK(file_status.st_mode))
         return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved_path);
     if (is_socket_in_use(address))
@@ -166,9 +167,10 @@ static void control_socket_close(struct control_socket *socket)
 
     if (socket->fd < 0)
         return;
+    /* If this fails, the next start of reghad replaces the leftover socket file. */
     if (lstat(socket->path, &file_status) == 0 && file_status.st_dev == socket->device &&
         file_status.st_ino == socket->inode)
-        (void)unlink(socket->path); /* On failure, the next start replaces the socket. */
+        (void)unlink(socket->path);
     close(socket->fd);
     socket->fd = -1;
 }
@@ -266,8 +268,8 @@ static void refuse_client(struct control_server *control, int fd, struct monotim
 }
 
 /*
- * Returns the connection limit for a level. The last slots are reserved, so that other users cannot
- * lock out root.
+ * Returns how many connections may exist before a client of this permission level is refused. The
+ * last slots are reserved, so that other users cannot lock out root.
  */
 static size_t max_clients_for_level(enum command_permission_level level)
 {

@@ -6,12 +6,10 @@
  * sends `prompt`, the connection closes after one line. The number of clients, the line length and
  * all waiting times are limited, and a client that does not read is disconnected.
  *
- * main owns the control object, which owns the listening socket (control_socket) and one session
- * per connection. Each session has the command_call of its running command.
- *
- * When a connection arrives, the peer's credentials from the kernel determine its permission level.
- * From then on the event loop calls the session directly, until it ends and notifies the control
- * object. After a reload, main moves the socket if its path has changed.
+ * struct control_server owns the listening socket and one session per connection. A client's
+ * permission level follows from its user and groups, as reported by the kernel. The event loop then
+ * drives the session directly until the connection ends. After a reload,
+ * control_apply_socket_path() moves the socket if its path has changed.
  */
 #ifndef SUPERVISORD_CONTROL_H
 #define SUPERVISORD_CONTROL_H
@@ -43,14 +41,17 @@ control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
                               const struct control_socket_groups *privileged_groups);
 
 #define CONTROL_CLIENTS_MAX 32
-/* Number of client slots reserved for root. The same number is reserved for operators. */
+/*
+ * Number of connection slots that only root may use. As many further slots may be used only by root
+ * and operators.
+ */
 #define CONTROL_RESERVED_CLIENT_SLOTS 4
 
 struct control_server;
 struct session_timeouts;
 
 struct control_params {
-    struct command_context *context;       /* Must outlive the control object. */
+    struct command_context *context;       /* Must outlive the control server. */
     const char *path;                      /* Path of the socket, or of a symlink to it. */
     const struct session_timeouts *limits; /* NULL selects the defaults. */
 };

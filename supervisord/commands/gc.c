@@ -83,7 +83,7 @@ static void write_storage_problems_json(const struct gc_coordinator_storage_prob
 }
 
 /*
- * Writes the result of the gc command as text or JSON, and returns `result`. `offenders` lists the
+ * Writes the result of the gc command as text or JSON, and returns `result`. `problems` lists the
  * problems found in the storage and may be NULL.
  */
 static int write_gc_result(struct command_call *call, int result, const char *text,

@@ -62,7 +62,11 @@ static enum line_parse_error parse_command(struct parser *parser, struct parsed_
         command->args[command->count++] = argument;
         delimiter =
             parser->read_offset < parser->length_bytes ? parser->line[parser->read_offset] : ' ';
-        parser->line[parser->write_offset] = '\0'; /* May overwrite the delimiter. */
+        /*
+         * Terminate the argument. This may overwrite the delimiter, which was therefore saved
+         * above.
+         */
+        parser->line[parser->write_offset] = '\0';
         if (delimiter == ';')
             return LINE_PARSE_OK;
         parser->read_offset += parser->read_offset < parser->length_bytes;

@@ -23,7 +23,7 @@ enum line_parse_error {
 
 /* One command. Its arguments point into the line. */
 struct parsed_command {
-    size_t count; /* 0 for an empty command. */
+    size_t count; /* Number of entries in `args`; 0 for an empty command. */
     char *args[CONTROL_LINE_MAX_ARGS];
 };
 

@@ -49,7 +49,7 @@ int command_node_pause(struct command_call *call)
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "\"%.40s\" is neither a node nor a span; write a span as in 30m",
                                    call->arguments[0]);
-    /* A duration that overflows the clock means forever. */
+    /* If the end time overflows, the pause lasts until it is resumed. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
         until_ns = OPERATOR_PAUSE_FOREVER;
@@ -260,8 +260,8 @@ int command_node_drain(struct command_call *call)
     if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_MODE_READY)
         return start_drain(call, OPERATOR_MODE_DRAINED, flags);
     /*
-     * "drain --once" (used before shutdown) keeps an existing drain or maintenance mode, which must
-     * not be weakened.
+     * "drain --once" runs before shutdown and lasts only until the next restart. It must not
+     * replace an existing drain or maintenance mode, so just wait for that one to complete.
      */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);

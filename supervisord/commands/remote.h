@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * command_remote - forwards a command to another node, as in `drain n2`.
+ * remote - forwards a control command to another node, as in `drain n2`.
  *
- * The command line is sent in an encrypted request (cluster/requests) to the remote module on that
- * node, and the reply becomes the command's output. The request owns the struct command_forward; if
- * the client's connection closes first, the reply is discarded.
+ * The command line is sent in an encrypted request. The other node runs it (remote_executor.c), and
+ * the reply becomes the command's output. If the client's connection closes first, the reply is
+ * discarded.
  */
 #ifndef SUPERVISORD_COMMANDS_REMOTE_H
 #define SUPERVISORD_COMMANDS_REMOTE_H
@@ -24,7 +24,10 @@
  */
 int command_remote_forward(struct command_call *call, int node);
 
-/* Call if the client's connection closes before the reply arrives. */
+/*
+ * Detaches the call from its forwarded command. Call this if the client disconnects before the
+ * reply arrives.
+ */
 void command_remote_discard_reply(struct command_call *call);
 
 /* Returns the index of the named node, or -1. */

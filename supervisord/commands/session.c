@@ -40,8 +40,8 @@ struct session {
 
 #define SESSION_PROGRESS_INTERVAL_NS NS_PER_S
 /*
- * After a command, a session is delayed by the command's run time, times the number of clients,
- * times this factor.
+ * Rate limit: after a command, its session pauses for (run time of the command * number of clients
+ * * this factor).
  */
 #define SESSION_THROTTLE_FACTOR 2
 
@@ -159,7 +159,8 @@ static bool has_pending_command(const struct session *session)
 /* Finishes a command. After the last command of a line, the next line can be read. */
 static void finish_command(struct session *session)
 {
-    session->phase = SESSION_PHASE_NONE; /* The next command gets a new deadline. */
+    /* Reset the phase, so that the next command gets a new deadline. */
+    session->phase = SESSION_PHASE_NONE;
     if (session->line_offset >= session->line_bytes - 1 || session->call.should_quit ||
         session->should_close)
         finish_line(session);
@@ -181,8 +182,8 @@ static void throttle_session(struct session *session, struct monotime started_at
 }
 
 /*
- * Returns when this session may run its next command. Half of reghad's time is reserved for work
- * other than commands.
+ * Returns when this session may run its next command. After each command, all sessions pause for as
+ * long as it ran, so commands use at most half of reghad's time.
  */
 static struct monotime next_allowed_run_time(const struct session *session)
 {
@@ -342,8 +343,9 @@ static bool read_available_input(struct session *session)
 
     if (received_bytes < 0)
         return errno == EAGAIN || errno == EINTR;
+    /* End of input. A last line without a newline is discarded. */
     if (received_bytes == 0)
-        session->is_input_closed = true; /* An incomplete line is discarded. */
+        session->is_input_closed = true;
     session->input_bytes += (size_t)received_bytes;
     if (session->input_bytes == CONTROL_LINE_MAX_BYTES &&
         !memchr(session->input, '\n', CONTROL_LINE_MAX_BYTES))
@@ -363,8 +365,8 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 }
 
 /*
- * Sends a progress line. Clients that parse "# rc=N" skip other lines starting with "#"; reghactl
- * displays them.
+ * Sends a "# ..." progress line for a pending command. Only clients that enabled the exit status
+ * line get these; reghactl displays them.
  */
 static void send_progress(struct session *session, struct monotime now)
 {

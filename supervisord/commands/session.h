@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * session - one connection to the control socket.
+ * session - one client connection to the control socket.
  *
  * A session is in one of four phases, each with a deadline: reading a line, writing a reply,
  * polling a pending command, or being rate limited before its next command. The commands of a line
- * (command.h) run in sequence, and no further input is read until the last command is answered.
+ * run in sequence, and no further input is read until the last command is answered.
  *
- * The control object owns the session. When the connection ends, the session notifies its owner and
+ * The control server owns the session. When the connection ends, the session notifies its owner and
  * then frees itself.
  */
 #ifndef SUPERVISORD_SESSION_H
@@ -36,7 +36,7 @@ struct session;
 
 struct session_params {
     struct command_context *context;
-    int fd; /* The session takes ownership on success. */
+    int fd; /* The client's socket. The session owns it once session_new() has succeeded. */
     uid_t uid;
     enum command_permission_level level;
     const struct session_timeouts *limits;
@@ -49,6 +49,7 @@ struct session_params {
 /* Returns NULL if out of memory. */
 struct session *session_new(struct loop *loop, const struct session_params *params,
                             struct monotime now);
-void session_free(struct session *session); /* Notifies neither the client nor the owner. */
+/* Closes the connection and frees the session, without sending a reply or calling on_end(). */
+void session_free(struct session *session);
 
 #endif

@@ -22,7 +22,10 @@ static void write_show_table(const struct command_call *call,
         fprintf(out, "%s\n", err.text);
 }
 
-/* Writes one `show` table, with all retained events and the details of each probe. */
+/*
+ * Writes the output of one `show` command. For events, all retained events are included; for
+ * probes, the details of each probe follow.
+ */
 static void write_table_with_details(const struct command_call *call,
                                      const struct command_definition *command, FILE *out)
 {
@@ -47,13 +50,17 @@ static void write_support_dump(const struct command_call *call,
 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", display_format_local_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
-        /* Skip commands that are not `show` tables, and aliases of a table already written. */
+        /*
+         * Skip commands other than `show`, and aliases of a `show` command that was already
+         * written.
+         */
         if (commands[i].handler || is_topic_written[commands[i].show_topic])
             continue;
         is_topic_written[commands[i].show_topic] = true;
         write_table_with_details(call, &commands[i], out);
     }
-    fputs("== status\n", out); /* The status document adds the details that the tables omit. */
+    /* The JSON status also contains the fields that the text tables omit. */
+    fputs("== status\n", out);
     (void)show_write_status_json(world, call->now, out);
     fputs("== metrics\n", out);
     metrics_read_fd_usage(&input);

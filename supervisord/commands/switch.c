@@ -9,7 +9,7 @@
 #include "supervisord/world/candidate.h"
 #include "supervisord/world/sync_group.h"
 
-/* Time after a handover within which the target node must report that its registries serve. */
+/* After a handover, the target node has this long to report that its registries are ready. */
 #define TAKEOVER_CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
 
 #define SYNC_GROUP_PHRASE_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
@@ -57,8 +57,8 @@ static int parse_switchover_options(struct command_call *call, struct switchover
 }
 
 /*
- * Finds a virtual router by name and returns the leader of its sync group, or NULL if there is no
- * such router.
+ * Finds a virtual router by name and returns the router that represents its sync group (the
+ * leader), or NULL if there is no such router.
  */
 static struct world_router *find_sync_group_leader(const struct world *world, const char *name)
 {
@@ -68,8 +68,8 @@ static struct world_router *find_sync_group_leader(const struct world *world, co
 }
 
 /*
- * Formats the text ", with its group NAME," that messages append to a virtual router's name. Empty
- * if the group has no other members.
+ * Formats the phrase ", with its group NAME," that follows a virtual router's name in messages.
+ * Returns "" if its sync group has no other members.
  */
 static const char *format_sync_group_phrase(const struct world *world,
                                             const struct world_router *router,
@@ -125,8 +125,8 @@ static const char *get_handover_blocked_reason(const struct command_call *call,
     const char *reason = world_candidate_blocked_reason(world, router, node, is_forced, call->now);
 
     /*
-     * Only switchover rejects a node with a different registry configuration. During a drain the
-     * virtual router would move to that node anyway, without preparation.
+     * A switchover also rejects a node whose registry configuration differs. A drain does not,
+     * because the virtual router would then fail over to that node anyway, but unprepared.
      */
     return !reason && !is_forced && world_candidate_config_differs(world, router, node)
                ? "its registry would run with another configuration"
@@ -210,7 +210,7 @@ static int start_handover(struct command_call *call, struct world_router *router
                                     "%s is handed over", request->router_name);
 }
 
-/* Hands over a router for which this node is Active. */
+/* Hands a virtual router that is Active on this node over to another node. */
 static int hand_over_active_router(struct command_call *call, struct world_router *router,
                                    const struct switchover_options *request)
 {
@@ -286,8 +286,8 @@ int command_switch_force_failover(struct command_call *call)
 }
 
 /*
- * Whether `node` is seen as Active and, unless the handover was forced, reports that all registries
- * of the sync group serve.
+ * Returns true if `node` has taken over: it is seen as Active and reports all registries of the
+ * sync group as ready. A forced handover needs only the first.
  */
 static bool is_takeover_confirmed(const struct world *world, const struct world_router *router,
                                   const struct world_node *node)

@@ -29,7 +29,8 @@ int command_table_run_show_command(struct command_call *call)
 }
 
 /*
- * Whether the row's name starts with the arguments of `help`. Without arguments, every row matches.
+ * Whether the command's name starts with the arguments of `help`. Without arguments, every command
+ * matches.
  */
 static bool matches_help_topic(const struct command_definition *command,
                                const struct command_call *call)
@@ -96,7 +97,7 @@ static int run_set_exit_status(struct command_call *call)
 }
 
 /*
- * Callback that stores the first health issue above HEALTH_NOTE. Issues are listed by severity, so
+ * Callback that stores the first health issue above HEALTH_NOTICE. Issues are listed by severity, so
  * this is the worst issue.
  */
 static void store_worst_issue(void *owner, const struct health_issue *issue)
@@ -168,7 +169,8 @@ static int run_support_dump(struct command_call *call)
 }
 
 /*
- * Row initializers for each kind of command: argument synopsis, argument counts, level and handler.
+ * Each macro fills in the members of a struct command_definition between its name and its help
+ * text, for one kind of command.
  */
 #define SHOW_COMMAND(topic) "", 0, 0, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
 #define SHOW_COMMAND_WITH_ARG(topic, arguments)                                                    \

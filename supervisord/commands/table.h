@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* table - the table of all commands. */
+/* table - the table of all control commands, and the declarations of their handlers. */
 #ifndef SUPERVISORD_COMMANDS_TABLE_H
 #define SUPERVISORD_COMMANDS_TABLE_H
 
@@ -8,16 +8,16 @@
 /*
  * The handlers in the command table, grouped by source file.
  *
- * - commands/node: this node's mode. drain and maint hand over the node's virtual routers and wait
- *   until it no longer serves. On failure, the previous mode is restored.
- * - commands/registry: operator overrides for a single registry.
- * - commands/switch: hands a virtual router over to another node. The command always runs on the
- *   Active node, which first checks that the target is eligible.
- * - commands/bundle: the replicated configuration of the registries. The local files are reread
- *   first, because they may just have been edited.
- * - commands/gc: starts or stops a garbage collection, and waits for it to end.
- * - commands/condition: `wait`, for scripts. It polls reghad's state and changes nothing.
- * - commands/support: dumps reghad's complete state for a bug report.
+ * - node.c: this node's operating mode. `drain` and `maint` move its virtual routers to other nodes
+ *   and wait until its registries have stopped. On failure, the previous mode is restored.
+ * - registry.c: operator overrides for a single registry.
+ * - switch.c: hands a virtual router over to another node. The command always runs on the Active
+ *   node, which first checks that the target is eligible.
+ * - bundle.c: the replicated configuration of the registries. The local files are reread first,
+ *   because they may just have been edited.
+ * - gc.c: starts or stops a garbage collection, and waits for it to end.
+ * - condition.c: `wait`, for scripts. It polls reghad's state and changes nothing.
+ * - support.c: dumps reghad's complete state for a bug report.
  */
 
 command_handler command_node_drain, command_node_enter_maintenance, command_node_return_to_service,
@@ -36,7 +36,7 @@ int command_support_dump(struct command_call *call, const struct command_definit
 extern const struct command_definition command_table_entries[];
 extern const size_t command_table_entry_count;
 
-/* Runs a `show` command, that is, a row without a handler. */
+/* Runs a `show` command. These commands have no handler of their own in the table. */
 int command_table_run_show_command(struct command_call *call);
 
 #endif
