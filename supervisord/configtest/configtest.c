@@ -11,7 +11,10 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/tcp_probe.h"
 
-/* Limits the run time, because checking whether an address is in use may take half a second. */
+/*
+ * At most this many virtual addresses are tested for use by another host, because each test may
+ * take half a second.
+ */
 #define VIP_CONFLICT_CHECKS_MAX 4
 
 /* Prints each line of `text` as a warning. */
@@ -57,8 +60,8 @@ static void write_success_summary(const char *path, const struct settings *setti
 }
 
 /*
- * Warns about another VRRP daemon on this host. That daemon and regha would both become Active,
- * because they do not receive each other's adverts.
+ * Warns if another VRRP daemon on this host uses one of regha's VRIDs. Two daemons on the same host
+ * do not receive each other's adverts, so both would become Active.
  */
 static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *err)
 {
@@ -101,8 +104,8 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
 }
 
 /*
- * Warns if another host already uses a virtual address. There is no warning if another node runs
- * regha, because that node may be Active.
+ * Warns if another host already uses a virtual address. The warning is skipped if regha runs on a
+ * peer, because that peer may rightly own the address as the Active node.
  */
 static void warn_if_vip_in_use(const struct settings *settings,
                                const struct settings_host_ops *host, FILE *err)

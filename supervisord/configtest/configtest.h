@@ -15,9 +15,8 @@
 
 /*
  * Validates the configuration file at `path` and returns the exit status. Errors and warnings go to
- * `err`.
- * - Without `dump`, `out` receives a summary with the ports to open.
- * - With `dump`, `out` receives the effective configuration and the summary goes to `err`.
+ * `err`. Normally `out` receives a summary with the ports to open. With `should_dump`, `out`
+ * receives the effective configuration and the summary goes to `err`.
  */
 int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err);
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * drain_order - checks that at shutdown regha-drain.service finishes before the local MinIO stops.
+ * drain_order - checks the systemd ordering that makes regha-drain.service finish before the local
+ * MinIO stops at shutdown.
  *
- * The unit is ordered after minio.service. A MinIO with another unit name, or in a container, is
- * stopped in parallel unless a drop-in names its unit. The registry, which is still serving, would
- * then lose its storage.
+ * regha-drain.service has After=minio.service. A MinIO with another unit name, or in a container,
+ * is stopped in parallel unless a drop-in adds its unit to After=. The registry would then lose its
+ * storage while it still has clients.
  */
 #ifndef SUPERVISORD_CONFIGTEST_DRAIN_ORDER_H
 #define SUPERVISORD_CONFIGTEST_DRAIN_ORDER_H

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store - checks for reghad -t each registry's S3 storage that runs on this host.
+ * storage - the part of `reghad -t` that tests each registry's S3 storage, if that storage runs on
+ * this host.
  *
- * The storage must listen, have the bucket, and accept the credentials in config.yml. The check
- * blocks and writes nothing to the storage.
+ * The S3 server must be listening, have the bucket, and accept the credentials in config.yml. The
+ * check blocks and writes nothing to the storage.
  */
 #ifndef SUPERVISORD_CONFIGTEST_STORAGE_H
 #define SUPERVISORD_CONFIGTEST_STORAGE_H
