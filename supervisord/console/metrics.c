@@ -30,8 +30,10 @@ struct series_writer {
     struct metric metric;
     const struct field_table *table;
     const struct field *field;
-    const char
-        *value_label_name; /* Name of the label that carries the state, counter name or text. */
+    /*
+     * Name of the metric's last label, whose value is the field's state name, counter name or text.
+     */
+    const char *value_label_name;
 };
 
 static void write_value_sample(struct field_iterator *iterator, const struct series_writer *writer,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * metrics - writes /metrics from all fields that have a metric.
+ * metrics - writes the Prometheus /metrics response from all displayed fields that define a metric.
  *
  * A counter belongs to the process that maintains it and resets when that process restarts, as
  * Prometheus expects.
@@ -20,7 +20,7 @@ struct metrics_input {
 /* Fills in the number of open file descriptors of this process and its limit. */
 void metrics_read_fd_usage(struct metrics_input *input);
 
-/* Returns 0 or -ENOMEM. */
+/* Writes all metrics in Prometheus or OpenMetrics format. Returns 0 or -ENOMEM. */
 int metrics_write(const struct metrics_input *input, bool use_openmetrics, FILE *out);
 
 #endif

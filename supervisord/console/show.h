@@ -2,10 +2,10 @@
 /*
  * show - output of the `show ...` commands, as text and JSON.
  *
- * commands/ calls show_write() for requests on the control socket. The HTTP server uses the other
- * two functions for the status page and /api/v1/status. Each topic has a field table
- * (fields/fields.h), which field_table_write() renders. Only the configuration and the text of
- * `show health` are written here directly. The world is only read.
+ * Commands on the control socket call show_write(). The HTTP server uses the other two functions
+ * for the status page and /api/v1/status. Each topic has a field table (fields/fields.h), which
+ * field_table_write() renders. Only the configuration and the text of `show health` are written
+ * here directly. reghad's state is never modified.
  */
 #ifndef SUPERVISORD_SHOW_H
 #define SUPERVISORD_SHOW_H
@@ -46,8 +46,8 @@ struct show_request {
     struct monotime now;
     const char *argument; /* Argument of the command, or NULL. */
     /*
-     * Error counts saved by `clear counters`, which SHOW_ERRORS subtracts; NULL counts from
-     * startup.
+     * Error counts saved by `clear counters`, which `show errors` subtracts; NULL if the counters
+     * were never cleared.
      */
     const struct error_count_snapshot *error_baseline;
 };

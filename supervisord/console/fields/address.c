@@ -39,7 +39,7 @@ static void add_address_labels(const struct field_context *ctx, struct metric_la
     metric_add_label(labels, "vip", address_format(get_current_address(ctx), address));
 }
 
-/* Like label_address(), without the prefix length. */
+/* Like add_address_labels(), without the prefix length. */
 static void add_host_address_labels(const struct field_context *ctx, struct metric_labels *labels)
 {
     char address[ADDRESS_TEXT_BYTES];
@@ -49,8 +49,8 @@ static void add_host_address_labels(const struct field_context *ctx, struct metr
 }
 
 /*
- * Condition for metrics that apply to a whole virtual router: they are exported only with its first
- * address.
+ * True for a virtual router's first address. Metrics that describe the whole router are exported
+ * only with that address, so that they appear once.
  */
 FIELD_DEFINE_NUMBER_GETTER(is_first_address, world_router,
                            ctx->index == 0 && object->has_kernel_status)

@@ -6,8 +6,8 @@
 #include "supervisord/console/fields/router.h"
 
 /*
- * keepalived's state numbers. FAULT is reported for a virtual router that is a candidate for Active
- * but is stuck in the Initialize state.
+ * keepalived's state numbers. FAULT is reported for a virtual router that is allowed to become
+ * Active but is stuck in the Initialize state.
  */
 enum keepalived_state {
     KEEPALIVED_INIT,

@@ -48,12 +48,12 @@ static const struct field interface_fields[] = {
 static const struct field_table interface_table = {.fields = interface_fields,
                                                    .for_each_object = visit_interfaces};
 
-/* The objects that have error counters, and a description of each counter. */
+/* The kinds of objects that have error counters, and a description of each counter. */
 static const struct error_source {
     const char *object_kind;
     const struct field_table *table;
-    void (*write_object_name)(const struct field_context *ctx,
-                              FILE *out); /* Writes the object's name; NULL uses its first field. */
+    /* Writes the object's name. If NULL, the first field of `table` is the name. */
+    void (*write_object_name)(const struct field_context *ctx, FILE *out);
     struct field counters[5];
 } error_sources[] = {
     {"router", &router_field_table, write_router_name,
@@ -78,8 +78,9 @@ static const struct error_source {
                                 COUNTER_ARRAY, world_registry, status.exit_counts, exit_cause_name,
                                 REGISTRY_EXIT_KILLED_BY_LAUNCHER, REGISTRY_EXIT_CAUSE_COUNT)}}},
     /*
-     * The drop reasons RECEIVER and INCARNATION are skipped because they are not errors. They occur
-     * normally after a restart, until two nodes have exchanged their incarnation numbers.
+     * Two drop reasons are skipped, VRRP_HEARTBEAT_WRONG_RECEIVER and
+     * VRRP_HEARTBEAT_UNVERIFIED_SENDER. They are not errors: they occur after every restart, until
+     * both nodes have learned that the restart happened.
      */
     {"node", &node_field_table,
      .counters = {{"frames rejected",
@@ -181,8 +182,8 @@ void fields_errors_free_snapshot(struct error_count_snapshot *baseline)
 }
 
 /*
- * Returns the value saved by `clear counters`, which is subtracted from `current`. Returns 0 if the
- * counter has since been reset by a process restart.
+ * Returns the value that the counter `current` had at the last `clear counters`. Returns 0 if a
+ * process restart has reset the counter since.
  */
 static uint64_t get_count_at_last_clear(const struct error_count_snapshot *baseline,
                                         const struct count *current)

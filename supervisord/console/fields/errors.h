@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fields/errors - error counters for `show errors`, and the baseline that `clear counters` sets. */
+/*
+ * fields/errors - collects the error counters for `show errors`, and the snapshot of them that
+ * `clear counters` saves.
+ */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_ERRORS_H
 #define SUPERVISORD_CONSOLE_FIELDS_ERRORS_H
 

@@ -2,7 +2,8 @@
 /*
  * fields/fields - the field tables for all kinds of objects; field.h describes their format.
  *
- * Each table is in the file of the same name. To add a field, add a row there.
+ * The tables are defined in this directory, in one file per kind of object. To add a field, add a
+ * row there.
  */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_FIELDS_H
 #define SUPERVISORD_CONSOLE_FIELDS_FIELDS_H

@@ -28,8 +28,8 @@ static const struct field health_issue_fields[] = {
 };
 
 /*
- * Table of health issues for JSON and the status page. Plain `show health` uses health_write()
- * instead.
+ * Table of health issues for JSON and the status page. The text form of `show health` uses
+ * health_write() instead.
  */
 const struct field_table health_issue_field_table = {
     .title = "Troubles",

@@ -46,7 +46,7 @@ FIELD_DEFINE_NUMBER_GETTER(did_last_reload_succeed, world,
 FIELD_DEFINE_NUMBER_GETTER(count_probes, world,
                            object->probes ? (int64_t)probe_set_count(object->probes) : 0)
 
-/* Only probes that an operator has disabled get a series. */
+/* Writes one Prometheus series for each probe that an operator has disabled. */
 static void write_disabled_probe_samples(const struct metric *metric, struct metric_labels *labels,
                                          const struct field_context *ctx)
 {
@@ -78,8 +78,8 @@ static void write_connected_process_count(const struct field_context *ctx, FILE 
 }
 
 /*
- * Writes the counters of control commands. The series for the result "done" always exists; series
- * for other results appear when they first occur.
+ * Writes the Prometheus counters of control commands. The series for the result "done" always
+ * exists; series for other results appear when they first occur.
  */
 static void write_command_samples(const struct metric *metric, struct metric_labels *labels,
                                   const struct field_context *ctx)
@@ -103,8 +103,8 @@ static void write_command_samples(const struct metric *metric, struct metric_lab
 }
 
 /*
- * Writes the counters of requests between nodes for one `side` (sent or served). The series for the
- * outcome "done" always exists; others appear when they first occur.
+ * Writes the Prometheus counters of requests between nodes for one direction, outgoing or incoming.
+ * The series for the outcome "done" always exists; others appear when they first occur.
  */
 static void write_request_direction_samples(
     const struct metric *metric, const char *direction,
@@ -126,7 +126,7 @@ static void write_request_direction_samples(
 static void write_request_samples(const struct metric *metric, struct metric_labels *labels,
                                   const struct field_context *ctx)
 {
-    (void)labels; /* Unused, because emit_request_counts() builds its own labels. */
+    (void)labels; /* Unused, because write_request_direction_samples() builds its own labels. */
     write_request_direction_samples(metric, "asked", ctx->world->request_counters->outgoing_counts);
     write_request_direction_samples(metric, "served",
                                     ctx->world->request_counters->incoming_counts);

@@ -2,8 +2,8 @@
 #include "supervisord/console/fields/router.h"
 
 /*
- * Visits one row per load-balanced port and node, except witnesses. The row's object is the port,
- * and its index selects the node.
+ * Visits one table row for each pair of load-balanced port and node, skipping witness nodes. The
+ * visited object is the port, and the index selects the node.
  */
 static void visit_lb_port_nodes(struct field_iterator *iterator)
 {
@@ -51,8 +51,9 @@ static int64_t get_percent_of_sent_bytes(const struct field_context *ctx)
 }
 
 /*
- * A per-node counter of a load-balanced port. `show shares` displays it for all nodes. As a metric,
- * each node exports only its own, so that a sum over all nodes counts nothing twice.
+ * Defines a field for a per-node counter of a load-balanced port. `show shares` displays it for all
+ * nodes. Each node exports only its own value as a metric, so that a sum over all nodes counts
+ * nothing twice.
  */
 #define PER_NODE_COUNTER(kind, member, name)                                                       \
     FIELD_MEMBER(kind, world_lb_node, report.member),                                              \

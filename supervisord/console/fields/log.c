@@ -4,8 +4,8 @@
 #include "supervisord/console/fields/fields.h"
 
 /*
- * `event` is a change from an old state to a new one. Returns the earlier event with which the same
- * object entered that old state, or NULL.
+ * For a state change `event`, returns the previous state change of the same object, which led to
+ * the state that `event` leaves. Returns NULL if there is none.
  */
 static const struct world_event *find_previous_change(const struct world *world,
                                                       const struct world_event *event)
@@ -24,7 +24,10 @@ static const struct world_event *find_previous_change(const struct world *world,
     return NULL;
 }
 
-/* Probe events appear in the history only if the probe checks the shared storage. */
+/*
+ * Returns true for an event of a probe that checks the storage common to all nodes. Other probe
+ * events are left out of `show history`.
+ */
 static bool is_storage_event(const struct world *world, const struct world_event *event)
 {
     const struct probe_state *probe = NULL;

@@ -128,9 +128,9 @@ FIELD_DEFINE_NUMBER_GETTER(did_last_write_succeed, probe_state,
                            tristate_to_field_value(object->writable))
 
 /*
- * Returns whether the storage is readable or writable, or FIELD_NONE if the probe does not test
- * that. S3 and file probes test it directly (`observed`). A MinIO probe shows it only if it queries
- * the quorum endpoint `check`.
+ * Returns whether the storage is readable (or writable, for the other caller), or FIELD_NO_VALUE if
+ * the probe does not test that. S3 and file probes test the access directly and supply
+ * `direct_result`. A MinIO probe counts only if it queries the health endpoint `check`.
  */
 static int64_t get_storage_access_result(const struct field_context *ctx,
                                          enum probe_minio_check check, int64_t direct_result)

@@ -53,8 +53,8 @@ FIELD_DEFINE_NUMBER_GETTER(is_upload_purging_enabled, world_registry,
                            !object->status.no_upload_purging)
 
 /*
- * Writes the bundle info metric. Its digest label is that of the running registry's configuration,
- * or of the local files if no registry runs.
+ * Writes the regha_bundle_info metric. Its digest label identifies the configuration that the
+ * registry runs with, or the local configuration files if the registry is not running.
  */
 static void write_bundle_info_sample(const struct metric *metric, struct metric_labels *labels,
                                      const struct field_context *ctx)
@@ -83,8 +83,8 @@ static void write_client_reachability(const struct field_context *ctx, FILE *out
 }
 
 /*
- * Writes whether clients are served at the virtual address. The series is omitted if no other node
- * probes the registry, so that a single node does not trigger an alert.
+ * Writes a metric for whether clients can reach the registry at its virtual address. The series is
+ * omitted if no other node probes the registry, so that a single node does not trigger an alert.
  */
 static void write_client_reachability_sample(const struct metric *metric,
                                              struct metric_labels *labels,

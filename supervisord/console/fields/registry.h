@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fields/registry - helpers shared by the tables for registries and their bundles. */
+/* fields/registry - helpers for the field tables that have one row per registry. */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_REGISTRY_H
 #define SUPERVISORD_CONSOLE_FIELDS_REGISTRY_H
 
@@ -12,8 +12,9 @@ void fields_registry_add_label(const struct field_context *ctx, struct metric_la
 #define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_SET(world_registry, has_launcher_status)
 
 /*
- * Writes the state of the registry's configuration bundle: "confirmed", "unconfirmed", "own files"
- * or "awaited".
+ * Writes the state of the registry's replicated configuration: "awaited" (not available yet), "own
+ * files" (none published, so the local files apply), or "confirmed" or "unconfirmed" by a majority
+ * of the nodes.
  */
 void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *out);
 

@@ -53,7 +53,10 @@ static void add_labels_with_interface(const struct field_context *ctx, struct me
     metric_add_label(labels, "interface", router->status.interface);
 }
 
-/* Exports the discarded packets that belong to no virtual router. */
+/*
+ * Writes the per-interface counters of discarded VRRP packets that belong to no configured virtual
+ * router.
+ */
 static void write_unmatched_packet_samples(const struct metric *metric,
                                            const struct field_context *ctx)
 {
@@ -96,8 +99,8 @@ static void write_transition_samples(const struct metric *metric, struct metric_
 }
 
 /*
- * Returns the last planned handover from this node, or NULL. For a group of virtual routers, it is
- * stored in the group's leading router.
+ * Returns the last planned handover of the virtual router from this node, or NULL. A sync group
+ * stores its handover in one of its routers, the leader.
  */
 FIELD_DEFINE_STRUCT_GETTER(get_last_handover, world_router,
                            object->group_leader->handover.phase == HANDOVER_NONE

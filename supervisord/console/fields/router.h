@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fields/router - helpers shared by the tables for virtual routers. */
+/*
+ * fields/router - helpers for the field tables that describe virtual routers and their addresses.
+ */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_ROUTER_H
 #define SUPERVISORD_CONSOLE_FIELDS_ROUTER_H
 
@@ -12,7 +14,7 @@
 
 void fields_router_visit_all(struct field_iterator *iterator);
 
-/* Adds the labels that every virtual router series has. */
+/* Adds the Prometheus labels that identify a virtual router: its name, VRID and address family. */
 void fields_router_add_labels(const struct field_context *ctx, struct metric_labels *labels);
 
 const char *fields_router_family_name(int family); /* Returns "ipv4" or "ipv6". */

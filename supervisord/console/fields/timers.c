@@ -38,8 +38,8 @@ static int64_t get_skew_time_ns(const struct world_router *router, int priority)
 }
 
 /*
- * Returns the worst-case takeover time. It applies if the only remaining node is the one with the
- * longest VRRP Skew_Time.
+ * Returns the worst-case time from the last advert until a Backup takes over. The worst case is
+ * that only the node with the longest VRRP Skew_Time is left.
  */
 static int64_t get_worst_case_takeover_ns(const struct settings *settings,
                                           const struct world_router *router)

@@ -98,8 +98,8 @@ static size_t printable_char_length(const unsigned char *bytes)
 
     if (bytes[0] < 0x80)
         return bytes[0] >= 0x20 && bytes[0] != 0x7f;
-    if (bytes[0] == 0xc2 && bytes[1] >= 0x80 &&
-        bytes[1] < 0xa0) /* C1 controls; U+009B also starts an escape sequence. */
+    /* Reject the C1 control characters; U+009B, for example, starts a terminal escape sequence. */
+    if (bytes[0] == 0xc2 && bytes[1] >= 0x80 && bytes[1] < 0xa0)
         return 0;
     if (bytes[0] >= 0xc2 && bytes[0] <= 0xdf)
         continuation_bytes = 1;
@@ -114,7 +114,8 @@ static size_t printable_char_length(const unsigned char *bytes)
         (bytes[0] == 0xf0 && bytes[1] < 0x90) || (bytes[0] == 0xf4 && bytes[1] > 0x8f))
         return 0;
     for (size_t i = 1; i <= continuation_bytes; i++) {
-        if ((bytes[i] & 0xc0) != 0x80) /* This also stops at the terminating NUL. */
+        /* Not a continuation byte. This test also stops at the terminating NUL. */
+        if ((bytes[i] & 0xc0) != 0x80)
             return 0;
     }
     return continuation_bytes + 1;

@@ -35,7 +35,8 @@ static const char *get_member_pointer(const struct field_context *ctx, const str
 {
     const char *const object = field->get_container ? field->get_container(ctx) : ctx->object;
 
-    assert(object); /* Guaranteed by field_is_known(). */
+    /* The caller has checked with field_has_value() that the containing struct exists. */
+    assert(object);
     return object + field->location.offset;
 }
 
@@ -61,8 +62,8 @@ static int64_t read_integer(const char *bytes, const struct field_location *loca
 }
 
 /*
- * If the condition's member is larger than any integer, it is a string and counts as set if it is
- * not empty.
+ * A condition may name an integer or a char array. A member larger than any integer is taken as a
+ * char array, which meets the condition if its string is not empty.
  */
 bool field_has_value(const struct field_context *ctx, const struct field *field,
                      const struct field_condition *condition)

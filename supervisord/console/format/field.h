@@ -4,13 +4,13 @@
  *
  * Each kind of object (virtual router, address, registry, probe, node, process and so on) has one
  * table of fields in fields/, and a new field is one more row there. A row gives the field's names,
- * its location in the object, its unit, the condition under which it is known, its metric and a
+ * its location in the object, its type, the condition under which it has a value, its metric and a
  * help sentence. Three renderers read the rows: field_table_write() produces text, JSON and HTML,
  * metrics.c produces Prometheus samples, and manual/main.c produces the lists in regha-metrics(7).
  *
- * The objects belong to the world and are only read. A renderer starts a "walk" and calls the
- * table's each(), which calls field_visit() for every object. That calls back into the renderer,
- * which gets the values with field_read(). Nothing is kept between walks.
+ * A renderer starts an iterator and calls the table's for_each_object(), which calls field_visit()
+ * for every object. That calls back into the renderer, which gets the values with field_read(). The
+ * objects are never modified, and nothing is kept between iterations.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_FIELD_H
 #define SUPERVISORD_CONSOLE_FORMAT_FIELD_H
@@ -23,14 +23,20 @@
 
 struct error_count_snapshot;
 
-/* The object whose fields are being read, and the parameters of the request. */
+/*
+ * Input for reading a field: the current object, reghad's state, and the options of the `show`
+ * command or metrics request.
+ */
 struct field_context {
     const struct world *world;
     struct monotime now;
     const char *name_filter; /* Name of the single object to show; NULL shows all. */
     uint64_t max_events;     /* Maximum number of events to show. */
-    const struct error_count_snapshot
-        *error_baseline; /* Error counts to subtract; NULL counts from startup. */
+    /*
+     * Error counts saved by `clear counters`, to be subtracted; NULL if the counters were never
+     * cleared.
+     */
+    const struct error_count_snapshot *error_baseline;
     /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
     uint64_t open_fd_count, max_open_fds;
     const void *object; /* The current object; its type depends on the table. */
@@ -40,31 +46,40 @@ struct field_context {
 enum field_kind {
     FIELD_KIND_STRING,          /* String, shown even if empty. */
     FIELD_KIND_OPTIONAL_STRING, /* String; empty means no value. */
-    FIELD_KIND_DIGEST,          /* Like FIELD_KIND_TEXT, but abbreviated for human readers. */
-    FIELD_KIND_ADDRESS,         /* IP address without its prefix length. */
-    FIELD_KIND_ENUM, /* Enum value, shown as the string that the field's name() callback returns. */
+    FIELD_KIND_DIGEST,  /* Hash in hex, shortened in text and HTML output; empty means no value. */
+    FIELD_KIND_ADDRESS, /* IP address without its prefix length. */
+    /* Enum value, shown as the string that the field's enum_name() callback returns. */
+    FIELD_KIND_ENUM,
     FIELD_KIND_LIST, /* Space-separated list. */
-    FIELD_KIND_COUNTER_ARRAY, /* One counter per enum value; only nonzero counters are shown. */
+    /* Array with one counter per enum value; only nonzero counters are shown. */
+    FIELD_KIND_COUNTER_ARRAY,
 
-    FIELD_KIND_COUNTER_SUM, /* Like FIELD_KIND_COUNTS, but shown as the total. */
+    /* Array with one counter per enum value, shown as the sum of all counters. */
+    FIELD_KIND_COUNTER_SUM,
     FIELD_KIND_NUMBER,
     FIELD_KIND_NONZERO_NUMBER, /* Number; 0 means no value. */
     FIELD_KIND_KIBIBYTES,      /* Shown in KiB, but stored and exported as a metric in bytes. */
 
     FIELD_KIND_FLAG,
-    FIELD_KIND_STATE, /* Enum value or "unknown"; its metric has one series per state. */
+    /*
+     * Enum value, or "unknown" if there is none. Its metric has one Prometheus series per possible
+     * state.
+     */
+    FIELD_KIND_STATE,
 
-    FIELD_KIND_DURATION,         /* Duration. This and all following kinds are in nanoseconds. */
-    FIELD_KIND_ELAPSED,          /* CLOCK_MONOTONIC timestamp, shown as the elapsed time. */
-    FIELD_KIND_OPTIONAL_ELAPSED, /* Like FIELD_KIND_SINCE, but 0 means never. */
-    FIELD_KIND_QUANTILE,         /* Histogram, shown as its percentile `percent`. */
-    FIELD_KIND_WALL_TIME,        /* CLOCK_REALTIME timestamp; 0 means never. */
+    FIELD_KIND_DURATION, /* Duration. This and all following kinds are in nanoseconds. */
+    FIELD_KIND_ELAPSED,  /* CLOCK_MONOTONIC timestamp, shown as the elapsed time. */
+    /* CLOCK_MONOTONIC timestamp, shown as the elapsed time; 0 means never. */
+    FIELD_KIND_OPTIONAL_ELAPSED,
+    /* Histogram of durations, shown as the percentile given by the field's `percentile`. */
+    FIELD_KIND_QUANTILE,
+    FIELD_KIND_WALL_TIME, /* CLOCK_REALTIME timestamp; 0 means never. */
 };
 
 /* Location and type of a value within its object. */
 struct field_location {
     size_t offset, size_bytes;
-    /* is_signed: the member is an int. is_pointer: the member is a pointer to a string. */
+    /* Type of the struct member: `is_signed` for an int, `is_pointer` for a pointer to a string. */
     bool is_signed, is_pointer;
 };
 
@@ -84,17 +99,17 @@ struct field_metric {
     enum metric_type type;
     const char *name; /* NULL if the field is not exported as a metric. */
     /*
-     * Names of the labels beyond those of the table, such as "device, mac". The last label gets the
-     * field's state, counter name or text as its value.
+     * Names of the Prometheus labels in addition to those of the table, such as "device, mac". The
+     * value of the last label is the field's state name, counter name or text.
      */
     const char *label_names;
-    /* Condition for exporting the metric; if set, it overrides the field's own condition. */
+    /* Condition for exporting the metric. If set, it is used instead of the field's `valid_if`. */
     struct field_condition export_if;
-    /* Adds the metric's labels; if set, it replaces the table's label() callback. */
+    /* Adds the metric's labels. If set, it is used instead of the table's add_labels() callback. */
     void (*add_labels)(const struct field_context *ctx, struct metric_labels *labels);
     /*
-     * Optional custom output: emit() writes the series of one object, and emit_extra() writes
-     * series that belong to no object.
+     * Optional callbacks for custom metric output. write_samples() writes the samples of one
+     * object; write_extra_samples() writes samples that belong to no object.
      */
     void (*write_samples)(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx);
@@ -104,7 +119,10 @@ struct field_metric {
 struct field {
     const char *json_key; /* JSON key; NULL if the field is only a metric. */
     const char *title;    /* Column heading or label; NULL hides the field in text and HTML. */
-    /* Label in the single-object view. Without `title`, the field appears only there. */
+    /*
+     * The field's label when a single object is shown in detail. A field without `title` appears
+     * only in that view.
+     */
     const char *detail_title;
     enum field_kind kind;
     struct field_location location;
@@ -113,14 +131,16 @@ struct field {
      * Without this callback, `location` refers to the current object.
      */
     const void *(*get_container)(const struct field_context *ctx);
-    /* Getter for a number, used instead of `location`. */
+    /* Optional: computes a numeric value, instead of reading the member at `location`. */
     int64_t (*get_number)(const struct field_context *ctx);
-    /* Writer for a string or list, used instead of `location`. */
+    /* Optional: writes a string or list value, instead of reading the member at `location`. */
     void (*write_text)(const struct field_context *ctx, FILE *out);
     const char *(*enum_name)(int value);
-    int enum_first, enum_end; /* Range of the enum values for name(); `end` is exclusive. */
+    /* Range of the enum values that enum_name() accepts; `enum_end` is exclusive. */
+    int enum_first, enum_end;
     int percentile;
-    const char *infinite_time_text; /* Text shown for the timestamp INT64_MAX. */
+    /* Text shown for the timestamp INT64_MAX, which means forever. */
+    const char *infinite_time_text;
     void (*write_url)(const struct field_context *ctx,
                       FILE *out); /* Optional: writes the URL of a page about the object. */
     struct field_condition valid_if;
@@ -130,80 +150,95 @@ struct field {
 
 struct field_iterator {
     struct field_context ctx;
-    void (*visit)(struct field_iterator *iterator); /* The renderer's callback for each object. */
-    void *owner;                                    /* The renderer's state. */
+    /* Called for each object; set by the code that renders the table. */
+    void (*visit)(struct field_iterator *iterator);
+    void *owner;          /* User data for the visit() callback. */
     FILE *scratch_stream; /* Memory stream in which string values are built. */
     char *scratch_text;
     size_t scratch_bytes;
 };
 
 struct field_table {
-    const char *title; /* For example "Virtual routers". */
-    /* Reghactl command that shows the table; NULL if the table has only metrics. */
+    const char *title; /* Heading of the table, for example "Virtual routers". */
+    /* The reghactl command that shows the table; NULL if the table has only metrics. */
     const char *command;
     const char *empty_message;  /* Message shown if there are no objects. */
     const struct field *fields; /* Terminated by a field whose `help` is NULL. */
     void (*for_each_object)(struct field_iterator *iterator);
     /* Adds the labels common to all metrics of the table; may be NULL. */
     void (*add_labels)(const struct field_context *ctx, struct metric_labels *labels);
-    const char *label_names;   /* Names of the labels that label() adds, for the manual. */
-    bool is_keepalived_compat; /* Export the metrics only if metrics.compat is "keepalived". */
+    /* Names of the Prometheus labels that add_labels() adds, for the manual page. */
+    const char *label_names;
+    /* Export the table's metrics only if the setting metrics.compat is "keepalived". */
+    bool is_keepalived_compat;
 };
 
 /* Result of field_read(). */
 struct field_value {
     bool has_value;
-    /* Numeric value; a duration in nanoseconds for the kinds SINCE, AGO and QUANTILE. */
+    /* Numeric value. For elapsed times and percentiles it is a duration in nanoseconds. */
     int64_t number;
     const char *text; /* For strings and lists; valid until the next field_read(). */
 };
 
 /*
  * Starts an iteration over a table's objects. Returns 0 or -ENOMEM. `ctx->object` is ignored,
- * because the table's each() callback sets it.
+ * because field_visit() sets it for each object.
  */
 int field_iterator_start(struct field_iterator *iterator, const struct field_context *ctx);
 /* Ends the iteration. Returns -ENOMEM if any string could not be built during it, otherwise 0. */
 int field_iterator_end(struct field_iterator *iterator);
 
-/* Passes the next object to the renderer; called by a table's each(). */
+/*
+ * Passes the next object to the iterator's visit() callback. Called by a table's for_each_object().
+ */
 void field_visit(struct field_iterator *iterator, const void *object, size_t item_index);
 
 /*
- * Returns true if the field has a value for the current object: its containing struct exists and
- * `condition` is met.
+ * Returns true if the field has a value for the current object. That requires that `condition` is
+ * met and that get_container(), if set, does not return NULL.
  */
 bool field_has_value(const struct field_context *ctx, const struct field *field,
                      const struct field_condition *condition);
 
-/* Reads the value. Call this only if field_is_known() returned true. */
+/*
+ * Reads the field's value for the current object. Call this only if field_has_value() returned
+ * true.
+ */
 struct field_value field_read(struct field_iterator *iterator, const struct field *field);
 
 /*
- * field_count() returns one counter of a COUNTS or SUM field; field_histogram() returns the
- * histogram of a QUANTILE field.
+ * field_get_counter() returns one element of a field that is an array of counters.
+ * field_get_histogram() returns the histogram of a percentile field.
  */
 uint64_t field_get_counter(const struct field_context *ctx, const struct field *field,
                            int counter_index);
 const struct histogram *field_get_histogram(const struct field_context *ctx,
                                             const struct field *field);
 
-/* Returns FIELD_NONE if the histogram is empty or the percentile is above the last bucket. */
+/*
+ * Returns a percentile of the histogram, or FIELD_NO_VALUE if the histogram is empty or the
+ * percentile is above the last bucket.
+ */
 int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
 
 /*
  * Macros for writing the rows of a field table.
  *
- *     {"priority", "PRIORITY", FIELD_VALUE(NUMBER, world_router, status.priority),
- *      .known = FIELD_IF_SET(world_router, known), FIELD_GAUGE("regha_vrrp_priority"),
+ *     {"priority", "PRIORITY", FIELD_MEMBER(NUMBER, world_router, status.priority),
+ *      .valid_if = FIELD_IF_SET(world_router, is_reported),
+ *      FIELD_GAUGE("regha_vrrp_priority"),
  *      .help = "Priority that the virtual router advertises."},
  *
- * This row describes a number in each virtual router that is valid once `known` is true. It yields
- * a column, a JSON key and a metric. A value that is not a plain struct member comes from a
+ * This row describes a number in each virtual router that is valid once `is_reported` is true. It
+ * yields a column, a JSON key and a metric. A value that is not a plain struct member comes from a
  * function in the table's file.
  */
 
-/* Building blocks of a row. `member` may be nested, such as status.priority. */
+/*
+ * Initializers that define where a field's value comes from. `member` may be nested, such as
+ * status.priority.
+ */
 #define FIELD_MEMBER_EXPR(struct_tag, member) ((struct struct_tag *)0)->member
 #define FIELD_MEMBER_LOCATION(struct_tag, member)                                                                     \
     {                                                                                                                 \
@@ -274,8 +309,8 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
     }
 
 /*
- * Defines `names`, a wrapper that lets an enum-to-string `function` serve as a field's name()
- * callback, which takes an int.
+ * Defines the function `wrapper_name`, which takes an int and calls the enum-to-string `function`.
+ * Use it as a field's enum_name() callback.
  */
 #define FIELD_DEFINE_ENUM_NAME_FN(wrapper_name, function, type)                                    \
     static const char *wrapper_name(int value)                                                     \

@@ -12,8 +12,9 @@
 #define COLUMNS_MAX        48
 #define DIGEST_CHARS_SHOWN 12
 /*
- * Layout of the status page. A table with more than HTML_COLUMNS_MAX columns is shown as a grid of
- * tiles. A text longer than TILE_BYTES spans two tiles.
+ * Layout of the HTML status page. A table with more than HTML_PLAIN_TABLE_MAX_COLUMNS columns is
+ * shown as a grid of labeled cells. A text longer than HTML_NARROW_CELL_MAX_CHARS spans two grid
+ * cells.
  */
 #define HTML_PLAIN_TABLE_MAX_COLUMNS 7
 #define HTML_NARROW_CELL_MAX_CHARS   16
@@ -49,7 +50,10 @@ static void choose_columns(struct writer *writer, const struct field *fields)
     for (const struct field *field = fields; field->help; field++) {
         const char *title =
             is_single_object_view && field->detail_title ? field->detail_title : field->title;
-        /* A field with only a detail_title is hidden except in the single-object view. */
+        /*
+         * A field that has a `detail_title` but no `title` appears only when a single object is
+         * shown.
+         */
         const bool is_hidden = field->detail_title && !title;
 
         if (is_json(writer) ? !field->json_key || is_hidden : !title)
@@ -139,7 +143,10 @@ static const char *format_link_url(const struct field *field, const struct field
     return url;
 }
 
-/* Each cell carries its title, for layouts that are too narrow for a heading row. */
+/*
+ * Writes one HTML table cell. It repeats the column title in a data-title attribute, for narrow
+ * layouts that hide the heading row.
+ */
 static void write_html_cell(const struct column *column, const struct field_context *ctx,
                             const char *css_class, const char *text, FILE *out)
 {

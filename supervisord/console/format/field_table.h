@@ -19,7 +19,10 @@ enum field_table_format {
     FIELD_TABLE_FORMAT_JSON_OBJECT, /* A single JSON object. */
 };
 
-/* Returns 0 or -ENOMEM. JSON output has no trailing newline. */
+/*
+ * Renders all objects of the table in `format`. Returns 0 or -ENOMEM. JSON output has no trailing
+ * newline.
+ */
 int field_table_write(const struct field_table *table, const struct field_context *ctx,
                       enum field_table_format format, FILE *out);
 

@@ -15,11 +15,11 @@
 #include "base/histogram.h"
 
 enum metric_type {
-    METRIC_COUNTER, /* The name ends in _total. */
+    METRIC_COUNTER, /* A counter; its name ends in _total. */
     /* A gauge. An enum state is exported as one series per state, with the value 0 or 1. */
     METRIC_GAUGE,
     METRIC_HISTOGRAM, /* A histogram of durations in seconds. */
-    METRIC_INFO,      /* The value is always 1 and the name ends in _info. */
+    METRIC_INFO,      /* An info metric: its value is always 1 and its name ends in _info. */
 };
 
 /* The metric that is currently being written. */
@@ -46,7 +46,7 @@ void metric_add_label(struct metric_labels *labels, const char *name, const char
 /* Writes an integer sample. `labels` may be NULL. */
 void metric_write_integer(const struct metric *metric, const struct metric_labels *labels,
                           uint64_t value);
-/* Like metric_write_count(), with one additional label. */
+/* Like metric_write_integer(), with one additional label. */
 void metric_write_integer_with_label(const struct metric *metric, struct metric_labels *labels,
                                      const char *name, const char *value, uint64_t count);
 void metric_write_seconds(const struct metric *metric, const struct metric_labels *labels,
@@ -54,6 +54,7 @@ void metric_write_seconds(const struct metric *metric, const struct metric_label
 void metric_write_histogram(const struct metric *metric, const struct metric_labels *labels,
                             const struct histogram *histogram);
 
-const char *metric_type_name(enum metric_type type); /* For example "counter". */
+/* Returns the type's name for the TYPE line, for example "counter". */
+const char *metric_type_name(enum metric_type type);
 
 #endif

@@ -11,7 +11,9 @@
 /* Time after startup during which unreachable peers are not reported. */
 #define PEER_STARTUP_GRACE_NS        (10 * NS_PER_S)
 #define CLOCK_SKEW_NOTE_THRESHOLD_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
-/* S3 rejects requests at a skew of 15 minutes. */
+/*
+ * Clock skew that degrades the node's health. S3 rejects requests once the skew reaches 15 minutes.
+ */
 #define CLOCK_SKEW_DEGRADED_THRESHOLD_NS (10 * 60 * NS_PER_S)
 #define REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS                                                       \
     (30 *                                                                                          \
@@ -58,8 +60,8 @@ static void check_operator_overrides(struct health_report *report)
 }
 
 /*
- * Reports that the host's saved nftables ruleset contains regha's tables. The suggested command
- * removes them, because regha installs them itself at runtime.
+ * Reports that the nftables ruleset that the host loads at boot contains a saved copy of regha's
+ * tables. regha installs its tables at runtime, so the hint is a command that deletes the copy.
  */
 static void check_saved_nftables_ruleset(struct health_report *report)
 {
@@ -76,8 +78,8 @@ static void check_saved_nftables_ruleset(struct health_report *report)
 }
 
 /*
- * Reports a missing cluster key. This is more severe if there are registries, because their shared
- * secret is derived from the key.
+ * Reports a missing cluster key. This is more severe if there are registries, because the secret
+ * that they have in common is computed from the key.
  */
 static void check_cluster_key(struct health_report *report)
 {
@@ -207,7 +209,10 @@ static void check_peer_clock_skew(struct health_report *report, const struct wor
             peer_ahead_ns < 0 ? "behind" : "ahead of");
 }
 
-/* Reports a sender that has the cluster key but is not listed in `nodes`. */
+/*
+ * Reports a host that sends heartbeats with the correct cluster key but is not listed under `nodes`
+ * in regha.conf.
+ */
 static void check_for_unlisted_node(struct health_report *report,
                                     const struct world_node *local_node)
 {

@@ -2,11 +2,11 @@
 /*
  * health/health - lists the health issues of this node.
  *
- * Each call of health_list_issues() inspects the whole world: this node, its processes, virtual
- * routers, registries and probes, the other nodes and the storage peers. An issue has a message and
- * a hint where to look next. The most severe issue determines the node's health. No state is kept
- * and no network request is made. `show health`, /health, the status page, the metrics and the exit
- * status of `reghactl nagios` all derive from this list.
+ * Each call of health_list_issues() inspects all of reghad's state: this node, its processes,
+ * virtual routers, registries and probes, the other nodes and the storage servers. An issue has a
+ * message and a hint where to look next. The most severe issue determines the node's health. No
+ * state is kept and no network request is made. `show health`, /health, the status page, the
+ * metrics and the exit status of `reghactl nagios` are all based on this list.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_HEALTH_H
 #define SUPERVISORD_CONSOLE_HEALTH_HEALTH_H
@@ -14,8 +14,8 @@
 #include "supervisord/console/health/report.h"
 
 /*
- * Calls `add` for each issue, most severe first. Within a level, virtual address issues come before
- * registry issues.
+ * Calls `on_issue` for each issue, most severe first. Within a level, virtual address issues come
+ * before registry issues.
  */
 void health_list_issues(const struct world *world, struct monotime now,
                         void (*on_issue)(void *owner, const struct health_issue *issue),
@@ -27,8 +27,9 @@ void health_list_issues(const struct world *world, struct monotime now,
  */
 int health_write(const struct world *world, struct monotime now, FILE *out);
 
-const char *
-health_status_name(enum health_level worst_level);      /* Returns "well", "degraded" or "down". */
-const char *health_level_name(enum health_level level); /* Returns "note", "degraded" or "down". */
+/* Returns the node's overall health for its most severe issue: "well", "degraded" or "down". */
+const char *health_status_name(enum health_level worst_level);
+/* Returns the name of an issue's severity: "note", "degraded" or "down". */
+const char *health_level_name(enum health_level level);
 
 #endif

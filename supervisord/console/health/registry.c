@@ -7,12 +7,16 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
-/* Time after startup during which missing connections to a storage peer are not reported. */
+/*
+ * For this long after startup, it is not reported that this host has no connections to a storage
+ * server.
+ */
 #define STORAGE_CONNECTION_GRACE_NS (60 * NS_PER_S)
 #define INCONCLUSIVE_PROBE_GRACE_S  30
 
 /*
- * Returns true if the probe fails on every node that reports it, or if no other node is reachable.
+ * Returns true if the peers confirm the probe's failure: none reports it as up and at least one
+ * reports it as down. Also returns true if there is no peer to compare with.
  */
 static bool does_probe_fail_on_all_nodes(struct health_report *report, const char *probe_name)
 {
@@ -57,7 +61,10 @@ static bool is_non_minio_storage(struct health_report *report,
     return false;
 }
 
-/* Returns true if no reachable node can read the storage that this failed probe checks. */
+/*
+ * Returns true if this failed probe could not read the storage common to all nodes, and no peer can
+ * read it either.
+ */
 static bool is_storage_unreadable(struct health_report *report, const struct probe_state *probe)
 {
     const bool read_failed = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
@@ -125,7 +132,7 @@ void health_registry_check_probes(struct health_report *report)
         check_probe(report, probe_set_get_state(probes, i));
 }
 
-/* A registry that is still STARTING counts as running once a probe finds it serving. */
+/* A registry in state STARTING already counts as running once its readiness probe passes. */
 static bool is_registry_running(const struct world *world, const struct world_registry *registry)
 {
     return registry->status.state == REGISTRY_RUNNING ||
@@ -134,8 +141,8 @@ static bool is_registry_running(const struct world *world, const struct world_re
 }
 
 /*
- * Returns true while a starting registry is within its start timeout. A crash loop does not
- * qualify.
+ * Returns true if the registry is in state STARTING and its start timeout has not expired. A
+ * registry in a crash loop does not count as starting.
  */
 static bool is_still_starting(const struct world_registry *registry, struct monotime now)
 {
@@ -146,9 +153,9 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
 }
 
 /*
- * Returns true if the registry responds but cannot read its storage. Pulls are already failing, so
- * this does not wait for the probe's fall count: two failed attempts suffice, or one if the probe
- * is not up yet.
+ * Returns true if the registry responds but cannot read its storage. Pulls already fail then, so
+ * this does not wait until the probe is declared down. Two failed attempts in a row suffice, or one
+ * if the probe is not up yet.
  */
 static bool are_storage_reads_failing(const struct probe_state *ready_probe)
 {
@@ -265,8 +272,8 @@ static void check_registry_override(struct health_report *report, const char *na
 }
 
 /*
- * Reports a new registry configuration that failed verification after it was rolled out. The issue
- * remains until the files change or the registry serves with that configuration.
+ * Reports that the registry did not work with a newly rolled out configuration. The issue remains
+ * until the configuration files change or the registry works with that configuration.
  */
 static void check_config_rollout(struct health_report *report,
                                  const struct world_registry *registry)
@@ -292,7 +299,8 @@ static void check_config_rollout(struct health_report *report,
 }
 
 /*
- * Reports a standby registry that has failed or could not be started if this node had to take over.
+ * Reports a registry that is not needed on this node now, but has failed or would be unable to
+ * start after a failover.
  */
 static void check_standby_registry(struct health_report *report,
                                    const struct world_registry *registry, const char *hint)
@@ -311,8 +319,8 @@ static void check_standby_registry(struct health_report *report,
 }
 
 /*
- * Reports that the registry responds at its virtual address but image pulls are blocked. Returns
- * false if no node has detected this.
+ * Reports that the registry responds at its virtual address, but a probe has found a problem that
+ * prevents image pulls. Returns false if no node has found one.
  */
 static bool check_for_blocked_pulls(struct health_report *report,
                                     const struct world_registry *registry,
@@ -426,8 +434,9 @@ static void check_registry(struct health_report *report, const struct world_regi
                           "the configuration of registry %s cannot be understood: %s", name,
                           registry->config_error);
     /*
-     * Report configuration drift, unless the cluster key is missing. Without the key, the
-     * registry's derived secret always differs, and the missing key is already reported.
+     * Report that the registry's configuration differs between nodes, unless the cluster key is
+     * missing. The registry's secret is computed from that key, so it would always differ, and the
+     * missing key is already reported.
      */
     if (registry->has_config_drift && !report->world->lacks_cluster_key)
         health_report_add(
@@ -444,8 +453,8 @@ void health_registry_check_all(struct health_report *report)
 }
 
 /*
- * Reports the health issues of one storage peer and its circuit breaker. Missing connections to the
- * peer are ignored shortly after startup.
+ * Reports the health issues of one storage server and its circuit breaker. Missing connections to
+ * the server are ignored shortly after startup.
  */
 static void check_breaker(struct health_report *report, const struct breaker_view_peer *peer)
 {

@@ -15,9 +15,12 @@
 /* Severity of a health issue. The values are also the return values of health_write(). */
 enum health_level {
     HEALTH_NOTICE, /* Informational; the node is still healthy. */
-    /* The node serves, but the next fault may cause an outage, or it cannot take over. */
+    /*
+     * The node works, but the next fault may cause an outage, or the node cannot take over from a
+     * peer.
+     */
     HEALTH_DEGRADED,
-    HEALTH_DOWN, /* Something that this node should serve is not served. */
+    HEALTH_DOWN, /* A virtual address or registry that this node should provide is unavailable. */
 };
 
 #define HEALTH_TEXT_BYTES 512
@@ -43,8 +46,8 @@ struct health_report {
 };
 
 /*
- * Sets the object for subsequent issues. `object` must stay valid until the next call; "" is this
- * node.
+ * Sets the object (a router, registry, probe and so on) that subsequent issues refer to. `object`
+ * is its name and must stay valid until the next call; "" means this node.
  */
 void health_report_set_object(struct health_report *report, const char *kind, const char *object);
 

@@ -52,7 +52,10 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
             status->error ? strerror(status->error) : "somebody else may have put it there");
 }
 
-/* During a failover, both nodes may appear Active for this long. */
+/*
+ * Heartbeats lag behind VRRP state changes, so after a failover two nodes may appear Active for
+ * this long without a real split brain.
+ */
 static int64_t split_brain_grace_ns(const struct world *world)
 {
     return HEALTH_MISMATCH_GRACE_NS + 3 * world->settings->cluster.heartbeat_interval_ns;
@@ -92,8 +95,8 @@ static void check_split_brain(struct health_report *report, const struct world_r
 }
 
 /*
- * Reports another host that answers for a virtual address of this node. If that host has stopped
- * answering, as a previous Active node does, the issue is only a note.
+ * Reports another host that uses a virtual address of this node. If the conflict has ended, as it
+ * does when the previous Active node releases the address, the issue is only informational.
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
@@ -147,8 +150,9 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 }
 
 /*
- * Reports virtual addresses that lack the self-fencing guard. The guard is briefly absent after a
- * change of state, interface or ruleset, so recent changes are ignored.
+ * Reports virtual addresses without self-fencing, which makes the kernel drop their traffic if this
+ * node stops sending adverts. Fencing is briefly absent after a change of state, interface or
+ * ruleset, so recent changes are ignored.
  */
 static void check_fencing_guard(struct health_report *report, const struct world_router *router)
 {
@@ -166,11 +170,18 @@ static void check_fencing_guard(struct health_report *report, const struct world
         status->name, status->interface);
 }
 
-/* Rejected adverts that indicate a misconfiguration. With VRRPv2 they can cause split brain. */
+/*
+ * Reasons for rejecting adverts that indicate a misconfiguration. With VRRPv2, the rejections can
+ * cause split brain.
+ */
 static const struct {
-    /* VRRP_ACCEPTED marks `other_drop` as unused; its counter is always 0. */
+    /*
+     * The counters of both reasons are added up. If there is only one reason, the second is
+     * VRRP_ACCEPTED, whose counter is always 0.
+     */
     enum vrrp_drop_reason drop_reason, second_drop_reason;
-    const char *hint, *message; /* `message` completes "N adverts for VRID N ...". */
+    /* `message` is the end of the sentence "N adverts for VRID N ...". */
+    const char *hint, *message;
 } misconfiguration_drops[] = {
     {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
      "came from no node and were ignored"},
@@ -186,9 +197,9 @@ static const struct {
 };
 
 /*
- * Reports adverts that were rejected for mismatched settings, because they prove that another
- * router is Active too. If that router is keepalived, which sends no heartbeats, this is the only
- * sign of the split brain.
+ * Reports that this Active router rejects adverts because of mismatched settings. Only an Active
+ * router sends adverts, so this is a split brain. If the sender is keepalived, which sends no regha
+ * heartbeats, there is no other sign of it.
  */
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)
@@ -323,17 +334,17 @@ void health_router_check(struct health_report *report, const struct world_router
     check_discarded_adverts(report, router);
 }
 
-/* Health checks for load-balanced (shared) ports. */
+/* Health checks for load-balanced ports. */
 
 /*
- * Grace period after a peer becomes reachable, in which it can report its load-balanced ports and
- * answer path tests.
+ * After a peer becomes reachable, it has this long to report its load-balanced ports and to answer
+ * the test packets that check the forwarding path.
  */
 #define LB_PEER_GRACE_NS (10 * NS_PER_S)
 
 /*
- * Reports why a peer gets no connections of a load-balanced port. Unreachable peers are skipped,
- * because they are reported separately.
+ * Reports why no connections to a load-balanced port are forwarded to a peer. Unreachable peers are
+ * skipped, because they are reported separately.
  */
 static void check_lb_peer(const struct health_report *report, const struct world_lb_node *node,
                           const char *port)

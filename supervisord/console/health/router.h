@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * health/router - health checks for a virtual router, its addresses and its shared ports.
+ * health/router - health checks for a virtual router, its addresses and its load-balanced ports.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_ROUTER_H
 #define SUPERVISORD_CONSOLE_HEALTH_ROUTER_H

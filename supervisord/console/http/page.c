@@ -22,8 +22,8 @@
 #define PAGE_REFRESH_S 5
 
 /*
- * CSS that shows rows as wrapping tiles, each cell below its title, so that nothing is cut off. '$'
- * stands for the table's selector.
+ * CSS for narrow screens. It shows each table row as a grid of cells, each below its column title,
+ * so that nothing is cut off. '$' is a placeholder for the table's selector.
  */
 static const char grid_layout_css[] =
     "$,$ tbody{display:block}\n"
@@ -141,7 +141,10 @@ static void write_footer(const struct world *world, struct monotime now, int64_t
         display_format_duration(monotime_since(world->started_at, now), uptime), PAGE_REFRESH_S);
 }
 
-/* Returns 0 or -ENOMEM. `wall_ns` is the CLOCK_REALTIME time shown in the footer. */
+/*
+ * Writes the HTML status page. `wall_ns` is the CLOCK_REALTIME time shown in the footer. Returns 0
+ * or -ENOMEM.
+ */
 static int write_status_page(const struct world *world, struct monotime now, int64_t wall_ns,
                              FILE *out)
 {
@@ -212,9 +215,9 @@ static unsigned write_check_result(struct reply *reply, bool is_ok, const char *
 }
 
 /*
- * Implements /active and /backup. Responds 200 if the virtual router named in the query, or else
- * any virtual router, is in `desired_state`. /backup also requires that none of these routers is
- * Active.
+ * Implements /active and /backup. Responds 200 if the virtual router named in the query is in
+ * `desired_state`; without a name, one such router suffices. /backup also requires that no matching
+ * router is Active.
  */
 static unsigned respond_with_vrrp_state_check(struct reply *reply, enum vrrp_state desired_state)
 {
@@ -250,7 +253,8 @@ static unsigned handle_backup_endpoint(struct reply *reply)
 }
 
 /*
- * Returns true if reghad is connected to all processes and has the status of every virtual router.
+ * Returns true if reghad is connected to all other regha processes and has the status of every
+ * virtual router.
  */
 static bool is_daemon_ready(const struct world *world)
 {

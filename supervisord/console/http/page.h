@@ -10,7 +10,7 @@
 
 struct http_page_request {
     const char *method;
-    const char *path;          /* Without the query string. */
+    const char *path;          /* Path of the request, without the query string. */
     const char *accept_header; /* Accept header, or NULL. */
     const char *router_name;   /* Query parameter "vrouter", or NULL. */
     bool has_body;
@@ -20,7 +20,7 @@ struct http_page_response {
     unsigned status;
     const char *content_type;    /* Value of the Content-Type header. */
     const char *allowed_methods; /* Allow header for 405 and OPTIONS, or NULL. */
-    char *body;                  /* The caller frees it; NULL if out of memory. */
+    char *body; /* Body of the response, which the caller frees; NULL if out of memory. */
     size_t body_bytes;
 };
 

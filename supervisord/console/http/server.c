@@ -31,8 +31,8 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
     if (fd < 0)
         return err_set_from_errno(err, "cannot open a socket for metrics");
     /*
-     * Bind even if connections of a previous reghad linger or the address is not configured yet;
-     * see ip(7).
+     * SO_REUSEADDR allows binding while connections of a previous reghad linger. IP_FREEBIND allows
+     * binding before the address is configured; see ip(7).
      */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
@@ -63,8 +63,8 @@ struct listener {
     struct http_server *server;
     struct address address;
     uint16_t port;
-    struct MHD_Daemon *daemon; /* NULL if not started. */
-    struct loop_io io;         /* Watches the daemon's epoll descriptor. */
+    struct MHD_Daemon *daemon; /* The libmicrohttpd instance; NULL if not started. */
+    struct loop_io io;         /* Watches libmicrohttpd's epoll descriptor. */
     struct loop_timer timer;
     struct client clients[HTTP_SERVER_MAX_CONNECTIONS];
 };
@@ -99,8 +99,8 @@ static struct MHD_Response *make_mhd_response(const struct http_page_response *p
                "form-action 'none'; frame-ancestors 'none'");
     if (page_response->allowed_methods)
         add_header(response, "Allow", page_response->allowed_methods);
-    if (page_response->status >= 400 &&
-        page_response->status != 503) /* Close the connection after an error. */
+    /* Close the connection after an error response. 503 is a normal result of a health check. */
+    if (page_response->status >= 400 && page_response->status != 503)
         add_header(response, "Connection", "close");
     return response;
 }
@@ -228,7 +228,8 @@ static struct monotime shut_down_expired_connections(struct listener *listener, 
         if (client->fd < 0)
             continue;
         if (monotime_reached(client->deadline, now)) {
-            (void)shutdown(client->fd, SHUT_RDWR); /* The library sees EOF and closes the socket. */
+            /* Libmicrohttpd then sees EOF and closes the socket. */
+            (void)shutdown(client->fd, SHUT_RDWR);
             client->deadline = MONOTIME_NEVER;
         }
         next_deadline = monotime_min(next_deadline, client->deadline);
@@ -244,7 +245,8 @@ static void run_microhttpd(struct listener *listener, struct monotime now)
 
     listener->server->now = now;
     next_deadline = shut_down_expired_connections(listener, now);
-    (void)MHD_run(listener->daemon); /* Fails only for a daemon with threads. */
+    /* MHD_run() fails only if libmicrohttpd runs its own threads, which it does not here. */
+    (void)MHD_run(listener->daemon);
     /*
      * Check again, so that the next deadline includes the connections that MHD_run() just accepted.
      */

@@ -2,12 +2,12 @@
 /*
  * http/server - serves /metrics, the status page and the health endpoints for load balancers.
  *
- * reghad owns one server and calls http_server_apply() after each reload. The server listens on the
- * node's address and on loopback, each with its own libmicrohttpd daemon; no other module uses that
- * library. The daemons have no threads: the event loop watches their epoll descriptors and runs
- * their timeouts. Each response is built completely from the world and then sent by the library.
- * The number of connections and the size and duration of a request are limited, so that no client
- * can block another.
+ * reghad owns one server and calls http_server_apply_settings() after each reload. The server
+ * listens on the node's address and on loopback, each with its own libmicrohttpd instance
+ * (MHD_Daemon); no other module uses that library. The instances have no threads: the event loop
+ * watches their epoll descriptors and runs their timeouts. Each response is built completely in
+ * memory and then sent by the library. The number of connections and the size and duration of a
+ * request are limited, so that no client can block another.
  */
 #ifndef SUPERVISORD_CONSOLE_HTTP_SERVER_H
 #define SUPERVISORD_CONSOLE_HTTP_SERVER_H
@@ -18,7 +18,7 @@
 #include "supervisord/world/world.h"
 
 #define HTTP_SERVER_MAX_CONNECTIONS 64 /* Maximum number of connections per listening address. */
-/* Limit per client, so that one host cannot use all connections. */
+/* Maximum number of connections per client address, so that one host cannot use them all. */
 #define HTTP_SERVER_MAX_CONNECTIONS_PER_CLIENT 16
 /*
  * Memory limit per connection, which holds the request line, the headers and libmicrohttpd's

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Prints a manual page, replacing its marker line (MARKER) with the lists of all fields and
- * metrics. The build runs this for regha-metrics(7), so new table rows are documented
- * automatically.
+ * Prints a manual page, replacing the line FIELD_LIST_PLACEHOLDER with the lists of all fields and
+ * metrics. The build runs this for regha-metrics(7), so new fields are documented automatically.
  */
 #include <stdio.h>
 #include <string.h>
@@ -27,8 +26,8 @@ static const char *get_json_type_name(const struct field *field)
 }
 
 /*
- * Prints "More labels: interface, reason (ttl, length).", listing the values of the last label if
- * they are known.
+ * Prints a metric's additional label names, as in "More labels: interface, reason (ttl, length).".
+ * The parentheses list the possible values of the last label, if they are known.
  */
 static void print_labels(const struct field *field)
 {
