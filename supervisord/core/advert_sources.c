@@ -60,8 +60,9 @@ static bool allow_node_source_addresses(struct vrrp_params *params,
 void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_params *params)
 {
     /*
-     * With IPv6 the advert source address depends on the transport. The reported addresses are
-     * always added, so that a node that still uses the previous transport is accepted.
+     * With IPv6, the source address of adverts depends on the configured transport. The reported
+     * addresses are always allowed, so that adverts are still accepted from a node that has not
+     * applied a change of transport yet.
      */
     const bool should_add_sources = params->accept_any_source || params->family == AF_INET6;
     bool are_all_sources_known = true;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * sources - the source addresses of the nodes' adverts, as reported by the nodes themselves.
+ * advert_sources - the source addresses of the nodes' VRRP adverts, as reported by the nodes
+ * themselves.
  *
  * This is needed for virtual routers in networks where the configuration does not list the nodes'
  * addresses.

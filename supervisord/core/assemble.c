@@ -13,8 +13,8 @@
 #include "supervisord/world/sync_group.h"
 
 /*
- * Frees the routers, registries and nodes of `world` that are not also in `kept_world`. Registries
- * are zeroed first, because their environment variables may contain secrets.
+ * Frees the routers, registries and nodes of the state `world` that the state `kept_world` does not
+ * reuse. Registries are zeroed first, because their environment variables may contain secrets.
  */
 static void free_unused_objects(const struct world *world, const struct world *kept_world)
 {
@@ -95,8 +95,8 @@ static void *alloc_pointer_array(size_t count)
 }
 
 /*
- * Fills `next_world` with the routers, registries and nodes named in `settings`. Existing objects
- * are reused unchanged, and missing ones are allocated.
+ * Fills the new runtime state `next_world` with the routers, registries and nodes named in
+ * `settings`. Existing objects are reused unchanged, and missing ones are allocated.
  */
 static bool reuse_or_allocate_objects(const struct world *world, const struct settings *settings,
                                       struct world *next_world)
@@ -151,9 +151,9 @@ static void abort_handover(struct world_router *router, const char *reason)
 }
 
 /*
- * Assigns an alias number to each virtual router whose VRID is already used by another router.
- * Messages between nodes identify a router by VRID, so the duplicate gets the highest unused number
- * instead. All nodes with the same settings compute the same aliases.
+ * Messages between nodes identify a virtual router by its VRID, but two configured routers may have
+ * the same VRID. This gives each such duplicate an alias to use instead: the highest unused number.
+ * All nodes with the same settings compute the same aliases.
  */
 static void assign_vrid_aliases(const struct world *world)
 {
@@ -182,8 +182,9 @@ static void assign_vrid_aliases(const struct world *world)
 }
 
 /*
- * Copies the policy state of each router group's leader to the group's other routers. The state
- * then survives if the new settings make another router the leader.
+ * A sync group keeps its failover policy state in one router, its leader. This copies the state to
+ * the other routers of the group, so that it survives if the new settings make another router the
+ * leader.
  */
 static void copy_sync_group_state(const struct world *next_world)
 {
@@ -193,7 +194,10 @@ static void copy_sync_group_state(const struct world *next_world)
         if (router->group_leader && router->group_leader != router)
             router->role_memory = router->group_leader->role_memory;
         router->role_memory.has_failure_expired = false;
-        /* The index of the responsible probe or registry may be invalid under the new settings. */
+        /*
+         * `cause_index` identifies a probe or registry by its position, which the new settings may
+         * have changed.
+         */
         router->role_memory.last_verdict.cause_index = -1;
     }
 }

@@ -16,7 +16,7 @@
  */
 int assemble_state_from_settings(struct core *core, struct settings *settings, struct err *err);
 
-/* Frees everything that assemble_apply() has created. */
+/* Frees the objects and settings that assemble_state_from_settings() has installed. */
 void assemble_free_state(struct core *core);
 
 #endif

@@ -28,7 +28,7 @@
 #define TICK_INTERVAL_NS           (1 * NS_PER_S)
 #define READINESS_POLL_INTERVAL_NS (20 * NS_PER_MS)
 
-/* Loading, reloading and rederiving the settings. */
+/* Loading and reloading the settings, and recomputing their defaults. */
 
 /* A memory stream from open_memstream() and its buffer; `text` is NULL if out of memory. */
 struct memory_stream {
@@ -55,8 +55,8 @@ static void log_warnings(char *text)
 }
 
 /*
- * Reads and parses regha.conf. Returns -ESTALE if `text_hash` is nonzero and differs from the hash
- * of the file's current text.
+ * Reads and parses regha.conf. If `expected_hash` is nonzero, returns -ESTALE unless the file's
+ * text still has that hash.
  */
 static int read_settings(struct core *core, uint32_t expected_hash, FILE *errors,
                          struct settings **ret_settings)
@@ -161,8 +161,8 @@ int core_check_config(struct core *core, FILE *out)
     if (r < 0)
         return r;
     /*
-     * A violation of the launcher's allowlist is printed but does not make the file invalid.
-     * Reloads are refused until root extends the allowlist.
+     * Settings that regha-launcher's allowlist forbids are printed, but do not make the file
+     * invalid. A reload is still refused until root extends the allowlist.
      */
     (void)allowlist_check(settings, core->allowlist_path, out);
     settings_free(settings);
@@ -170,8 +170,8 @@ int core_check_config(struct core *core, FILE *out)
 }
 
 /*
- * Logs why recomputing the derived settings is postponed. A repeated reason is not logged again,
- * because the attempt recurs every second while the node waits for its address.
+ * Logs why the computed defaults cannot be updated now. A repeated reason is not logged again,
+ * because the update is retried every second while the node waits for its address.
  */
 static void log_postponed_settings_update(struct core *core, const char *reason,
                                           struct monotime now)
@@ -274,7 +274,10 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     other_daemon_poll(core, now);
     saved_rules_poll(&core->world.saved_rules, now);
     reports_expire_router_states(core, now);
-    /* Forces an evaluation, which refreshes the status sent to the other nodes. */
+    /*
+     * Force a reconciliation on every tick, which also refreshes the status sent to the other
+     * nodes.
+     */
     core->is_dirty = true;
     notify_systemd_status(core);
     (void)loop_timer_set(core->loop, timer, monotime_add(now, TICK_INTERVAL_NS));

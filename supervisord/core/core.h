@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * core - starts and stops reghad's core, loads the configuration and runs the periodic timers.
+ * core - starts and stops reghad's main logic, loads the configuration and runs the periodic
+ * timers.
  *
- * The other modules in this directory each perform one step on struct core:
- * - assemble creates the routers, registries and nodes named in the settings;
- * - reports records what the other processes and the probes report;
- * - inputs/gather collects the policy inputs for a virtual router;
- * - reconcile evaluates the inputs and sends the desired state to regha-vrrp and regha-launcher.
+ * The other files in this directory each perform one step on struct core:
+ * - assemble.c creates the routers, registries and nodes named in the settings;
+ * - the status handlers record what the other processes and the probes report;
+ * - inputs/ collects the failover policy's inputs for a virtual router;
+ * - reconcile.c evaluates the inputs and sends the desired state to regha-vrrp and regha-launcher.
  */
 #ifndef SUPERVISORD_CORE_CORE_H
 #define SUPERVISORD_CORE_CORE_H
@@ -14,9 +15,9 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Loads the settings and opens the channels and probes. Returns -EINVAL for an invalid
- * configuration, with the details written to `errors`, or another negative errno if something else
- * fails.
+ * Loads the settings, starts the probes and opens the IPC channels to the other regha processes.
+ * Returns -EINVAL for an invalid configuration, with the details written to `errors`, or another
+ * negative errno if something else fails.
  */
 int core_open(struct core *core, struct loop *loop, const char *path, FILE *errors);
 void core_close(struct core *core);
@@ -28,8 +29,9 @@ void core_close(struct core *core);
 int core_reload(struct core *core, struct monotime now, struct err *err);
 
 /*
- * Recomputes the derived settings, such as ports, probes and secrets. Call when a registry's
- * config.yml has become known or changed, or when this node's address has appeared.
+ * Recomputes the defaults that depend on the registries' config.yml and on this node's address,
+ * such as ports, probes and secrets. Call when a config.yml has become known or changed, or when
+ * this node's address has appeared.
  *
  * regha-launcher reads config.yml as the registry's user; reghad never opens that file. If
  * regha.conf or an included file was edited since it was loaded, nothing changes until the next
@@ -39,7 +41,7 @@ void core_recompute_default_settings(struct core *core, struct monotime now);
 
 /*
  * Validates the configuration file without applying it. Writes to `out` the errors, the warnings,
- * and the settings that root must allow first. Returns 0 or -EINVAL.
+ * and any settings that root must first add to regha-launcher's allowlist. Returns 0 or -EINVAL.
  */
 int core_check_config(struct core *core, FILE *out);
 

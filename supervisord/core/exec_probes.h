@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * exec_probes - sends the commands of exec probes to regha-launcher, and passes the results back to
+ * exec_probes - has regha-launcher run the programs of exec probes, and passes the results back to
  * the probes.
  */
 #ifndef SUPERVISORD_CORE_EXEC_PROBES_H
@@ -11,12 +11,12 @@
 
 struct core;
 
-/* Makes the probe set run exec probes through regha-launcher. Call before any probe is added. */
+/* Registers regha-launcher as the runner of exec probes. Call before any probe is added. */
 void exec_probes_register_runner(struct core *core);
 
 /*
- * Sends the commands of all pending exec probes to regha-launcher, as part of a full update of its
- * desired state. Returns the number sent, or -1 if the channel is lost.
+ * Resends the run requests of all pending exec probes, when reghad sends regha-launcher its
+ * complete desired state. Returns the number sent, or -1 if the connection is lost.
  */
 int exec_probes_resend_pending(struct core *core);
 

@@ -20,8 +20,8 @@ static void append_hook_programs(struct registry_hook_goal *goal, const char *pa
 }
 
 /*
- * Whether `router` is the second address family of a dual-stack virtual router. Hooks treat both
- * families as one router.
+ * Whether `router` is the second router of a dual-stack (IPv4 and IPv6) pair. Hooks treat the pair
+ * as one router.
  */
 static bool is_second_of_dual_stack_pair(const struct world_router *router,
                                          const struct world *world)
@@ -55,8 +55,8 @@ static const char *local_node_name(const struct settings *settings)
 }
 
 /*
- * Fills in the virtual router's data for a hook. For a registry's hook, `router` is the virtual
- * router whose state the registry tracks.
+ * Fills in the virtual router's data for a hook program. For a registry's hook, `router` is the
+ * virtual router that the registry is bound to.
  */
 static void fill_router_fields(const struct world *world, const struct world_router *router,
                                struct registry_hook_goal *goal)
@@ -175,7 +175,7 @@ int hooks_send_goals(struct core *core, bool send_all)
         struct registry_hook_goal goal;
 
         if (is_second_of_dual_stack_pair(router, &core->world))
-            continue; /* The hooks of a dual-stack router run only for its first address family. */
+            continue; /* A dual-stack pair runs its hooks only once, for its first router. */
         hook_state_update_router(&hooks->state, router->status.state,
                                  router->status.state_changed_ns, router->is_initial_state_known);
         const int added_count = build_router_hook_goal(core, router, &goal)

@@ -3,10 +3,10 @@
  * host_watch - tracks changes of this host's networks, which determine the interface of each
  * virtual address.
  *
- * regha-net reports each network change that the kernel announces (message kernel_macs). Changes
- * come in bursts, so the host's addresses are scanned after a short delay. If the networks have
- * changed since the settings were read, the derived settings are recomputed, as after a reload.
- * Starting or stopping a container does not count as a change.
+ * regha-net reports each network change that the kernel announces. Changes come in bursts, so the
+ * host's addresses are scanned after a short delay. If the networks have changed since the settings
+ * were read, the defaults computed from them (such as interfaces) are recomputed, as after a
+ * reload. Starting or stopping a container does not count as a change.
  */
 #ifndef SUPERVISORD_CORE_HOST_WATCH_H
 #define SUPERVISORD_CORE_HOST_WATCH_H
@@ -20,8 +20,9 @@ void host_watch_close(struct core *core);
 void host_watch_schedule_scan(struct core *core, struct monotime now);
 
 /*
- * Call every second. Rescans the host's addresses while this node's own address is missing, because
- * regha-net may not be running to report its arrival.
+ * Call every second. Rescans the host's addresses while this node's configured address is on no
+ * interface. Polling is needed because regha-net, which normally reports new addresses, may not be
+ * running.
  */
 void host_watch_tick(struct core *core);
 

@@ -44,7 +44,7 @@ void core_operator_load_overrides(struct core *core, const char *path)
     world->are_saved_overrides_lost = override_file_read(path, &world->overrides, &err) < 0;
     if (world->are_saved_overrides_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
-    /* A transient operator mode ends when reghad restarts. */
+    /* An operator mode that was set only until the next restart of reghad ends now. */
     if (world->overrides.mode_is_transient)
         world->overrides.mode = OPERATOR_MODE_READY;
     world->overrides.mode_is_transient = false;
@@ -84,7 +84,10 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     state->mode = mode;
     state->mode_set_at_wall_ns = wall_clock_ns();
     state->mode_set_by_uid = uid;
-    /* A new operator mode unpins the virtual routers that a forced handover pinned to this node. */
+    /*
+     * A forced handover pins a virtual router to this node regardless of health. Setting an
+     * operator mode ends that.
+     */
     for (size_t i = 0; i < core->world.router_count; i++)
         core->world.routers[i]->pinned_until = (struct monotime){0};
     journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,

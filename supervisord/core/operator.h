@@ -2,8 +2,9 @@
 /*
  * operator - applies, logs and persists the overrides that an operator sets with reghactl.
  *
- * Each setter changes world->operator immediately and schedules a write to /var/lib/regha/operator.
- * world->operator_unsaved is set until that write succeeds. policy/role evaluates the consequences.
+ * Each setter changes the in-memory state immediately and schedules a write to
+ * /var/lib/regha/operator. `has_unsaved_overrides` is set until that write succeeds. The failover
+ * policy (policy/role.h) acts on the overrides.
  */
 #ifndef SUPERVISORD_CORE_OPERATOR_H
 #define SUPERVISORD_CORE_OPERATOR_H
@@ -11,8 +12,9 @@
 #include "supervisord/core/state/state.h"
 
 enum core_operator_mode_flags {
-    CORE_OPERATOR_MODE_UNTIL_RESTART = 1 << 0, /* The mode lasts only until reghad restarts. */
-    /* Apply the mode even if no other node can take over the virtual addresses. */
+    /* The operator mode (drained or maintenance) lasts only until reghad restarts. */
+    CORE_OPERATOR_MODE_UNTIL_RESTART = 1 << 0,
+    /* Apply the operator mode even if no other node can take over the virtual addresses. */
     CORE_OPERATOR_MODE_FORCED = 1 << 1,
 };
 
@@ -31,14 +33,14 @@ void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
 
 /*
  * Sets the node's operator mode: ready, drained or maintenance. `flags` is a mask of enum
- * core_operator_flags.
+ * core_operator_mode_flags.
  */
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
                             struct monotime now);
 
 /*
  * Sets the operator's pause (reghactl pause) to end at the wall clock time `until_wall_ns`. 0 ends
- * the pause now, and OPERATOR_FOREVER pauses indefinitely.
+ * the pause now, and OPERATOR_PAUSE_FOREVER pauses indefinitely.
  */
 void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now);
 

@@ -2,8 +2,7 @@
 /*
  * other_daemon - detects another VRRP daemon on this host, and logs when one appears or disappears.
  *
- * policy/role handles the consequence: regha does not run a virtual router whose VRID that daemon
- * uses.
+ * regha does not run a virtual router whose VRID that daemon uses; see policy/role.h.
  */
 #ifndef SUPERVISORD_CORE_OTHER_DAEMON_H
 #define SUPERVISORD_CORE_OTHER_DAEMON_H

@@ -14,7 +14,10 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/sync_group.h"
 
-/* crypto_kdf subkey ID of the heartbeat key. ID 1 is used for the registries' secret. */
+/*
+ * Subkey ID for libsodium's crypto_kdf that yields the heartbeat key. ID 1 yields the registries'
+ * secret.
+ */
 #define HEARTBEAT_SUBKEY_ID       2
 #define HEARTBEAT_KDF_CONTEXT     "frames.."
 #define SHORT_DIGEST_LENGTH       12
@@ -27,7 +30,7 @@ _Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX, "each is t
 _Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
 _Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
-/* The raw cluster keys, kept only while subkeys are derived. */
+/* The raw cluster keys, kept in memory only while subkeys are computed from them. */
 struct cluster_keys {
     size_t count;
     uint8_t keys[REQUEST_CLUSTER_KEYS_MAX][HOST_CLUSTER_KEY_BYTES];
@@ -149,8 +152,8 @@ static bool can_add_virtual_addresses(const struct world_router *router)
 }
 
 /*
- * Adds each virtual router's eligibility and handover successor to the status. The IPv4 and IPv6
- * routers of a dual-stack pair use one entry, and the first of them has the handover state.
+ * Adds to the status, for each virtual router, whether this node could take it over and which node
+ * it is being handed to. The IPv4 and IPv6 routers of a dual-stack pair use one entry.
  */
 static void add_routers_to_status(const struct world *world, struct peer_status *status)
 {
@@ -205,8 +208,8 @@ static void build_local_status(const struct core *core, struct peer_status *stat
 }
 
 /*
- * Returns when the local probe with `name_hash` began to fail. If that probe is disabled, uses the
- * latest failure of a probe that depends on it.
+ * Returns when the local probe with `name_hash` began to fail. A disabled probe has no results, so
+ * the latest failure of a probe that depends on it is used instead.
  */
 static struct monotime find_local_failure_start(const struct probe_set *probes, uint32_t name_hash)
 {
@@ -235,8 +238,8 @@ static struct monotime find_previous_peer_success_since(const struct world_node 
 }
 
 /*
- * Updates `contradicts_since` for each probe of a peer node. It is the time since which the probe
- * has continuously succeeded on the peer while failing on this node.
+ * Records for each probe of a peer node since when it has continuously succeeded there while
+ * failing on this node. This indicates that the failure is local.
  */
 static void update_peer_success_times(const struct probe_set *local_probes, struct world_node *node,
                                       const struct peer_status *status, bool had_status_gap,
@@ -276,9 +279,10 @@ static void save_node_status(struct world_node *node, const struct peer_status *
 }
 
 /*
- * Whether this node's status must be sent again. A real change is sent at once, including the start
- * or end of a probe failure. The age fields grow constantly, so they alone cause a resend only once
- * per second. Receivers interpret ages relative to the arrival of a new serial number.
+ * Whether this node's status must be sent again. A real change, such as the start or end of a probe
+ * failure, is sent at once. The age fields (time since an event) grow constantly, so they alone
+ * cause a resend only once per second. A receiver counts the ages from the time at which the status
+ * first arrived.
  */
 static bool is_status_resend_needed(const struct peer_status *status,
                                     const struct peer_status *sent_status, struct monotime sent_at,
@@ -342,7 +346,7 @@ bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret
     return true;
 }
 
-/* Returns a peer node's role, which is its VRRP state for the first configured virtual router. */
+/* Returns a peer node's VRRP state for the first configured virtual router. */
 static uint8_t get_peer_vrrp_state(const struct core *core, const struct vrrp_peer_state *state)
 {
     const struct vrrp_params *first_router =
@@ -435,9 +439,9 @@ static void update_local_node(struct core *core, struct world_node *node, struct
 }
 
 /*
- * Describes the configuration drift of registry `i`: how its local files differ from the cluster's
- * committed configuration, the running process or another node. The text is empty if there is no
- * drift.
+ * Describes how the local configuration files of registry `i` differ from the cluster's committed
+ * configuration, from the files that the running process loaded, or from another node's files. The
+ * text is empty if they do not differ.
  */
 static void describe_config_drift(const struct world *world, size_t i, char *description,
                                   size_t size_bytes)
@@ -474,8 +478,8 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
 }
 
 /*
- * Updates whether the configuration of registry `i` has drifted, and logs new drift. Returns when
- * to check again.
+ * Updates whether the configuration of registry `i` differs from the cluster's (drift), and logs a
+ * new difference. Returns when to check again.
  */
 static struct monotime update_config_drift(struct world *world, size_t i, struct monotime now)
 {

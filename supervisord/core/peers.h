@@ -2,12 +2,12 @@
 /*
  * peers - builds this node's status for the other nodes, and processes the status that they send.
  *
- * regha-vrrp sends the heartbeats. This module supplies their payload: up to VRRP_PEER_BLOB_BYTES
- * in the format of peer_status.h. The payload contains:
+ * regha-vrrp sends the heartbeats. This module supplies their payload: up to
+ * VRRP_PEER_STATUS_BLOB_BYTES in the format of peer_status.h. The payload contains:
  * - the regha version and the operator mode;
  * - each registry's state and configuration digest;
- * - the results of the probes that all nodes run (scope shared);
- * - the virtual routers for which this node is eligible.
+ * - the results of the health probes that all nodes run;
+ * - the virtual routers that this node could take over.
  *
  * Each node can thus detect whether another node would run a different configuration, and whether a
  * failure is local or cluster-wide.
@@ -18,8 +18,8 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Reads the cluster key and derives the subkey for heartbeats. If no key is readable, this is
- * logged once and no heartbeats are sent.
+ * Reads the cluster key and computes the heartbeat encryption key from it. If no key is readable,
+ * this is logged once and no heartbeats are sent.
  */
 void peers_read_cluster_key(struct core *core);
 
@@ -30,13 +30,16 @@ void peers_read_cluster_key(struct core *core);
 bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret_goal,
                                 struct monotime now);
 
-/* Handles regha-vrrp's report on another node. */
+/*
+ * Handles regha-vrrp's report on another node: whether its heartbeats arrive, and the status that
+ * they carry.
+ */
 void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
                              struct monotime now);
 
 /*
- * Refreshes this node's own entry in the node list, and flags registry configuration drift that has
- * lasted a few seconds. Returns when to check again.
+ * Refreshes this node's own entry in the node list. Flags a registry whose configuration has
+ * differed from the cluster's for a few seconds (drift). Returns when to check again.
  */
 struct monotime peers_check_config_drift(struct core *core, struct monotime now);
 

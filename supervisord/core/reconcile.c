@@ -25,8 +25,9 @@
 /* Sending the desired state to regha-vrrp and regha-launcher. */
 
 /*
- * Builds the desired state of a virtual router for regha-vrrp. With `yield`, regha-vrrp removes the
- * addresses before it resigns, so that they are free when the successor takes over.
+ * Builds the desired state of a virtual router for regha-vrrp. `yield` asks an Active node to
+ * remove the virtual addresses before it resigns, so that they are free when another node takes
+ * over.
  */
 static struct vrrp_goal build_router_goal(const struct core *core,
                                           const struct world_router *router)
@@ -96,11 +97,11 @@ static void send_router_goals(struct core *core, bool send_all, struct monotime 
 }
 
 /*
- * Sends the desired state of the registries to regha-launcher. The first update on a connection
- * restarts nothing, so a pending restart is deferred to the next update.
+ * Sends the desired state of the registries to regha-launcher. The launcher ignores restart
+ * requests in the first update after connecting, so a pending restart is sent in the next update.
  *
- * A registry's configuration bundle is sent too, unless the launcher has read identical content
- * from the local files.
+ * A registry's replicated configuration files (its bundle) are sent too, unless the local files
+ * have the same content.
  */
 static void send_registry_goals(struct core *core, bool send_all, struct monotime now)
 {
@@ -169,7 +170,7 @@ static void withdraw_all_goals(struct core *core)
 }
 
 /*
- * Sends the changes of the desired state, and clears `needs_all_goals`. A process that has just
+ * Sends the changes of the desired state, and clears `needs_full_goal_resend`. A process that has just
  * connected gets its complete desired state. At startup nothing is sent until the processes have
  * reported their current state.
  */
@@ -199,7 +200,10 @@ void reconcile_send_all_goals(struct core *core)
  */
 #define REGISTRY_STOP_DELAY_NS (250 * NS_PER_MS)
 
-/* Logs a changed role decision for a virtual router, with the inputs that led to it. */
+/*
+ * Logs a changed decision of the failover policy for a virtual router, with the inputs that led to
+ * it.
+ */
 static void log_failover_decision(struct core *core, struct world_router *router,
                                   const struct gathered_inputs *gathered_inputs,
                                   const struct role_verdict *verdict, struct monotime now)
@@ -226,8 +230,8 @@ static void log_failover_decision(struct core *core, struct world_router *router
 }
 
 /*
- * Whether this node may be chosen as the router's successor. A node that only stands back during a
- * handover between two other nodes remains eligible.
+ * Whether the virtual router may be handed over to this node. A healthy node stays eligible while
+ * it merely keeps out of a handover between two other nodes.
  */
 static bool is_eligible_as_successor(const struct role_verdict *verdict)
 {
@@ -267,7 +271,10 @@ static bool should_be_readonly(struct core *core, const char *name,
         return verdict->is_readonly;
     if (override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY)
         return true;
-    /* If the storage is writable again, the read-write override is no longer needed. */
+    /*
+     * The storage is writable again, so the operator's override that forced read-write mode is no
+     * longer needed.
+     */
     if (!verdict->is_readonly)
         core_operator_clear_write_override(core, name, now);
     return false;
@@ -303,8 +310,8 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
 }
 
 /*
- * Adopts the mode of registries that were running before reghad started. A read-only registry stays
- * read-only until the storage has been probed.
+ * Takes over the read-only mode of registries that were already running when reghad started. Such a
+ * registry stays read-only until the storage has been probed.
  */
 static void adopt_existing_readonly_mode(struct world_router *router,
                                          const struct gathered_inputs *gathered_inputs)
@@ -321,8 +328,8 @@ static void adopt_existing_readonly_mode(struct world_router *router,
 }
 
 /*
- * Applies the role decision to each registry of the router group: restarts, retries, recorded
- * failures and read-only mode.
+ * Applies the failover policy's decision to each registry of the router group: restarts it, records
+ * or clears its failure, and sets its read-only mode.
  */
 static void apply_verdict_to_registries(struct core *core,
                                         const struct gathered_inputs *gathered_inputs,
@@ -381,8 +388,8 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
 }
 
 /*
- * Schedules an evaluation for the time when a registry must stop after this node left the Active
- * state. During a handover, the handover's own deadlines keep the registry running longer.
+ * Schedules an evaluation for the time when the registry must stop, which is REGISTRY_STOP_DELAY_NS
+ * after this node left the Active state. A handover has its own, later deadlines.
  */
 static void schedule_delayed_registry_stop(struct core *core, const struct world_router *router,
                                            struct monotime now)
@@ -434,7 +441,7 @@ static void describe_run_reason(const struct core *core, struct world_registry *
         snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
         return;
     case RUN_REASON_RECENTLY_ACTIVE:
-        return; /* Keep the previous explanation while the registry briefly continues to run. */
+        return; /* The registry is about to stop; keep the previous explanation until it does. */
     case RUN_REASON_FOLLOWS_VRRP_STATE:
         snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
@@ -527,8 +534,8 @@ static void restart_if_cache_setting_differs(struct core *core, struct world_reg
 }
 
 /*
- * Copies the role decision from the leader of the router's group, because the group's routers fail
- * over together.
+ * The virtual routers of a group fail over together, so the policy is evaluated only for one of
+ * them, the group leader. This copies its result to `router`.
  */
 static void copy_verdict_from_group_leader(struct world_router *router)
 {
@@ -608,7 +615,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 
 /*
  * Whether reghad may start sending desired state: regha-vrrp and regha-launcher have reported their
- * current state, or startup_hold has expired.
+ * current state, or the time in the setting `startup_hold` has passed.
  */
 static bool may_send_goals(const struct core *core, struct monotime now)
 {

@@ -97,8 +97,8 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
     else if (router->has_vrrp_status && router->status.state == VRRP_ACTIVE)
         router->left_active_at = now;
     /*
-     * Initialize is not a final result: a restarted regha-vrrp reports only later whether it
-     * resumes as Active.
+     * While the state is Initialize, the router's role is still unknown: a restarted regha-vrrp
+     * reports only later whether it resumes as Active.
      */
     router->is_initial_state_known |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active_address, &status->active_address))
@@ -146,7 +146,10 @@ static void record_unknown_vrid_adverts(struct world *world,
         world->unmatched_packets_count++;
 }
 
-/* Returns the conflict entry for this address, evicting the least recently seen one if needed. */
+/*
+ * Returns the record of the address conflict for this virtual address. If there is none, reuses the
+ * least recently seen record.
+ */
 static struct world_address_conflict *
 get_address_conflict_entry(struct world_router *router, const struct vrrp_address_conflict *report)
 {
@@ -387,8 +390,8 @@ static void handle_registry_config_files(struct core *core,
     const int update_result = registry_cache_update(&core->registry_cache, config_files->path, fd,
                                                     config_files->bundle_bytes, &err);
     /*
-     * Reevaluate in any case, because an invalid registry configuration also affects the role
-     * decision.
+     * Reevaluate even if the update failed, because an invalid registry configuration also affects
+     * failover.
      */
     core->is_dirty = true;
     if (update_result < 0) {
@@ -496,9 +499,9 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
         record_first_readiness(core, core->world.registries[i], state);
     storage_watch_handle_probe_result(core, state, now);
     /*
-     * A probe that is repeatedly inconclusive needs its own log message, because its health never
-     * changes. Unexpected response content is not logged, because the storage may be a product
-     * other than MinIO.
+     * Log a probe that repeatedly gives no usable result, for example because it is misconfigured.
+     * Its health never changes, so it would otherwise go unnoticed. Unexpected response content is
+     * not logged, because the storage may be a product other than MinIO.
      */
     const bool is_inconclusive = state->consecutive_config_errors > 0 &&
                                  state->consecutive_config_errors == state->params.fall &&
@@ -533,8 +536,8 @@ void reports_handle_connection_change(struct core *core, enum world_process_kind
     journal_add(&core->world, now, &entry, "%s",
                 connected ? "" : "its work goes on as it was until it is back");
     /*
-     * A restarted regha-vrrp may resume as Active, so a router's role is undecided until the next
-     * status report.
+     * A restarted regha-vrrp may resume as Active, so each router's VRRP state is unknown until the
+     * next status report.
      */
     for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_VRRP; i++)
         if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)

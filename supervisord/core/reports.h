@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * reports - records the reports of the other processes and the probe results in reghad's state
- * (struct world), the journal and the counters.
+ * reports - records the status messages of the other regha processes and the probe results in
+ * reghad's state, the journal and the counters.
  *
- * Nothing is evaluated here. The core is marked dirty, and reconcile evaluates it at the end of the
- * event loop iteration.
+ * Nothing is decided here. The handlers set `is_dirty`, so that reconcile_run() evaluates the new
+ * state at the end of the event loop iteration.
  */
 #ifndef SUPERVISORD_CORE_REPORTS_H
 #define SUPERVISORD_CORE_REPORTS_H

@@ -131,13 +131,14 @@ static void log_breaker_change(struct world *world, const struct breaker_inputs 
 /* The kernel rules that cut off a peer expire, so they are renewed four times per lifetime. */
 #define RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_BLOCK_LIFETIME_NS / 4)
 /*
- * Delay before a starting reghad first sends the breaker states to regha-net. Until then, a peer
- * that the previous reghad cut off stays cut off. A newly opened breaker ends the delay.
+ * Delay before a starting reghad first sends the breaker states to regha-net, so that a peer that
+ * was blocked before the restart stays blocked meanwhile. If a breaker opens, the states are sent
+ * at once.
  */
 #define STARTUP_SEND_DELAY_NS KERNEL_BREAKER_BLOCK_LIFETIME_NS
 /*
- * How long the storage counts as possibly stalled after a peer became suspect. Storage reads may
- * wait 38 s for a silent peer; the rest is a margin.
+ * How long the storage counts as possibly stalled after a peer stopped responding. Storage reads
+ * may wait 38 s for such a peer; the rest is a margin.
  */
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
@@ -149,8 +150,8 @@ struct monitored_storage_peer {
     struct monotime last_recorded_reply_at;
     struct breaker_latency_history response_times;
     /*
-     * When the peer became suspected of having failed, or last changed state since then; 0 if it is
-     * not suspected.
+     * Since when the peer is suspected of having failed; 0 if it is not. Restarts when the peer's
+     * state changes.
      */
     struct monotime suspect_since;
     enum breaker_reason logged_reason;
@@ -184,7 +185,7 @@ static void handle_probe_response(void *owner, struct monotime now)
     schedule_evaluation(owner, now);
 }
 
-/* Collecting the inputs for policy/breaker. */
+/* Collecting the inputs for the circuit breaker policy. */
 
 /* Returns the highest read quorum that MinIO has reported to a cluster health probe. */
 static unsigned update_read_quorum(struct breakers *breakers)
@@ -204,7 +205,7 @@ static unsigned update_read_quorum(struct breakers *breakers)
 
 /*
  * Records the response time of the peer's latest reply. Replies are ignored while the breaker is
- * open, because their delay does not indicate a busy storage.
+ * open, because their delay is then caused by the outage and not by load.
  */
 static void record_response_time(struct monitored_storage_peer *peer,
                                  const struct breaker_peer_state *peer_state, struct monotime now)
@@ -320,8 +321,8 @@ static void probe_peers(struct breakers *breakers, const struct breaker_verdict 
 /* Updating the breaker status that `reghactl show` and the metrics display. */
 
 /*
- * Updates the displayed status of storage peer `i`. Returns whether its state changed: silent,
- * refusing, healthy, cut off or reconnected.
+ * Updates the displayed status of storage peer `i`. Returns whether its breaker state has changed,
+ * or whether it has begun or ceased to be unresponsive or to refuse connections.
  */
 static bool update_displayed_peer_status(struct breakers *breakers,
                                          const struct breaker_verdict *verdict, size_t i,
@@ -542,7 +543,10 @@ static void rebuild_displayed_status(struct breakers *breakers)
         snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
         set_node_name(core->world.settings, peer);
-        /* The peer is not on a cluster node, so no heartbeats will update its host state. */
+        /*
+         * The storage peer is not a regha node, so it sends no heartbeats that show whether its
+         * host is up.
+         */
         if (peer->node_name[0] == '\0')
             reset_host_reachability(breakers->peers[i]);
     }
@@ -629,9 +633,11 @@ void breakers_handle_connection_change(struct core *core, enum world_process_kin
         breakers->has_unsent_goal = true;
         schedule_evaluation(breakers, now);
     }
+    /*
+     * regha-vrrp has disconnected, so it is no longer known whether the host's heartbeats arrive.
+     */
     for (size_t i = 0; i < breakers->peer_count && kind == WORLD_PROCESS_VRRP && !connected; i++)
-        reset_host_reachability(
-            breakers->peers[i]); /* Without regha-vrrp, heartbeats are not monitored. */
+        reset_host_reachability(breakers->peers[i]);
 }
 
 int breakers_new(struct core *core, struct err *err)

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * breaker/breakers - circuit breakers for the storage nodes (peers): monitors the peers, and makes
- * regha-net cut off a peer when policy/breaker opens its breaker.
+ * regha-net block the traffic to a peer whose breaker opens. The decision logic is in
+ * policy/breaker.h.
  *
- * Each peer is probed with new connections twice per second (breaker/probe). When regha-vrrp first
- * misses a heartbeat or advert from a host, the peer on that host is probed at once. All peers are
- * then probed ten times per second.
+ * Each peer is probed with new connections twice per second. When regha-vrrp first misses a
+ * heartbeat or advert from a host, the peer on that host is probed at once. All peers are then
+ * probed ten times per second.
  *
- * A breaker opens if its peer stays silent, another peer answers, and the storage can spare the
- * silent peer. regha-net resets the connections to that peer, so the storage resumes reading. When
- * the peer answers again, its breaker becomes half-open and then closed.
+ * A breaker opens if its peer does not respond, another peer does, and the storage can work without
+ * the unresponsive peer. regha-net resets the connections to that peer, so that stalled storage
+ * reads continue. When the peer responds again, its breaker becomes half-open and then closed.
  *
- * The kernel rules expire, and reghad renews them four times per lifetime. If reghad dies, all
- * peers are therefore reconnected within a second.
+ * The blocking kernel rules expire, and reghad renews them four times per lifetime. If reghad dies,
+ * all peers are therefore unblocked within a second.
  *
- * The time from a power failure until the peer is cut off consists of:
+ * The time from a peer's power failure until it is blocked consists of:
  * - the time until a heartbeat or advert is missed: at most one heartbeat interval, or half the
  *   advert interval of an Active node that advertises more often;
  * - the `silence` setting, plus 10 ms for the last probe connections (policy/breaker.c explains why
@@ -43,7 +44,7 @@ void breakers_apply_settings(struct core *core, struct monotime now);
 void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
                                 struct monotime now);
 
-/* Handles regha-net's breaker status. */
+/* Handles regha-net's report on the kernel rules of the circuit breakers. */
 void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status);
 
 /* Handles a connect or disconnect of the IPC channel to another regha process. */

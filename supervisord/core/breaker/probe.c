@@ -160,8 +160,9 @@ static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *
             (!oldest || attempt->started_at.ns < oldest->started_at.ns))
             oldest = attempt;
     }
+    /* No attempt is older than another, so evict the one in the first slot. */
     if (!oldest)
-        oldest = &probe->attempts[0]; /* All attempts started at the same instant. */
+        oldest = &probe->attempts[0];
     close_attempt(oldest);
     return oldest;
 }

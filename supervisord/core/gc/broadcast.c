@@ -98,7 +98,11 @@ void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
     }
     client->broadcast = broadcast;
     broadcast->client = client;
-    broadcast->pending_replies = 1; /* Counts this node, which executes the request last. */
+    /*
+     * Start at 1 for this node's own reply; the local request is executed after the others are
+     * sent.
+     */
+    broadcast->pending_replies = 1;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/round - sends one garbage collector request (struct gc_request) to every node that may run a
- * registry, including this node, and collects the replies.
+ * gc/broadcast - sends one garbage collector request (struct gc_request) to every node that may run
+ * a registry, including this node, and collects the replies.
  *
- * One such exchange is a round. It fails at the first refusal, and succeeds once all nodes have
- * accepted. A missing reply counts as a refusal.
+ * The broadcast fails at the first refusal, and succeeds once all nodes have accepted. A missing
+ * reply counts as a refusal.
  */
 #ifndef SUPERVISORD_CORE_GC_BROADCAST_H
 #define SUPERVISORD_CORE_GC_BROADCAST_H
@@ -14,15 +14,15 @@
 struct gc_broadcast;
 
 /*
- * Callback with the combined result of all nodes. `refusal` is an error message with the refusing
- * node's name, or empty if all nodes have executed the request.
+ * Callback with the combined result of all nodes. `error_text` names the node that refused and its
+ * reason; it is empty if all nodes have executed the request.
  */
 typedef void gc_broadcast_result_handler(void *owner, const char *error_text);
 
 /* Handle for a gc request that was sent to all nodes; owned by the caller. */
 struct gc_broadcast_client {
     struct gc_broadcast *broadcast; /* NULL if no request is in progress. */
-    /* Result callback. It may be called before gc_round_start() returns. */
+    /* Result callback. It may be called before gc_broadcast_start() returns. */
     gc_broadcast_result_handler *on_done;
     void *owner;
 };

@@ -26,8 +26,8 @@ struct gc_coordinator_storage_problems {
 };
 
 /*
- * Creates the coordinator and this node's gc pause state machine (gc_gate). Call before any desired
- * state is sent to the other processes.
+ * Creates the coordinator and the state machine that pauses this node's registry for garbage
+ * collection. Call before any desired state is sent to the other processes.
  */
 int gc_coordinator_new(struct core *core, struct err *err);
 void gc_coordinator_free(struct core *core); /* Call before core->requests is freed. */

@@ -3,7 +3,7 @@
  * gc/marker - persists a garbage collection pause in a marker file, so that the node stays paused
  * across a restart or reboot.
  *
- * The file contains the collector's request to extend the pause (GC_REQUEST_EXTEND) in its wire
+ * The file contains the collector's request to extend the pause (GC_REQUEST_EXTEND_PAUSE) in its wire
  * format. A child process writes and removes the file.
  */
 #ifndef SUPERVISORD_CORE_GC_MARKER_H
@@ -15,21 +15,21 @@
 struct gc_marker {
     const char *dir;
     struct child_job writer_process;
-    /* File contents: desired, being written, and on disk. A token of 0 means no file. */
+    /*
+     * Contents of the marker file: desired, being written, and on disk. A `pause_id` of 0 means no
+     * file.
+     */
     struct gc_request desired_request, request_being_written, request_on_disk;
     int error; /* errno of the last attempt to write or remove the file; 0 on success. */
 };
 
 /*
- * Reads an existing marker file in `dir` into `written_order`. `dir` remains owned by the caller.
+ * Reads an existing marker file in `dir` into `request_on_disk`. `dir` remains owned by the caller.
  */
 void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir);
 void gc_marker_fini(struct gc_marker *marker);
 
-/*
- * Starts writing the pause request `order` to the marker file, or removing the file if `order` is
- * NULL.
- */
+/* Starts writing `request` to the marker file, or removing the file if `request` is NULL. */
 void gc_marker_update(struct gc_marker *marker, const struct gc_request *request,
                       struct monotime now);
 

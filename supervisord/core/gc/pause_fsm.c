@@ -18,8 +18,8 @@
  */
 #define STOP_DELAY_AFTER_SYN_HOLD_NS (100 * NS_PER_MS)
 /*
- * Maximum wait for the registry to become ready after a pause. The limit is needed because the SYN
- * hold may also block the readiness probe.
+ * Maximum wait for the registry to become ready after a pause. The limit is needed because new
+ * connections are still being delayed, which may also block the readiness probe.
  */
 #define RESUME_TIMEOUT_NS (2 * NS_PER_S)
 
@@ -38,7 +38,10 @@ struct gc_pause_fsm {
     struct gc_request pause_request; /* The collector's request that started the pause. */
     /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
     bool is_restored_from_marker;
-    /* Token of the last resume request, which may arrive before the matching pause request. */
+    /*
+     * Pause ID in the last resume request. It is kept because a resume request may arrive before
+     * the matching pause request.
+     */
     uint64_t last_resumed_pause_id;
     /* When regha-net confirmed that it drops new SYNs; 0 until then. */
     struct monotime syn_hold_confirmed_at;
@@ -139,9 +142,9 @@ static void step_syn_hold_state(struct gc_pause_fsm *fsm, struct monotime now)
 }
 
 /*
- * Enters the paused state once the registry can no longer write. An old launcher status could miss
- * a registry start that is in progress. A query is therefore sent after the stop request: the
- * launcher handles messages in order, so its answer is current.
+ * Enters the paused state once the registry can no longer write. The launcher's last status might
+ * predate a start of the registry, so a new status is requested after the stop request. The
+ * launcher handles messages in order, so that status reflects the stop request.
  */
 static void step_stopping_state(struct gc_pause_fsm *fsm, struct world_registry *registry,
                                 struct monotime now)
@@ -173,7 +176,7 @@ static void step_stopping_state(struct gc_pause_fsm *fsm, struct world_registry 
 }
 
 /*
- * Replies to a request to extend the pause (GC_REQUEST_EXTEND) once the marker file is on disk or
+ * Replies to a request to extend the pause (GC_REQUEST_EXTEND_PAUSE) once the marker file is on disk or
  * writing it has failed.
  */
 static void step_paused_state(struct gc_pause_fsm *fsm)
@@ -192,8 +195,9 @@ static bool has_registry_resumed(const struct gc_pause_fsm *fsm,
 {
     if (!registry || monotime_since(fsm->state_since, now) >= RESUME_TIMEOUT_NS)
         return true;
+    /* The desired state is about to be recomputed, so `should_run` may be out of date. */
     if (fsm->core->is_dirty)
-        return false; /* An evaluation is pending, so `should_run` is out of date. */
+        return false;
     return !registry->should_run || (world_readiness_is_registry_alive(registry) &&
                                      world_readiness_has_passed_probe(&fsm->core->world, registry));
 }

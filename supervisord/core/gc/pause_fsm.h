@@ -1,30 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/gate - the state machine that pauses and resumes this node's registry for a garbage collector
- * on any node.
+ * gc/pause_fsm - the state machine that pauses and resumes this node's registry for a garbage
+ * collector on any node.
  *
  *     RUNNING -> HOLDING -> STOPPING -> PAUSED -> RESUMING -> RUNNING
  *
  * - HOLDING: regha-net starts to delay new connections by dropping their SYNs (SYN hold).
  * - STOPPING: the registry finishes its requests.
- * - RESUMING: the SYN hold continues until the registry serves again.
+ * - RESUMING: new connections stay delayed until the registry is ready again.
  *
- * A read-only pause needs no SYN hold. There is one pause at a time, and it ends automatically at
- * its deadline.
+ * A pause that only makes the registry read-only does not delay connections. There is one pause at
+ * a time, and it ends automatically at its deadline.
  *
- * This module only sets world.gc_pause; reconcile and handover/holds send the resulting desired
+ * This module only sets `gc_pause` in reghad's state; reconcile_run() sends the resulting desired
  * state. The launcher never starts a stopped registry by itself, so the node stays paused while
- * reghad is down. The next reghad restores the pause from a marker file (gc/marker).
+ * reghad is down. After a restart, reghad restores the pause from a marker file (gc/marker.h).
  */
 #ifndef SUPERVISORD_CORE_GC_PAUSE_FSM_H
 #define SUPERVISORD_CORE_GC_PAUSE_FSM_H
 
 #include "supervisord/core/state/state.h"
 
-/*
- * Callback with the result of a pause or resume request. `refusal` is the error message, or empty
- * on success.
- */
+/* Callback with the result of a pause or resume request. `error_text` is empty on success. */
 typedef void gc_pause_fsm_reply_handler(void *owner, uint64_t call_id, const char *error_text);
 
 struct gc_pause_fsm_client {

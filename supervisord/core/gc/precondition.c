@@ -125,8 +125,8 @@ static int check_storage_is_not_shared(const struct core *core,
         const struct registry_info *other_info = find_registry_info(core, other_registry);
 
         /*
-         * S3 endpoints are not compared, because one storage may be reachable through several
-         * endpoints.
+         * Compare only the bucket and root directory, because different S3 endpoints may lead to
+         * the same storage.
          */
         if (other_registry != registry &&
             (!own_info || !other_info ||

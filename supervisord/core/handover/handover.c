@@ -221,8 +221,8 @@ static void advance_handover(struct core *core, struct world_router *router, str
     const struct handover previous_handover = *handover;
 
     /*
-     * The need to delay new connections (SYN hold) depends on the chosen successor. A forced
-     * handover never delays them.
+     * Whether new connections must be delayed during the handover depends on the chosen successor,
+     * which may still change in this phase. A forced handover never delays them.
      */
     if (handover->phase == HANDOVER_PREPARING)
         handover->syn_hold_ns = !handover->is_forced && syn_hold_is_needed(core, router)
@@ -232,8 +232,8 @@ static void advance_handover(struct core *core, struct world_router *router, str
         log_phase_change(core, router, previous_handover.phase, previous_handover.phase_started_at,
                          now);
         update_vip_probes(core, router);
-        (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                             now); /* The next step may already be due. */
+        /* Evaluate again at once, because the next handover phase may already be due. */
+        (void)loop_timer_set(core->loop, &core->evaluation_timer, now);
     } else if (previous_handover.successor_node >= 0 &&
                handover->successor_node != previous_handover.successor_node) {
         log_new_successor(core, router, previous_handover.successor_node, now);
@@ -267,7 +267,10 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
     }
 }
 
-/* Returns this node's part in a handover that another node has announced in its status. */
+/*
+ * Checks whether another node has announced a handover of the router, and returns whether this node
+ * receives the router, must give it up, or is uninvolved.
+ */
 static enum role_handover_part find_role_in_remote_handover(const struct world *world,
                                                             const struct world_router *router,
                                                             struct monotime now,
@@ -285,8 +288,8 @@ static enum role_handover_part find_role_in_remote_handover(const struct world *
             continue;
         *ret_is_forced = peer_router->flags & PEER_STATUS_HANDOVER_FORCED;
         /*
-         * The peer has handed the router to this node, but its probes through the virtual address
-         * fail. It therefore requests the router back.
+         * The peer names itself as the successor: it handed the router to this node, could not
+         * reach the registry through the virtual address, and now takes the router back.
          */
         if (router->status.state == VRRP_ACTIVE &&
             peer_router->handover_target_hash == peer_status_hash_name(node->settings.name))
@@ -302,7 +305,7 @@ static enum role_handover_part find_role_in_remote_handover(const struct world *
 
 /*
  * Pins a virtual router to this node after a forced handover. The router stays here regardless of
- * health until the policy's `forget` time expires or the next operator command.
+ * health until the time in the setting `forget` has passed, or until the next operator command.
  */
 static void update_forced_handover_pin(struct core *core, struct world_router *router,
                                        bool is_forced, struct gathered_inputs *gathered_inputs,

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * handover/handover - carries out planned moves (handovers) of virtual routers. This node may be
- * the source, the successor or uninvolved.
+ * the old Active node, the new one (the successor) or uninvolved.
  *
- * policy/handover decides the phases. This module applies them to the other processes and nodes:
+ * policy/handover.h decides the phases. This module applies them to the other processes and nodes:
  *
  *     PREPARING  Our heartbeats name the successor. It starts the registry and reports
- *                when the registry is ready. The other nodes stand back.
- *     QUIESCING  regha-net delays new connections (SYN hold), and the local registry
- *                finishes its requests until clients have received all data.
+ *                when the registry is ready. The other nodes do not compete.
+ *     QUIESCING  regha-net delays new connections by dropping SYNs, and the local
+ *                registry finishes its requests until clients have received all data.
  *     RELEASING  regha-vrrp keeps advertising while regha-net removes the addresses, then
- *                resigns (vrrp_goal.yield). The successor becomes Active at once; the
- *                other nodes wait for Skew_Time.
- *     VERIFYING  vip_probe runs the readiness probes through the virtual address.
+ *                resigns. The successor becomes Active at once; the other nodes wait
+ *                for Skew_Time.
+ *     VERIFYING  The readiness probes run through the virtual address.
  *     REVERTING  Verification failed: our heartbeats name this node as the successor.
- *     DRAINING   Another node serves: the local registry stops.
+ *     DRAINING   The successor is Active, and the local registry stops.
  *
- * A handover is started by `reghactl switchover`, by handover/preempt, or automatically on a node
- * that is drained or in maintenance. Commands track the progress in world->routers[].handover.
+ * A handover is started by `reghactl switchover`, by preemption (preempt.h), or automatically on a
+ * node that is drained or in maintenance. Commands track the progress in each router's `handover`
+ * member.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 #define SUPERVISORD_CORE_HANDOVER_HANDOVER_H
@@ -47,7 +48,10 @@ int core_handover_begin(struct core *core, struct world_router *router,
 int core_handover_choose_successor(const struct core *core, const struct world_router *router,
                                    int target, struct monotime now);
 
-/* Advances the router's handover, and records this node's part in it in the policy inputs. */
+/*
+ * Advances the router's handover. Records in `gathered_inputs` whether this node is giving up the
+ * router, receiving it or uninvolved.
+ */
 void core_handover_advance(struct core *core, struct world_router *router,
                            struct gathered_inputs *gathered_inputs, struct monotime now);
 

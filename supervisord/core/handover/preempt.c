@@ -23,8 +23,8 @@ static bool is_cluster_node_address(const struct world *world, const struct addr
 }
 
 /*
- * Whether any virtual router of the group has an Active router outside this cluster. A foreign
- * router never hands over.
+ * Whether a VRRP router outside this cluster is Active for any virtual router of the group. Such a
+ * router never performs a handover.
  */
 static bool is_non_cluster_router_active(const struct world *world,
                                          const struct world_router *router)
@@ -45,8 +45,8 @@ bool core_preempt_uses_vrrp_election(const struct core *core, const struct world
     const struct world_router *leader = router->group_leader;
 
     /*
-     * An ineligible node must preempt by VRRP election, because it never receives a handover, even
-     * with the higher priority.
+     * No handover is offered to a node that is not eligible for one, so such a node can preempt
+     * only by VRRP election.
      */
     return core->heartbeat_key_count == 0 || !router_group_has_registry(world, leader) ||
            !router->is_eligible || is_non_cluster_router_active(world, leader);
@@ -54,7 +54,7 @@ bool core_preempt_uses_vrrp_election(const struct core *core, const struct world
 
 /*
  * Whether a handover to a higher-priority node may start. It may not if:
- * - the router is pinned to this node, or an operator has paused this node;
+ * - a forced handover has pinned the router to this node, or an operator has paused this node;
  * - a handover has failed recently, because the other node's registry may be unable to start.
  */
 static bool may_start_preemption_handover(const struct core *core,

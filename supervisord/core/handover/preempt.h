@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * handover/preempt - returns a virtual router to a higher-priority node once that node can serve.
+ * handover/preempt - returns a virtual router to a higher-priority node once that node's registry
+ * is ready.
  *
- * Plain VRRP preemption would stop the Active node from serving before the other node's registry is
- * ready. The Active node therefore performs a handover instead.
+ * With plain VRRP preemption, the virtual address would move before the other node's registry is
+ * ready. The Active node therefore performs a planned handover instead.
  *
  * regha-vrrp itself preempts only if a handover is impossible: the nodes exchange no heartbeats,
  * the Active router is not a node of the cluster, or the virtual router has no registry.

@@ -9,8 +9,8 @@
 #include "supervisord/world/sync_group.h"
 
 /*
- * The SYN hold request is repeated this often, so that regha-net's replies show promptly when
- * clients have received all data.
+ * The request to delay new connections is repeated this often, because regha-net's replies show
+ * when clients have received all data.
  */
 #define SYN_HOLD_RESEND_INTERVAL_NS (25 * NS_PER_MS)
 
@@ -52,8 +52,8 @@ bool syn_hold_is_needed(const struct core *core, const struct world_router *rout
 }
 
 /*
- * Whether the router's handover delays new connections now. The handover of a group's leader
- * applies to all routers of the group.
+ * Whether the router's handover delays new connections now. The routers of a group move together,
+ * so the handover state is kept in one of them, the group leader.
  */
 static bool is_syn_hold_desired(const struct world_router *router)
 {
@@ -118,10 +118,10 @@ bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
 }
 
 /*
- * Returns when to send the next SYN hold request:
+ * Returns when to repeat the request to delay new connections:
  * - immediately once the registry has exited;
- * - REPEAT_INTERVAL_NS after a request that regha-net has answered;
- * - after a quarter of the hold's lifetime while a reply is outstanding.
+ * - SYN_HOLD_RESEND_INTERVAL_NS after a request that regha-net has answered;
+ * - after a quarter of the kernel rule's lifetime while a reply is outstanding.
  */
 static struct monotime compute_next_send_time(const struct core *core)
 {
@@ -132,7 +132,10 @@ static struct monotime compute_next_send_time(const struct core *core)
         if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
             core->world.routers[i]->handover.quiesced_since.ns >= syn_hold->sent_at.ns)
             return syn_hold->sent_at;
-    /* Fast replies are not needed for a registry that is stopped for garbage collection. */
+    /*
+     * While the registry is stopped for garbage collection, the request only has to be renewed;
+     * nothing waits for the replies.
+     */
     const bool needs_frequent_status =
         is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);
     return monotime_add(syn_hold->sent_at, needs_frequent_status ? SYN_HOLD_RESEND_INTERVAL_NS

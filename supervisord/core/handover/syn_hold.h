@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * handover/holds - makes regha-net delay new connections by dropping their SYNs (a SYN hold) while
- * virtual routers are handed over.
+ * handover/syn_hold - makes regha-net delay new connections by dropping their SYNs (a SYN hold)
+ * while virtual routers are handed over.
  *
- * A SYN hold covers the addresses of a router in the QUIESCING or RELEASING phase, on the ports of
- * the router's registries. A registry that is paused for garbage collection gets a SYN hold too.
+ * A SYN hold covers the addresses of a router in the handover phases QUIESCING and RELEASING, on
+ * the ports of the router's registries. A registry that is paused for garbage collection gets a SYN
+ * hold too.
  *
- * The request to regha-net is repeated, because the kernel ends the hold one second after the last
- * request. Each reply reports whether any client connection still has unsent data.
+ * The request to regha-net is repeated, because the kernel ends a SYN hold one second after the
+ * last request. Each reply reports whether any client connection still has unsent data.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_SYN_HOLD_H
 #define SUPERVISORD_CORE_HANDOVER_SYN_HOLD_H
@@ -22,7 +23,10 @@ void syn_hold_send_goal(struct core *core, struct monotime now);
 
 void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_status *status);
 
-/* Returns the state of the router's SYN hold, according to regha-net's last reply. */
+/*
+ * Returns whether new connections to the router's addresses are being delayed and whether clients
+ * still wait for data, according to regha-net's last reply.
+ */
 struct handover_syn_hold syn_hold_get_state(const struct core *core,
                                             const struct world_router *router);
 
@@ -32,13 +36,13 @@ struct handover_syn_hold syn_hold_get_state(const struct core *core,
  */
 void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hold_goal *ret_goal);
 
-/* Whether both SYN hold requests list the same addresses and ports. */
+/* Whether both requests to delay new connections list the same addresses and ports. */
 bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
                                         const struct kernel_syn_hold_goal *b);
 
 /*
- * Whether a handover of the router needs a SYN hold: at least one of its registries has a port
- * whose connections would not survive the move.
+ * Whether a handover of the router must delay new connections: at least one of its registries has a
+ * port whose connections would not survive the move.
  */
 bool syn_hold_is_needed(const struct core *core, const struct world_router *router);
 

@@ -22,8 +22,8 @@ static void handle_probe_result(void *owner, const struct probe_state *state, bo
 }
 
 /*
- * Returns the virtual router whose state the registry tracks; NULL if there is none. For a
- * dual-stack router, returns the first address family that has an address.
+ * Returns the virtual router that the registry is bound to; NULL if there is none. Of a dual-stack
+ * pair, returns the first router that has an address.
  */
 static const struct vrrp_params *find_tracked_router(const struct world *world,
                                                      const struct settings_registry *registry)

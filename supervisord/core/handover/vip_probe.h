@@ -5,7 +5,7 @@
  *
  * Each tested router gets its own probe set with its own connections. The probes are copies of the
  * registries' readiness probes, directed at the virtual address instead of the loopback address.
- * handover/handover evaluates the results.
+ * The results show whether a handover has succeeded.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_VIP_PROBE_H
 #define SUPERVISORD_CORE_HANDOVER_VIP_PROBE_H

@@ -11,7 +11,10 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
 
-/* A storage node that stops responding may stall reads for 18 to 38 s; the rest is a margin. */
+/*
+ * How long the storage counts as possibly stalled. A storage node that stops responding may stall
+ * reads for 18 to 38 s; the rest is a margin.
+ */
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
 /* A registry counts as recovered after serving for this long. */
@@ -31,8 +34,8 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_MODE_DRAINED &&
                "what people say means the same in both");
 
 /*
- * Checks whether `probe` succeeds on other nodes. Records the earliest time since which a success
- * on another node has contradicted the local failure.
+ * Checks whether `probe` succeeds on other nodes. If it fails on this node, also records since when
+ * another node has had successes that are newer than the local failure.
  */
 static void add_peer_probe_results(struct role_cluster_probe_state *shared_probe,
                                    const struct world *world, const char *probe,
@@ -156,8 +159,8 @@ static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs,
 }
 
 /*
- * Derives the storage's health from the other nodes' results, because the storage probe that
- * `state` depends on is disabled on this node.
+ * Infers the storage's health from the other nodes' probe results. This is used if the storage
+ * probe that `state` depends on is disabled on this node.
  */
 static void infer_storage_health_from_peers(const struct core *core,
                                             const struct probe_state *state, struct monotime now,
@@ -257,11 +260,11 @@ static void add_storage_probe(struct gathered_inputs *gathered_inputs, const cha
 }
 
 /*
- * Adds a storage probe to the policy inputs. An S3 bucket probe is DOWN as soon as writes fail, so
- * reads get a separate entry if their state is known.
+ * Adds a storage probe to the policy inputs. An S3 bucket probe is DOWN as soon as writes fail,
+ * even if reads still work. Reads and writes are then added as separate entries.
  *
- * A full storage does not make registries read-only, because read-only mode would also block
- * deletions.
+ * Writes that fail because the storage is full are not counted. They would make the registries
+ * read-only, which would also block the deletions that free space.
  */
 static void gather_storage_probe(const struct core *core, struct gathered_inputs *gathered_inputs,
                                  const struct probe_state *state, struct monotime now)
@@ -418,8 +421,9 @@ static struct role_failover_policy convert_policy_settings(const struct settings
 }
 
 /*
- * Collects the inputs of all virtual routers in a group, which fail over together. A probe that one
- * router requires counts for the whole group. So does a VRID conflict with a local keepalived.
+ * Collects the inputs of all virtual routers in a group, which fail over together. A required probe
+ * or a VRID conflict with a local keepalived affects the whole group, even if it concerns only one
+ * router.
  */
 static void gather_router_group_inputs(const struct core *core, const struct world_router *router,
                                        struct gathered_inputs *gathered_inputs, struct monotime now)

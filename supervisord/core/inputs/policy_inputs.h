@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * inputs/gather - collects the inputs of policy/role for one virtual router, and describes them as
- * text.
+ * inputs/policy_inputs - collects the inputs of the failover policy (policy/role.h) for one virtual
+ * router, and describes them as text.
  *
- * It does not modify struct core. The nodes' clocks are unrelated, so another node reports the age
- * of a probe success. The age is counted from the time when that status first arrived here.
+ * It does not modify struct core. The nodes' clocks are unrelated, so another node reports how long
+ * ago a probe succeeded. That age is counted from the time when the node's status first arrived
+ * here.
  */
 #ifndef SUPERVISORD_CORE_INPUTS_POLICY_INPUTS_H
 #define SUPERVISORD_CORE_INPUTS_POLICY_INPUTS_H
@@ -12,7 +13,8 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * The policy inputs for one virtual router, with the registries and probe names that they refer to.
+ * The failover policy's inputs for one virtual router, with the registries and probe names that
+ * they refer to.
  */
 struct gathered_inputs {
     struct role_inputs inputs;
@@ -24,14 +26,15 @@ struct gathered_inputs {
 };
 
 /*
- * Collects the policy inputs for a group of virtual routers that fail over together. `router` must
- * be the group's leader.
+ * Collects the failover policy's inputs for a group of virtual routers that fail over together.
+ * `router` must be the one that represents the group (the group leader).
  */
 void policy_inputs_gather(const struct core *core, const struct world_router *router,
                           struct monotime now, struct gathered_inputs *ret_gathered);
 
 /*
- * Returns the name of the probe or registry that caused the role decision; empty if there is none.
+ * Returns the name of the probe or registry that caused the failover policy's decision; empty if
+ * there is none.
  */
 const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_inputs,
                                          const struct role_verdict *verdict);

@@ -25,8 +25,8 @@ void storage_watch_init(struct core *core)
 }
 
 /*
- * Whether the nodes compare this probe's results. Besides the storage probes, this includes the
- * probes through the virtual address, so that other nodes confirm a failure promptly.
+ * Whether the nodes exchange and compare this probe's results. This applies to the storage probes
+ * and to the probes through the virtual address.
  */
 static bool is_compared_between_nodes(const struct probe_state *state)
 {
@@ -71,8 +71,8 @@ void storage_watch_handle_peer_status(struct core *core, const struct peer_statu
 }
 
 /*
- * Runs the storage probes immediately when a related probe first fails or succeeds. A related probe
- * tests a part of the storage or depends on the storage.
+ * Runs the cluster-wide storage probes immediately when another probe first fails or succeeds, if
+ * that probe tests a part of the storage or depends on the storage.
  */
 void storage_watch_handle_probe_result(struct core *core, const struct probe_state *state,
                                        struct monotime now)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * inputs/store_watch - runs the storage probes ahead of their normal interval when something
+ * inputs/storage_watch - runs the storage probes ahead of their normal interval when something
  * changes.
  *
  * The probes run:
  * - immediately when a probe that depends on the storage first fails or succeeds;
  * - immediately when another node reports a change, or a storage node stops or resumes responding;
  * - every two seconds for an S3 bucket that is DOWN;
- * - every second while their latest results contradict their health state;
+ * - every second while a probe is still UP but has begun to fail, or the reverse;
  * - every second while the storage works here but fails on another node. That node needs a recent
  *   success from this node to conclude that its failure is local.
  */
@@ -26,8 +26,8 @@ void storage_watch_init(struct core *core);
 void storage_watch_run_probes_now(struct core *core, struct monotime now);
 
 /*
- * Runs the S3 bucket probe when a new registry process first becomes ready, because the test of a
- * new registry configuration may be waiting for the result.
+ * Runs the S3 bucket probe when a new registry process first becomes ready. The result may be
+ * needed to accept or roll back a new registry configuration.
  */
 void storage_watch_handle_registry_ready(struct core *core, const struct world_registry *registry,
                                          struct monotime now);
@@ -43,9 +43,9 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
                                        struct monotime now);
 
 /*
- * Whether a probe that is UP here must run again for a peer on which it fails. The peer can
- * conclude that its failure is local only from a success that is newer than the failure; see
- * role_store_fails_only_locally().
+ * Whether a probe that is UP here should run again because it fails on a peer. The peer concludes
+ * that the fault is its own only if the probe has succeeded here after it began to fail there; see
+ * role_storage_fails_only_locally().
  */
 bool storage_watch_peer_needs_fresh_result(const struct world *world,
                                            const struct probe_state *state, struct monotime now);

@@ -9,16 +9,19 @@
 #include "supervisord/world/sync_group.h"
 #include "supervisord/world/world.h"
 
-/* Evaluating the nodes of a load-balanced port with policy/share. */
+/* Time limits for evaluating the nodes of a load-balanced port. */
 
 /*
  * How long to wait at startup for another node to report a load-balanced port. A node that does not
  * report the port runs an older version or another configuration.
  */
 #define PEER_REPORT_WAIT_NS (3 * NS_PER_S)
-/* Replaces STARTUP_WAIT_NS for a node that reports that it is still starting. */
+/* Replaces PEER_REPORT_WAIT_NS for a node that reports that it is still starting. */
 #define STARTING_PEER_REPORT_WAIT_NS (30 * NS_PER_S)
-/* Time that a previously isolated node needs to test its packet paths to all other nodes. */
+/*
+ * Time that a previously isolated node needs to check with test packets that it can forward to all
+ * other nodes.
+ */
 #define REJOIN_PATH_TEST_DURATION_NS (1500 * NS_PER_MS)
 /*
  * How long a node's last report on a load-balanced port stays valid. The status of a restarting
@@ -28,16 +31,16 @@
 /* Upper bound for the duration of a regha-net restart. */
 #define NET_PROCESS_RESTART_MAX_NS (3 * NS_PER_S)
 /*
- * Connection resets within this time after a node failure are attributed to that failure. Every
- * client sends a keepalive within this time.
+ * Connection resets within this time after a node failure are counted as caused by that failure.
+ * Even an idle client sends a keepalive within this time.
  */
 #define RESETS_AFTER_FAILURE_WINDOW_NS (60 * NS_PER_S)
 
 /* Building this node's report on a load-balanced port. */
 
 /*
- * Whether this node can serve the load-balanced port. A probe that an operator has disabled is
- * ignored.
+ * Whether this node can accept connections on the load-balanced port. A health probe that an
+ * operator has disabled is ignored.
  */
 static bool can_accept_connections(const struct world *world, const struct world_lb_port *lb_port)
 {
@@ -75,7 +78,8 @@ static bool has_same_readonly_mode_as_active(const struct world_lb_port *lb_port
 }
 
 /*
- * Whether this node should get new connections only if no other node can serve. This applies if:
+ * Whether this node should get new connections only as a fallback, when no other node can accept
+ * them. This applies if:
  * - it has a problem that would cause a failover;
  * - its read-only mode differs from the Active node's;
  * - its registry does not run the current configuration yet, because clients must see only one
@@ -131,8 +135,8 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
 /* Updating the state of each node of a load-balanced port. */
 
 /*
- * Adds `count` reset connections to the statistics of the node that most recently left the
- * forwarding ring.
+ * Adds `count` reset connections to the statistics of the node that most recently dropped out of
+ * load balancing.
  */
 static void count_reset_connections(struct world_lb_port *lb_port, uint32_t count,
                                     struct monotime now)
@@ -168,8 +172,8 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
 }
 
 /*
- * Whether the node's reghad has been down for a long time. Such a node forwards packets along an
- * outdated forwarding ring.
+ * Whether the node's reghad has been down for a long time. Such a node still forwards packets, but
+ * to an outdated list of nodes.
  */
 static bool has_reghad_been_down_long(const struct world *world, const struct world_node *node,
                                       struct monotime now)
@@ -219,8 +223,8 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
 }
 
 /*
- * Sets a node's load-balancing state. Only joining and leaving the forwarding ring are logged,
- * because other changes occur with every late heartbeat.
+ * Sets a node's load-balancing state. A log message is written only if the node joins or leaves
+ * load balancing, because other changes occur with every late heartbeat.
  */
 static void set_node_lb_state(struct world *world, const struct world_lb_port *lb_port,
                               struct world_lb_node *node, enum lb_node_state state,
@@ -290,7 +294,8 @@ static void count_failovers(struct world_lb_port *lb_port)
 }
 
 /*
- * Updates a load-balanced port: this node's own report, the state of each node, and `started_at`.
+ * Updates the state of each node of a load-balanced port from the nodes' reports, and records when
+ * the startup wait ends.
  */
 static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb_port,
                                    struct monotime now)
@@ -309,7 +314,9 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
             set_node_lb_state(world, lb_port, node,
                               evaluate_node_lb_state(world, lb_port, node, now), now);
     }
-    /* Evaluate the reserve nodes last, because they serve only if no regular node does. */
+    /*
+     * Evaluate the fallback nodes last, because they get connections only if no regular node does.
+     */
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (lb_port->nodes[i].report.is_fallback_only)
             set_node_lb_state(world, lb_port, &lb_port->nodes[i],
@@ -322,8 +329,8 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
 /* Managing the list of load-balanced ports. */
 
 /*
- * Time from activating a registry's configuration bundle until the settings include the registry's
- * port.
+ * Time from activating a registry's replicated configuration (bundle) until the settings include
+ * the registry's port.
  */
 #define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
@@ -364,7 +371,7 @@ static struct world_lb_node *find_node(struct world_lb_port *lb_port, uint32_t i
 
 /*
  * Builds the state of a load-balanced port, keeping any previous state. A port added by a reload
- * skips the startup wait, because it has no kernel rules to preserve.
+ * does not wait for the other nodes' reports, because it has no kernel rules to preserve.
  */
 static void build_lb_port(struct core *core, const struct settings_lb_port *settings,
                           struct world_lb_port *lb_port, struct monotime now)
@@ -446,8 +453,8 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
 }
 
 /*
- * Records the results of regha-vrrp's test packets to each node. An untested path keeps its
- * previous result, because a restarted regha-vrrp needs time to repeat the tests.
+ * Records whether regha-vrrp's test packets reached each node. A node that has not been tested
+ * keeps its previous result, because a restarted regha-vrrp needs time to repeat the tests.
  */
 void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_state *state)
 {

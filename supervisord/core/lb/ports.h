@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/shares - manages the load-balanced ports (shares): collects the inputs, runs policy/share,
+ * lb/ports - manages the load-balanced ports: collects the inputs, runs the load-balancing policy,
  * and sends the desired state to regha-net and regha-vrrp.
  *
- * Each node's status contains its address on the link and whether it serves the port. regha-vrrp
- * reports whether test packets return from each node. regha-net reports whether the local rules are
- * installed.
+ * Each node's status contains its address on the link and whether it accepts connections on the
+ * port. regha-vrrp reports whether test packets return from each node. regha-net reports whether
+ * the local rules are installed.
  *
  * All nodes apply the same policy, but they need not agree at every instant. A packet that reaches
- * the wrong node is passed on along the forwarding ring (vrrp/kernel/share/share.h).
+ * the wrong node is forwarded from node to node in a fixed order (the forwarding ring).
  *
  * A starting reghad leaves the kernel's rules unchanged until it has read the registries'
- * configurations and received the other nodes' status. An empty forwarding ring would reset the
- * other nodes' connections.
+ * configurations and received the other nodes' status. Rules that omit the other nodes would reset
+ * their connections.
  */
 #ifndef SUPERVISORD_CORE_LB_PORTS_H
 #define SUPERVISORD_CORE_LB_PORTS_H
@@ -35,8 +35,8 @@ void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_s
 void lb_ports_evaluate_drain(struct core *core, struct monotime now);
 
 /*
- * Decides which nodes serve each load-balanced port, and sends the result to regha-net and
- * regha-vrrp. Call after the registries are evaluated.
+ * Decides which nodes get connections on each load-balanced port, and sends the result to regha-net
+ * and regha-vrrp. Call after the registries are evaluated.
  */
 void lb_ports_reconcile(struct core *core, struct monotime now);
 

@@ -26,7 +26,7 @@ int launcher_request_file_reread(struct core *core, struct world_registry *regis
 {
     struct registry_read_config_request goal = {.serial = 0};
 
-    /* The launcher may have a higher serial from a previous reghad. */
+    /* Continue from the launcher's serial number, which may be higher if reghad has restarted. */
     if (registry->config_reread_serial < registry->status.config_read_serial)
         registry->config_reread_serial = registry->status.config_read_serial;
     memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));

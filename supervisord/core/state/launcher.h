@@ -15,7 +15,7 @@
  */
 int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *goal);
 
-/* Like launcher_send(), but also passes `fd`. The caller keeps ownership of `fd`. */
+/* Like launcher_send_request(), but also passes `fd`. The caller keeps ownership of `fd`. */
 int launcher_send_request_with_fd(struct core *core, const struct wire_layout *layout,
                                   const void *goal, int fd);
 

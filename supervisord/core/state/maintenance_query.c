@@ -70,8 +70,8 @@ void maintenance_query_fini(struct maintenance_query *query)
 }
 
 /*
- * Whether the MinIO probe targets this host. The URL is checked too, because a cluster health probe
- * has the scope "shared" by default even if its URL is local.
+ * Whether the MinIO probe targets this host. The probe's `scope` setting is not enough to decide
+ * this: a cluster health probe defaults to "shared" even if its URL is local.
  */
 static bool targets_local_host(const struct probe_params *minio_probe)
 {
@@ -104,9 +104,9 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
 }
 
 /*
- * Builds the probe parameters for the maintenance query. MinIO evaluates the cluster without its
- * own drives, so the query must go to this node's MinIO. If `minio_probe` targets a remote server,
- * this node's address is used with the same port.
+ * Builds the probe parameters for the maintenance query. A MinIO server only reports whether the
+ * cluster would work without that server, so the query must go to this node's MinIO. If
+ * `minio_probe` targets a remote server, this node's address is used with the same port.
  */
 static bool build_local_minio_probe_params(struct maintenance_query *query,
                                            const struct settings *settings,

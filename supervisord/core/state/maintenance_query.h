@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state/maint_query - queries the local MinIO once whether this node may go down for maintenance.
+ * state/maintenance_query - queries the local MinIO once whether this node may go down for
+ * maintenance.
  *
- * The query uses a temporary probe set. MinIO's health check with maintenance=true evaluates the
- * cluster without the server that answers, so only the local server can be queried.
+ * The query uses a temporary probe set. MinIO's health check with maintenance=true reports whether
+ * the cluster would work without the server that answers, so only the local server can be queried.
  */
 #ifndef SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H
 #define SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state/operator_save - reads and writes the file of operator overrides.
+ * state/override_file - reads and writes the file of operator overrides.
  *
  * Writes run in a child process, because a disk may be slow. Only one child runs at a time; changes
  * made meanwhile are written by the next child. A failed write, for example on a full disk, is

@@ -5,8 +5,8 @@
  *
  * core.c owns, opens and closes the struct. Everything runs on one event loop. A message, probe
  * result, timer or command only changes the state and sets `is_dirty`. At the end of the loop
- * iteration, reconcile_run() evaluates the state once and sends the desired state (goals) to the
- * other processes.
+ * iteration, reconcile_run() evaluates the state once and sends the desired state to the other
+ * processes.
  */
 #ifndef SUPERVISORD_CORE_STATE_STATE_H
 #define SUPERVISORD_CORE_STATE_STATE_H
@@ -23,8 +23,8 @@
 #include "vrrp/kernel/message.h"
 
 /*
- * The last request to regha-net to delay new connections (SYN hold), and its reply; see
- * handover/holds.h.
+ * The last request to regha-net to delay new connections by dropping their SYNs, and regha-net's
+ * reply.
  */
 
 struct syn_hold_state {
@@ -55,7 +55,7 @@ struct core {
     struct registry_cache registry_cache;
     /* The allowlist file, in which root lists what regha-launcher may run. */
     const char *allowlist_path;
-    /* Heartbeat encryption keys, derived from the cluster keys. */
+    /* Heartbeat encryption keys, computed from the cluster keys. */
     struct vrrp_cluster_key heartbeat_keys[2];
     size_t heartbeat_key_count;
     bool is_missing_key_logged; /* The warning about a missing cluster key has been logged. */
@@ -78,7 +78,10 @@ struct core {
     struct override_file override_file;
     struct monotime storage_probe_failed_at; /* When a storage probe last failed; 0 means never. */
     struct maintenance_query maintenance_query;
-    /* State of the SYN hold, which delays new connections during a handover or gc pause. */
+    /*
+     * State of the request to delay new connections (SYN hold) during a handover or garbage
+     * collection.
+     */
     struct syn_hold_state syn_hold;
     /* The current desired state of the load-balanced ports has been sent. */
     bool are_lb_goals_current;
@@ -93,19 +96,20 @@ struct core {
     bool may_send_goals;
     bool is_dirty; /* Something has changed; evaluate at the end of the event loop iteration. */
     /*
-     * Per process: the next evaluation must send its complete desired state, for example because it
-     * has just connected.
+     * For each regha process: whether it must be sent its complete desired state, for example
+     * because it has just connected.
      */
     bool needs_full_goal_resend[WORLD_PROCESS_COUNT];
     /*
-     * A registry's configuration or the host's networks have changed, so the derived settings must
-     * be recomputed.
+     * A registry's configuration or the host's networks have changed, so the default settings
+     * computed from them are out of date.
      */
     bool are_settings_stale;
-    /* Why recomputing the derived settings is postponed; empty if it is not. */
+    /* Why recomputing the default settings is postponed; empty if it is not. */
     char settings_postponed_reason[160];
-    struct loop_timer evaluation_timer; /* Triggers an evaluation even if no event occurs. */
-    struct loop_timer tick_timer;       /* Fires every second. */
+    /* Triggers an evaluation of reghad's state even if no event occurs. */
+    struct loop_timer evaluation_timer;
+    struct loop_timer tick_timer; /* Fires every second. */
     struct loop_timer
         readiness_poll_timer; /* Runs the readiness probe frequently while a registry starts. */
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
