@@ -68,7 +68,10 @@ static int parse_duration_argument(const char *text, int64_t *ret_ns)
     return 0;
 }
 
-/* Returns -1 to continue, or an exit status. */
+/*
+ * Handles one command-line option. Returns -1 to continue, or the exit status if the program should
+ * exit.
+ */
 static int handle_option(int option, struct options *options)
 {
     switch (option) {

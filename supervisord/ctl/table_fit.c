@@ -168,7 +168,7 @@ static void write_wrapped(struct line cell, size_t indent, size_t max_width, FIL
 
 /* A range of columns that is printed as one block, preceded by the first column. */
 struct column_block {
-    size_t first_column, end_column; /* `to` is exclusive. */
+    size_t first_column, end_column; /* `end_column` is exclusive. */
     size_t terminal_width;           /* Width of the terminal. */
 };
 

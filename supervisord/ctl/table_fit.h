@@ -4,8 +4,7 @@
  *
  * reghad writes tables at their full width, because programs read them too. For a terminal, this
  * module drops columns that are empty in every row. Columns that still do not fit are printed in
- * further blocks ("bands") below, each repeating the first column. Long text in the last column is
- * wrapped.
+ * further blocks below, each repeating the first column. Long text in the last column is wrapped.
  */
 #ifndef SUPERVISORD_CTL_TABLE_FIT_H
 #define SUPERVISORD_CTL_TABLE_FIT_H
