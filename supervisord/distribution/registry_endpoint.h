@@ -18,11 +18,15 @@ enum registry_endpoint_kind {
     REGISTRY_ENDPOINT_UPLOAD_HOST,       /* http.host: where clients send their uploads. */
     REGISTRY_ENDPOINT_STORAGE,           /* The storage endpoint. */
     REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT, /* Where a middleware redirects clients to download images. */
-    REGISTRY_ENDPOINT_REDIS,             /* The cache that every read consults first. */
+    /* The Redis server of the blob descriptor cache, which every read consults first. */
+    REGISTRY_ENDPOINT_REDIS,
     REGISTRY_ENDPOINT_TOKEN_SERVER,      /* The token server that clients log in to. */
     REGISTRY_ENDPOINT_UPSTREAM_REGISTRY, /* The upstream registry of a pull-through cache. */
     REGISTRY_ENDPOINT_NOTIFICATION,      /* A receiver of push and pull notifications. */
-    /* Target of a health check. The registry returns 503 while it is down. */
+    /*
+     * Target of one of the registry's own health checks. The registry returns 503 while that target
+     * is down.
+     */
     REGISTRY_ENDPOINT_HEALTH_CHECK,
     REGISTRY_ENDPOINT_KIND_COUNT,
 };

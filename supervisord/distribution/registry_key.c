@@ -159,8 +159,8 @@ static const struct registry_key redis_tls_keys[] = {
     SCHEMA_KEY(3, "certificate", TYPE_STRING, REDIS_CERTIFICATE),
     SCHEMA_KEY(3, "key", TYPE_STRING, REDIS_TLS_KEY),
     SCHEMA_KEY(3, "rootcas", TYPE_STRING_LIST, REDIS_ROOT_CAS),
-    SCHEMA_KEY(3, "clientcas", TYPE_STRING_LIST,
-               REDIS_CLIENT_CAS), /* The name of rootcas before version 3.1. */
+    /* Before Distribution 3.1, the key "rootcas" was called "clientcas". */
+    SCHEMA_KEY(3, "clientcas", TYPE_STRING_LIST, REDIS_CLIENT_CAS),
     END_OF_KEYS,
 };
 

@@ -29,13 +29,18 @@ enum registry_value_type {
     REGISTRY_TYPE_STRING_LIST,         /* A list of strings. */
     REGISTRY_TYPE_HTTP_HEADERS,        /* A mapping from names to lists of strings. */
     REGISTRY_TYPE_FREE_FORM_MAP,       /* A free-form mapping that is validated elsewhere. */
-    REGISTRY_TYPE_STRUCT,              /* A mapping with the keys in `members`. */
-    REGISTRY_TYPE_STRUCT_LIST,         /* A list of groups. */
-    REGISTRY_TYPE_MAP_OF_STRUCT_LISTS, /* A mapping from names to lists of groups. */
-    REGISTRY_TYPE_PLUGIN_SECTION,      /* Validated by distribution/registry_section. */
+    REGISTRY_TYPE_STRUCT,              /* A mapping with the fixed keys in `child_keys`. */
+    REGISTRY_TYPE_STRUCT_LIST, /* A list of mappings, each with the fixed keys in `child_keys`. */
+    /*
+     * A mapping from arbitrary names to lists of mappings with fixed keys, as in the middleware
+     * section.
+     */
+    REGISTRY_TYPE_MAP_OF_STRUCT_LISTS,
+    /* A section that selects a plugin (storage or auth); validated in registry_section.c. */
+    REGISTRY_TYPE_PLUGIN_SECTION,
 };
 
-/* Tags the config.yml settings whose values regha extracts during validation. */
+/* Identifies the config.yml settings whose values regha extracts during validation. */
 enum registry_setting_id {
     REGISTRY_SETTING_NONE,
     REGISTRY_SETTING_STORAGE,

@@ -23,7 +23,7 @@ struct option {
     const char *name; /* NULL terminates the table. */
     enum kind kind;
     uint8_t versions;             /* Registry versions that validate this option. */
-    uint8_t required_by_versions; /* Registry versions that do not start without it. */
+    uint8_t required_by_versions; /* Registry versions that do not start without this option. */
     int64_t min, max;
     const char *choices;
 };

@@ -20,7 +20,8 @@ struct env_override {
     unsigned versions;
     const char *assignment; /* NAME=value */
     const char *name;
-    char *name_segments[NAME_SEGMENTS_MAX]; /* The variable's name after PREFIX, split at '_'. */
+    /* The variable's name after ENV_VARIABLE_PREFIX, split at '_'. */
+    char *name_segments[NAME_SEGMENTS_MAX];
     size_t segment_count;
     int error; /* Negative errno after a failure. Later steps remain safe to call. */
 };
@@ -34,7 +35,10 @@ static void *allocate_from_arena(struct env_override *env_override, size_t size_
     return memory;
 }
 
-/* Line 0 marks a node that the overlay created, as opposed to one parsed from YAML. */
+/*
+ * Creates a YAML node. Its line number is 0, which distinguishes it from nodes parsed from YAML
+ * text.
+ */
 static struct yaml_tree_node *new_node(struct env_override *env_override, enum yaml_tree_kind kind,
                                        const char *text)
 {
@@ -61,9 +65,10 @@ static bool is_null(const struct yaml_tree_node *node)
 }
 
 /*
- * Returns a new YAML mapping {<<: map, key: value}; `map` may be NULL. `map` is not modified,
- * because YAML aliases may refer to it. The overridden value is still validated, because the
- * registry also parses the file before it applies variables.
+ * Returns a new YAML mapping that has the entries of `map` (which may be NULL) and `key` set to
+ * `value`. `map` is included by a merge key and not modified, because YAML aliases may refer to it.
+ * An overridden value is thus still validated, as in the registry, which parses the file before it
+ * applies variables.
  */
 static const struct yaml_tree_node *copy_map_with_key_set(struct env_override *env_override,
                                                           const struct yaml_tree_node *map,
@@ -139,8 +144,9 @@ static const char *to_lower(char *segment)
 }
 
 /*
- * Applies the variable to `map`, starting at name segment `i`. Segment 1 is a key of the storage
- * section, segment 2 is a driver option, and later segments are keys inside that option.
+ * Applies the variable to `map`, starting at part `i` of its name. In REGISTRY_STORAGE_S3_BUCKET,
+ * part 1 (S3) is a key of the storage section and part 2 (BUCKET) is a driver option. Later parts
+ * are keys inside that option.
  */
 static const struct yaml_tree_node *apply_to_map(struct env_override *env_override,
                                                  const struct yaml_tree_node *map, size_t i)
@@ -156,7 +162,10 @@ static const struct yaml_tree_node *apply_to_map(struct env_override *env_overri
         return copy_map_with_key_set(env_override, map, to_lower(env_override->name_segments[i]),
                                      apply_to_map(env_override, NULL, i + 1));
     const struct yaml_tree_node *child = key_search.found_item->value;
-    /* The registry cannot descend into an option whose value was parsed from YAML. */
+    /*
+     * Like the registry, ignore a variable that addresses a key inside a non-mapping, or inside a
+     * driver option that was written as YAML.
+     */
     if (child->kind != YAML_TREE_MAP || (i > 1 && child->line != 0))
         return map;
     return copy_map_with_key_set(env_override, map, key_search.found_item->key->text,
@@ -176,15 +185,15 @@ static const struct yaml_tree_node *apply_to_storage_section(struct env_override
         storage =
             copy_map_with_key_set(env_override, NULL, storage->text, new_null_node(env_override));
     else if (storage->kind == YAML_TREE_LIST)
-        return root; /* Validation reports this error later. */
+        return root; /* A list is invalid here; validation reports the error later. */
     return copy_map_with_key_set(env_override, root, "storage",
                                  apply_to_map(env_override, storage, 1));
 }
 
 /*
  * Applies the variable to a section with fixed keys by appending the key a second time. This works
- * because registry_validator merges repeated groups and resets a group at a null value. Unknown
- * keys and list indexes have no effect.
+ * because validation merges repeated sections, and a null value clears a section. Unknown keys and
+ * list indexes have no effect.
  */
 static const struct yaml_tree_node *apply_to_fixed_key_section(struct env_override *env_override,
                                                                const struct yaml_tree_node *map,
@@ -226,7 +235,8 @@ static int split_variable_name(struct env_override *env_override)
     env_override->name = memcpy(name, env_override->assignment, length);
     memcpy(rest, name + strlen(ENV_VARIABLE_PREFIX), length - strlen(ENV_VARIABLE_PREFIX));
     /*
-     * Segments beyond SEGMENTS_MAX are dropped; no storage driver reads options nested so deeply.
+     * Name parts beyond NAME_SEGMENTS_MAX are dropped; no storage driver reads options nested so
+     * deeply.
      */
     while (rest && env_override->segment_count < NAME_SEGMENTS_MAX)
         env_override->name_segments[env_override->segment_count++] = strsep(&rest, "_");
@@ -290,7 +300,7 @@ int registry_overlay_apply(const struct yaml_tree_node **root, const char *const
     int r = 0;
 
     if (!*root || (*root)->kind != YAML_TREE_MAP)
-        return 0; /* Validation reports this error later. */
+        return 0; /* The document is not a mapping; validation reports the error later. */
     for (size_t i = 0; environment && environment[i]; i++) {
         if (!is_storage_related_variable(environment[i]))
             continue;

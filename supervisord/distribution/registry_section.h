@@ -10,7 +10,7 @@
 
 #include "supervisord/distribution/registry_validator.h"
 
-/* Call this after registry_validator_run(). */
+/* Runs the checks that the registry makes at startup. Call after registry_validator_run(). */
 void registry_section_validate(struct registry_validator *validator);
 
 /* Returns the name of the storage driver, or "". `ret_options` receives its options, or NULL. */

@@ -190,7 +190,7 @@ static void extract_tls_and_proxy_settings(const struct extraction_context *cont
     if (context->is_version_3 && *get_env_variable(context, "AWS_SDK_GO_CLIENT_TLS_CERT"))
         set_inaccessible_reason(context, "regha does not support AWS_SDK_GO_CLIENT_TLS_CERT");
     if (s3->skip_tls_verify && !context->is_version_3)
-        return; /* With skipverify, registry 2.8 uses an HTTP transport without proxy support. */
+        return; /* With skipverify, registry 2.8 ignores the HTTP proxy variables. */
     COPY_ENV_VARIABLE(context, "HTTP_PROXY", "http_proxy", s3->http_proxy);
     COPY_ENV_VARIABLE(context, "HTTPS_PROXY", "https_proxy", s3->https_proxy);
     COPY_ENV_VARIABLE(context, "NO_PROXY", "no_proxy", s3->no_proxy);
@@ -321,7 +321,11 @@ static void extract_for_version(const struct registry_validator *validator,
     }
 }
 
-/* The addressing style and the variants of the AWS endpoint all lead to the same bucket. */
+/*
+ * Returns the name of a setting that makes versions 2.8 and 3 access the storage differently, or
+ * NULL. Differences in addressing style or AWS endpoint variant are ignored, because they lead to
+ * the same bucket.
+ */
 static const char *find_version_dependent_setting(const struct registry_storage *v2_storage,
                                                   const struct registry_storage *v3_storage)
 {

@@ -2,9 +2,9 @@
 /*
  * registry_storage - where a registry stores its images, and how it accesses them.
  *
- * The one model for probes, `reghad -t`, setup and gc; registry_yaml_resolve() fills it. It contains
- * secrets. Source: Distribution's s3-aws and filesystem drivers in v2.8.2 and v3.1.1, and the
- * environment variables of the AWS SDK for Go.
+ * The health probes, `reghad -t`, regha-setup and regha-gc all use struct registry_storage, which
+ * registry_yaml_resolve() fills in. It contains secrets. Source: Distribution's s3-aws and
+ * filesystem drivers in v2.8.2 and v3.1.1, and the environment variables of the AWS SDK for Go.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_STORAGE_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_STORAGE_H

@@ -264,7 +264,10 @@ static void validate_map_entry(void *owner, const struct yaml_tree_item *item)
         return;
     snprintf(validator->key_path + length, sizeof(validator->key_path) - length, "%s%s",
              length > 0 ? "." : "", item->key->text);
-    /* A repeated key replaces the earlier value, but repeated groups are merged. */
+    /*
+     * A repeated key replaces the earlier value, except that repeated sections with fixed keys are
+     * merged.
+     */
     if (!context->value_schema &&
         (key->type != REGISTRY_TYPE_STRUCT || item->value->kind == YAML_TREE_SCALAR))
         discard_extracted_values(validator, key);

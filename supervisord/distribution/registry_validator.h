@@ -3,9 +3,9 @@
  * registry_validator - validates a registry's configuration against the schema, as the registry
  * itself would.
  *
- * It records which registry versions reject the configuration, with the first error of each, and
- * extracts the values that have a meaning in distribution/registry_key.h. If a key occurs twice,
- * the later value wins.
+ * It records which registry versions reject the configuration, with the first error of each. It
+ * also extracts the values of the settings listed in enum registry_setting_id. If a key occurs
+ * twice, the later value wins.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_VALIDATOR_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_VALIDATOR_H
@@ -27,14 +27,15 @@ struct registry_extracted_value {
 };
 
 struct registry_validator {
-    unsigned rejecting_versions; /* Bit mask of registry versions. */
+    /* Bit mask of the registry versions that reject the configuration. */
+    unsigned rejecting_versions;
     /* First error for version 2 and for version 3, as "line N: PATH: ...". */
     char first_errors[2][REGISTRY_VALIDATOR_MESSAGE_BYTES];
-    /* Message about a driver or other plugin that no release has, or "". */
+    /* Error message about a driver or other plugin that no registry release includes, or "". */
     char unknown_plugin_message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     char key_path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */
     size_t value_count;
-    /* Index in `found` at which the values of the current YAML list element begin. */
+    /* Index in `values` at which the values of the current YAML list element begin. */
     size_t list_element_start;
     struct registry_extracted_value values[REGISTRY_VALIDATOR_VALUES_MAX];
     size_t warnings_bytes;
@@ -47,7 +48,7 @@ void registry_validator_run(struct registry_validator *validator,
                             const struct yaml_tree_node *root);
 
 /*
- * Iterates over the extracted YAML values tagged with `meaning`. Returns the value after
+ * Iterates over the YAML values extracted for the setting `setting_id`. Returns the value after
  * `previous`, or the first value if `previous` is NULL.
  */
 const struct yaml_tree_node *
@@ -55,7 +56,7 @@ registry_validator_next_value(const struct registry_validator *validator,
                               enum registry_setting_id setting_id,
                               const struct yaml_tree_node *previous);
 
-/* Returns the first extracted value tagged with `meaning` as a string, or "". */
+/* Returns the first value extracted for the setting `setting_id` as a string, or "". */
 const char *registry_validator_get_string(const struct registry_validator *validator,
                                           enum registry_setting_id setting_id);
 
@@ -67,7 +68,7 @@ __attribute__((format(printf, 4, 5))) void
 registry_validator_reject(struct registry_validator *validator, unsigned versions,
                           const struct yaml_tree_node *node, const char *format, ...);
 
-/* Records a plugin that no release has, but that a custom build may have. */
+/* Records a plugin that no registry release includes, but that a custom build may have. */
 __attribute__((format(printf, 3, 4))) void
 registry_validator_add_unknown_plugin(struct registry_validator *validator,
                                       const struct yaml_tree_node *node, const char *format, ...);

@@ -19,7 +19,7 @@
 #define HOSTNAME_CHARS     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
 #define HOST_OR_IPV6_CHARS HOSTNAME_CHARS ":%"
 #define LISTEN_HOST_LENGTH_MAX                                                                     \
-    54 /* Leaves space for brackets and a port within REGISTRY_LISTEN_BYTES. */
+    54 /* Leaves space for brackets and a port within REGISTRY_LISTEN_ADDRESS_BYTES. */
 
 _Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_STRING_LIST_BYTES,
                "there is room for all remarks");
@@ -509,9 +509,8 @@ static void extract_registry_info(struct extractor *extractor)
 }
 
 /*
- * Stores the validation result in the registry facts. Fails only if all registry versions reject
- * the configuration; a rejection by one version is evaluated later, when the registry binary is
- * known.
+ * Stores the validation result in the registry info. Fails only if all registry versions reject the
+ * configuration; a rejection by one version is evaluated later, when the registry binary is known.
  */
 static int finish_extraction(struct extractor *extractor, struct err *err)
 {
@@ -533,10 +532,10 @@ static int finish_extraction(struct extractor *extractor, struct err *err)
 }
 
 /*
- * Recomputes the file list and the redirect target from config.yml alone, ignoring the environment,
- * because they determine the digest of the configuration bundle.
- * All regha releases must compute the same digest. Also, the bundle's environment includes a
- * variable that regha derives from the redirect target.
+ * Recomputes the list of referenced files and the redirect target from config.yml alone, without
+ * the environment. Both go into the digest of the replicated configuration, which all regha
+ * releases must compute identically. Also, regha itself sets one of the environment variables
+ * depending on the redirect target.
  */
 static void extract_config_digest_inputs(struct extractor *extractor,
                                          struct extractor *no_env_extractor,

@@ -4,11 +4,10 @@
  * from a registry's config.yml.
  *
  * Parses the YAML as docker-registry 2.8 and Distribution 3 do, and rejects what both versions
- * reject. The input is untrusted; distribution/yaml_tree limits its size.
- * distribution/registry_overlay applies the environment variables, and then registry_validator and
- * registry_section check the registry's own rules.
+ * reject. The input is untrusted, so the parser limits its size. The environment variables are
+ * applied first, and then the registry's own rules are checked.
  *
- * struct registry_facts contains no secrets, but struct registry_storage does.
+ * struct registry_info contains no secrets, but struct registry_storage does.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
@@ -28,10 +27,11 @@
 struct registry_info {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
-    char host[REGISTRY_LISTEN_ADDRESS_BYTES]; /* Host part of `addr`; "" means all addresses. */
+    /* Host part of `listen_address`; "" means all addresses. */
+    char host[REGISTRY_LISTEN_ADDRESS_BYTES];
     uint16_t port;
-    char debug_address
-        [REGISTRY_LISTEN_ADDRESS_BYTES]; /* http.debug.addr in the same form as `addr`, or "". */
+    /* http.debug.addr in the same form as `listen_address`, or "". */
+    char debug_address[REGISTRY_LISTEN_ADDRESS_BYTES];
     uint16_t debug_port;
     /* http.prefix without a trailing slash, such as "/registry". */
     char url_prefix[REGISTRY_LISTEN_ADDRESS_BYTES];
@@ -81,11 +81,11 @@ struct registry_info {
         [REGISTRY_STRING_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
     /*
      * Mask of the registry versions (REGISTRY_2, REGISTRY_3) that fail to start with this
-     * configuration. Both bits are set only for an unknown plugin, which a custom build may
-     * include.
+     * configuration. Rejection by both is normally a parse error; it is recorded here only for an
+     * unknown plugin, which a custom build may include.
      */
     uint8_t rejecting_versions;
-    char reject_reason[192]; /* The reason for `rejected_by`. */
+    char reject_reason[192]; /* Why the versions in `rejecting_versions` fail to start. */
 };
 
 /* Everything that determines a registry's settings. */
@@ -97,11 +97,13 @@ struct registry_config_source {
 };
 
 /*
- * Parses a registry's config.yml and applies its environment variables. `ret_facts` and
- * `ret_storage` may each be NULL.
- * If `ret_facts` is NULL, settings that only regha requires are not checked, and the call also
- * fails if only the version in `source->release` rejects the configuration.
- * Returns 0, -ENOMEM, or -EINVAL with a message that names the line or variable.
+ * Parses a registry's config.yml and applies its environment variables. `ret_info` and
+ * `ret_storage` may each be NULL. Returns 0, -ENOMEM, or -EINVAL with a message that names the line
+ * or variable.
+ *
+ * With `ret_info`, the configuration must also meet regha's own requirements, and one registry
+ * version must accept it. Without `ret_info`, the version in `source->major_version` must accept
+ * it.
  */
 int registry_yaml_resolve(const struct registry_config_source *source,
                           struct registry_info *ret_info, struct registry_storage *ret_storage,

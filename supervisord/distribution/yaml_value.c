@@ -162,7 +162,10 @@ bool yaml_value_parse_bool(const char *text, bool *ret_value)
     return *ret_value || is_one_of(text, false_names);
 }
 
-/* Returns the unit at `text` in nanoseconds, or 0 if it is unknown, and stores its length. */
+/*
+ * Returns how many nanoseconds the duration unit at `text` stands for, or 0 if the unit is unknown.
+ * Stores the length of the unit's name.
+ */
 static double parse_duration_unit(const char *text, size_t *ret_length)
 {
     static const struct {

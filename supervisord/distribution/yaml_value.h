@@ -26,9 +26,7 @@ struct yaml_value {
     int64_t integer; /* A float is truncated to its integer part. */
 };
 
-/*
- * Determines the type and value of a YAML scalar. `is_plain` is true if the scalar is not quoted.
- */
+/* Determines the type and value of a YAML scalar. A quoted scalar is always a string. */
 struct yaml_value yaml_value_parse_scalar(const char *text, bool is_unquoted);
 
 /*
