@@ -164,7 +164,10 @@ static int handle_listing_page(struct request_slot *slot)
     return bucket->handlers->on_empty_listing(bucket->handlers->owner, slot->request);
 }
 
-/* Status 416 stands for an empty object, which has no first byte. */
+/*
+ * Handles the response to a request that looks up an object's current version. Status 416 also
+ * means that the object exists: it is empty, so the requested byte range is invalid.
+ */
 static int handle_lookup_response(struct request_slot *slot)
 {
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
@@ -278,8 +281,9 @@ static int poll_transfers(struct bucket *bucket)
 }
 
 /*
- * After an error, waits for the responses to running DELETE requests. An unanswered DELETE would
- * keep the registries paused for the time set in gc.settle.
+ * After an error, waits for the responses to running DELETE requests. An unanswered DELETE might
+ * still be executed, so the registries would have to stay paused for the time in the setting
+ * gc.settle.
  */
 static void wait_for_pending_deletes(struct bucket *bucket)
 {
@@ -315,7 +319,10 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
     return r;
 }
 
-/* A blocking listing of regha-gc's own objects, such as the lock and the marker objects. */
+/*
+ * A blocking listing of the objects that regha-gc itself writes, such as its lock and its test
+ * objects.
+ */
 
 struct gc_object_listing {
     struct bucket *bucket;
@@ -337,8 +344,8 @@ static int handle_gc_object_entry(void *owner, struct gc_store_entry *entry)
 }
 
 /*
- * Lists the first page. Returns 1 if more pages follow, 0 if not, or a negative errno: -EBADMSG if
- * the response is not a valid page.
+ * Lists the first page of regha-gc's own objects. Returns 1 if more pages follow, 0 if not, or a
+ * negative errno: -EBADMSG if the response is not a valid page.
  */
 static int list_gc_objects(struct gc_object_listing *listing)
 {
@@ -374,8 +381,8 @@ static int delete_entry(struct gc_object_listing *listing, const struct gc_store
 }
 
 /*
- * Deletes an old object version. This is safe without the gc lock, because only deleting the
- * current version could make an older one current again.
+ * Deletes an object version unless it is the current one. This is safe without the gc lock, because
+ * the object's current content does not change.
  */
 static int delete_if_old_version(struct gc_object_listing *listing,
                                  const struct gc_store_entry *entry)
@@ -407,7 +414,9 @@ static int purge_old_versions(struct bucket *bucket, const char *prefix)
                : 0;
 }
 
-/* Deletes the marker objects (see check_listing()) that a crashed regha-gc may have left. */
+/*
+ * Deletes the test objects (see check_listing_consistency()) that a crashed regha-gc may have left.
+ */
 static int delete_leftover_test_objects(struct bucket *bucket)
 {
     struct gc_object_listing listing = {bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_VERSIONS,
@@ -472,8 +481,9 @@ static int identify_s3_product(struct bucket *bucket)
 }
 
 /*
- * Enables version listings if delete markers could hide directories. MinIO allows them to every
- * user who may list objects, so a refusal is tolerated only from an unknown product.
+ * Switches to listing object versions if S3 delete markers could hide directories from a plain
+ * listing. MinIO allows version listings to every user who may list objects, so a refusal is
+ * tolerated only from an unknown S3 product.
  */
 static int enable_version_listings(struct bucket *bucket)
 {
@@ -511,8 +521,8 @@ static int count_expected_key(struct gc_object_listing *listing, const struct gc
 }
 
 /*
- * Fails unless the listing shows the marker object that was just written. There is no retry,
- * because storage that lists the marker late may also list a new manifest late.
+ * Fails unless the listing shows the test object that was just written. There is no retry, because
+ * storage that lists this object late may also list a new manifest late.
  */
 static int verify_test_object_is_listed(struct gc_object_listing listing)
 {
@@ -535,8 +545,8 @@ static void delete_test_object(struct bucket *bucket, const char *key, const cha
 }
 
 /*
- * Verifies that listings are up to date: writes a marker object, lists it and deletes it. The
- * object listing always has the same URL, so this also detects a caching proxy.
+ * Verifies that listings are up to date: writes a test object, lists it and deletes it. The object
+ * listing always has the same URL, so this also detects a caching proxy.
  */
 static int check_listing_consistency(struct gc_store *store)
 {
@@ -596,7 +606,8 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
         return err_set(store->err, ENOTSUP,
                        "the bucket is replicated, and writers at the other end cannot be paused");
     /*
-     * Purge first: the lock object cannot be written if it has reached the storage's version limit.
+     * Delete old versions first, because the lock object cannot be written if it has reached the
+     * storage's version limit.
      */
     if (r == 0)
         r = purge_old_versions(bucket, GC_OBJECT_KEY_PREFIX);

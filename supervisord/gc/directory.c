@@ -145,7 +145,10 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
     const struct directory *directory = (struct directory *)store;
     struct stat lock_stat;
 
-    /* A dry run has no lock file to read the time from, so use the local clock. */
+    /*
+     * Normally the time is read from the lock file's mtime. A dry run takes no lock, so it uses the
+     * local clock.
+     */
     if (directory->lock_fd < 0) {
         *ret_ns = wall_clock_ns();
         return 0;
@@ -177,7 +180,10 @@ static void remove_empty_directories(char *key)
 static int delete_file(struct gc_store *store, char *key)
 {
     int64_t unused_ns;
-    /* Update the storage time first, because unlink() returns no timestamp. */
+    /*
+     * Read the storage's clock before checking the time limit. Unlike an S3 response, a file
+     * operation does not report the time.
+     */
     int r = read_clock(store, &unused_ns);
 
     if (r == 0)
@@ -185,7 +191,10 @@ static int delete_file(struct gc_store *store, char *key)
     if (r < 0)
         return r;
     if (unlink(key) < 0 && errno != ENOENT) {
-        /* A soft NFS mount timed out; the server may still delete the file. */
+        /*
+         * These errors can mean that a soft NFS mount timed out, in which case the server may still
+         * delete the file.
+         */
         store->unanswered_deletes += errno == EIO || errno == ETIMEDOUT;
         return err_set_from_errno(store->err, "%.160s cannot be deleted", key);
     }
@@ -275,8 +284,8 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
 }
 
 /*
- * No-op for inspect() and check_listing(): a file system has no properties to detect, and
- * open_revalidated() keeps its listings up to date.
+ * Implements the driver's detect_properties() and check_listing_consistency() as no-ops. A file
+ * system has no properties to detect, and its listings are always up to date.
  */
 static int do_nothing(struct gc_store *store)
 {

@@ -142,7 +142,10 @@ static void set_transport_options(struct gc_http *http)
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    /* Use HTTP/1.1, because with HTTP/2 the connection of an abandoned request would stay open. */
+    /*
+     * Use HTTP/1.1, so that abandoning a request closes its connection. With HTTP/2 the connection
+     * would stay open and could still deliver the request.
+     */
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, set_abortive_close);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);

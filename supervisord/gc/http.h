@@ -55,8 +55,8 @@ struct gc_http_request {
     const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
     const char *extra_header;
     const char *body; /* Must stay valid until the response has arrived. */
-    bool
-        expires_at_time_limit; /* The storage must not execute this request after `store->time_limit_ns`. */
+    /* The storage must reject this request if it arrives after `store->time_limit_ns`. */
+    bool expires_at_time_limit;
 };
 
 /*

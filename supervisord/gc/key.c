@@ -112,8 +112,8 @@ static enum gc_key_kind parse_tag_path(const char *key, const char *tag, struct 
     if (strcmp(rest, "/current/link") == 0)
         return GC_KEY_TAG;
     /*
-     * A tag's history links protect no blob, so their directories need not be checked for objects
-     * that hide them.
+     * Directories below a tag's index/ are not reported as GC_KEY_DIRECTORY. Their links keep no
+     * blob alive, so it is harmless if they are missing from a listing.
      */
     return skip_prefix(&rest, "/index") &&
                    parse_link_path(rest, GC_KEY_TAG_HISTORY, parsed_key) == GC_KEY_TAG_HISTORY

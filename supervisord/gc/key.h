@@ -12,8 +12,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define GC_KEY_BYTES            1025 /* S3's maximum key length, plus the NUL. */
-#define GC_KEY_DIGEST_BYTES     145  /* Fits "ALGORITHM:HEX" with up to 15 and 128 characters. */
+#define GC_KEY_BYTES 1025 /* S3's maximum key length, plus the NUL. */
+/* Buffer size for "ALGORITHM:HEX", with up to 15 characters of algorithm and 128 hex digits. */
+#define GC_KEY_DIGEST_BYTES     145
 #define GC_KEY_SHA256_PREFIX    "sha256:"
 #define GC_KEY_BLOBS_DIR        "blobs/"
 #define GC_KEY_REPOSITORIES_DIR "repositories/"
@@ -25,7 +26,7 @@
 enum gc_key_kind {
     GC_KEY_OTHER,     /* Uploads and stray files. They reference no blob and are never deleted. */
     GC_KEY_DIRECTORY, /* The path of one of the registry's directories, without a trailing slash. */
-    GC_KEY_BLOB_DATA, /* blobs/sha256/HE/HEX/data */
+    GC_KEY_BLOB_DATA, /* blobs/sha256/XX/HEX/data, where XX is the first two digits of HEX. */
     GC_KEY_LAYER_LINK,  /* repositories/NAME/_layers/ALGORITHM/HEX/link */
     GC_KEY_REVISION,    /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
     GC_KEY_TAG,         /* repositories/NAME/_manifests/tags/TAG/current/link */

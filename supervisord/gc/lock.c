@@ -35,7 +35,7 @@ static int write_lock(struct gc_lock *lock, const char *write_condition)
 {
     char line[GC_LOCK_HOLDER_BYTES + 48];
 
-    /* The nonce makes every ETag unique. */
+    /* Include a random nonce, so that every write gives the lock object a new ETag. */
     snprintf(line, sizeof(line), "%ld %08x%08x %s\n", lock->lifetime_s, randombytes_random(),
              randombytes_random(), lock->holder);
     const int r = gc_http_put(&lock->http, GC_STORE_LOCK_KEY, line, write_condition);
@@ -71,7 +71,10 @@ static int take_over_lock(struct gc_lock *lock)
     snprintf(write_condition, sizeof(write_condition), "If-Match: %s", response->etag);
     memcpy(lock->version_id, response->version_id, sizeof(lock->version_id));
     const int r = write_lock(lock, write_condition);
-    /* After a network partition, MinIO can answer every conditional write with NoSuchKey. */
+    /*
+     * After a network partition, MinIO can answer every If-Match write with NoSuchKey. In that
+     * case, create the lock as if it did not exist.
+     */
     return r < 0 && gc_http_is_not_found(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER) : r;
 }
 

@@ -21,7 +21,10 @@ struct gc_lock {
     struct gc_http http;
     char holder[GC_LOCK_HOLDER_BYTES];
     long lifetime_s;
-    /* If-Match header for the next write of the lock object; "" if the lock is not held. */
+    /*
+     * If-Match header with the lock object's ETag, which makes the next write conditional; "" if
+     * the lock is not held.
+     */
     char write_condition[GC_LOCK_CONDITION_BYTES];
     /* Version of the lock object that the next write replaces. */
     char version_id[GC_STORE_ID_BYTES];

@@ -27,8 +27,9 @@
 #define PROGRAM_NAME "regha-gc"
 
 /*
- * Rejects storage configurations that regha-gc cannot handle. Any doubt is an error, because in the
- * wrong storage it would delete blobs while unpaused registries write.
+ * Rejects storage configurations that regha-gc cannot handle, or whose meaning is uncertain. If
+ * regha-gc opened the wrong storage, it could delete blobs there while other registries are
+ * writing.
  */
 static int check_storage(const struct registry_storage *storage, struct err *err)
 {

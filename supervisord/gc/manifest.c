@@ -23,7 +23,7 @@ enum manifest_part {
 
 /* A JSON object or array that the scanner is inside of. */
 struct json_container {
-    /* Input offset of the value of the last valid digest member; 0 if none. */
+    /* Position in the input of this object's last valid digest value; 0 if it has none. */
     uint32_t digest_offset;
     uint8_t part;
     bool is_object, has_manifest_type;
@@ -108,7 +108,7 @@ static int read_escape(struct scanner *scanner)
     return code;
 }
 
-/* Reads one character of a string. Returns it as ASCII, NOT_ASCII, or -1 for a syntax error. */
+/* Reads one character of a string. Returns it as ASCII, NON_ASCII_PLACEHOLDER, or -1 for a syntax error. */
 static int read_character(struct scanner *scanner, bool fold_case)
 {
     /* The non-ASCII letters that Unicode case mapping treats as equal to ASCII letters. */
@@ -135,7 +135,7 @@ static int read_character(struct scanner *scanner, bool fold_case)
 }
 
 /*
- * Reads a JSON string. An overlong string is truncated and ends with NOT_ASCII, so that it matches
+ * Reads a JSON string. An overlong string is truncated and ends with NON_ASCII_PLACEHOLDER, so that it matches
  * no known name or digest.
  */
 static bool read_string(struct scanner *scanner, bool fold_case, char ret_string[JSON_STRING_BYTES])
@@ -219,7 +219,10 @@ static int read_scalar(struct scanner *scanner)
     return 0;
 }
 
-/* Returns the role in the manifest of the JSON object or array that starts at the cursor. */
+/*
+ * Determines which part of a manifest (index entry, subject, annotations ...) the JSON object or
+ * array at the cursor is.
+ */
 static enum manifest_part classify_container(struct scanner *scanner)
 {
     const enum manifest_part parent = current_container(scanner)->part;
@@ -244,8 +247,9 @@ static int open_container(struct scanner *scanner, enum manifest_part part)
 }
 
 /*
- * Leaves a JSON object or array. A descriptor with a manifest media type is reported as a child
- * only now, because the media type can follow the digest.
+ * Handles the end of a JSON object or array. If the object has a digest and a manifest media type,
+ * reports the digest as a child manifest. This must wait until the end, because the two members can
+ * come in either order.
  */
 static int close_container(struct scanner *scanner)
 {

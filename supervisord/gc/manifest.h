@@ -15,12 +15,16 @@
 
 enum gc_reference_kind {
     GC_REFERENCE_BLOB,
-    GC_REFERENCE_CHILD, /* An index entry, or a descriptor with a manifest media type. */
+    /*
+     * A reference to another manifest: an entry of an image index, or a descriptor with a manifest
+     * media type.
+     */
+    GC_REFERENCE_CHILD,
     /* The `subject` field: the manifest is a signature or another OCI referrer of this digest. */
     GC_REFERENCE_SUBJECT,
     /*
-     * Comes from a link file, not a manifest: the digest in the link's path differs from its
-     * content.
+     * An alias: a link file is stored under one digest (such as a sha512) but contains another.
+     * Manifests never produce this kind.
      */
     GC_REFERENCE_ALIAS,
 };
@@ -32,8 +36,9 @@ enum gc_reference_kind {
 typedef int gc_manifest_callback(void *owner, const char *digest, enum gc_reference_kind kind);
 
 /*
+ * Calls `callback` for each digest that the manifest references, but only if the manifest is valid.
  * Returns 0, -EBADMSG if the bytes are not a JSON object, -ENOTSUP if the format is unknown, or the
- * callback's error. The callback is only called for a valid manifest.
+ * callback's error.
  */
 int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *callback,
                       void *owner);

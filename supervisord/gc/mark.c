@@ -24,9 +24,9 @@
  */
 #define FULL_READ_BYTES_MAX (16 * 1024)
 
-/* One extra request costs about as much as listing this many keys. */
+/* Cost estimates for choosing how to list: one request costs about as much as 16 listed keys. */
 #define REQUEST_COST_IN_KEYS    16
-#define REQUESTS_PER_REPOSITORY 3 /* in the directory walk */
+#define REQUESTS_PER_REPOSITORY 3 /* Requests to walk one repository. */
 
 #define UNTAGGED_FILE_KEY   "regha/gc-untagged"
 #define TIMESTAMP_DIGITS    19
@@ -299,7 +299,7 @@ static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
     return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link_read(mark, link);
 }
 
-/* Versions only serve to estimate the cost of a listing. */
+/* Counts a listed S3 object version. The count is only used to estimate the cost of listings. */
 static int record_version(struct gc_mark *mark, const struct gc_store_entry *entry,
                           const struct gc_key *parsed)
 {
@@ -310,10 +310,7 @@ static int record_version(struct gc_mark *mark, const struct gc_store_entry *ent
                                                                            : fail_no_memory(mark);
 }
 
-/*
- * The following functions walk the repositories during gc_mark_update(). They skip the layer links,
- * which are most of the keys.
- */
+/* Queues a recursive listing of `directory`, including object versions if the storage needs it. */
 
 static int queue_tree_listing(struct gc_store *store, const char *directory)
 {
@@ -325,9 +322,9 @@ static int queue_tree_listing(struct gc_store *store, const char *directory)
 }
 
 /*
- * Queues a listing of a manifest's revision directory, unless its link is already known. A
- * versioned bucket lists the directories of deleted manifests forever. After a few single lookups,
- * one listing of all the repository's revision links is therefore used instead.
+ * Queues a listing of one manifest's revision directory, unless its link is already known. After a
+ * few of these, lists all revisions of the repository at once instead, because a versioned bucket
+ * keeps showing the directory of every deleted manifest.
  */
 static int visit_revision(struct gc_mark *mark, const char *parent, const char *directory)
 {
@@ -370,7 +367,7 @@ static int visit_directory(struct gc_mark *mark, const char *parent, const char 
     if (strcmp(name, GC_KEY_MANIFESTS_DIR) != 0)
         return 0;
     int r = gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
-    /* The walk skips the parent, whose listing would show an object that hides a part of this one. */
+    /* Check for an object named revisions/sha256, which could hide entries of that directory. */
     if (r == 0 && store->is_minio && mark->is_first_paused_scan)
         r = gc_store_enqueue(store, GC_STORE_LIST_EXACT, NULL, "%srevisions/sha256", directory);
     return r < 0 || !mark->must_list_aliases
@@ -409,7 +406,7 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
         return add_bad_key(mark, GC_BAD_KEY_SPECIAL_FILE, entry->key, "");
     if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
-    if (request->verb == GC_STORE_LIST_EXACT) { /* the parent's listing adds the older versions */
+    if (request->verb == GC_STORE_LIST_EXACT) { /* List the parent to find old versions. */
         const int r = queue_parent_listing(mark, request->key);
 
         return r < 0 ? r
@@ -490,7 +487,7 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     if (!bytes && !mark->is_paused)
         link->fingerprint = 0; /* A client has deleted the link. */
     if ((!bytes || length == 0) && (!mark->is_paused || link->kind != GC_KEY_TAG))
-        return 0; /* The link is still being written, or the registry cannot use it either. */
+        return 0; /* Ignore a missing or empty link: it is being written or is unusable. */
     link->is_read = true;
     if (!bytes || !gc_key_parse_digest(bytes, length, digest))
         return add_bad_key(mark, GC_BAD_KEY_NO_DIGEST, link->key, "");
@@ -510,10 +507,7 @@ static int run_listings(struct gc_mark *mark)
                                                     handle_empty_listing});
 }
 
-/*
- * Copies the flags and links of an alias digest, such as a sha512 one, to the blobs that it stands
- * for.
- */
+/* Copies the flags and links of an alias (such as a sha512 digest) to the blobs that it names. */
 static void propagate_alias(struct gc_blob *alias)
 {
     struct gc_blob *canonical = alias->canonical;
@@ -691,13 +685,9 @@ static int read_manifests(struct gc_mark *mark)
 }
 
 /*
- * Records an object that hides docker/registry/v2 if that directory was listed as empty although
- * blobs exist.
- */
-
-/*
- * An object hides only the keys in its own erasure set. With several sets or pools, the listing of a
- * hidden top directory is therefore incomplete but not empty, and only a direct request shows why.
+ * Queues a check for an object whose key equals `directory`. In MinIO, such an object hides the
+ * directory's keys in its own erasure set. With several sets the listing is then incomplete but not
+ * empty, so handle_empty_listing() would not notice.
  */
 static int queue_collision_check(struct gc_store *store, const char *directory)
 {
@@ -713,7 +703,7 @@ static int check_root_not_hidden(struct gc_mark *mark)
                : 0;
 }
 
-/* A versioned bucket also lists emptied repositories for ever, and walking each takes requests. */
+/* A versioned bucket keeps listing emptied repositories, and walking each costs requests. */
 static bool is_recursive_list_cheaper(const struct gc_mark *mark)
 {
     const uint64_t empty_count = mark->repository_count - mark->used_repository_count;
@@ -863,7 +853,7 @@ static int walk_repositories(struct gc_mark *mark)
         r = list_selected_tags(mark);
     if (r == 0)
         r = check_root_not_hidden(mark);
-    /* A bad key would be the real cause of missing links, so report that instead. */
+    /* Skip this check if an invalid object was found, which would explain missing links. */
     if (r == 0 && !mark->bad_keys)
         r = check_unlisted_links(mark);
     return r < 0 ? r : read_manifests(mark);
@@ -886,8 +876,8 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused)
     if (r < 0 || mark->must_list_aliases || !has_unresolved_alias(mark))
         return r;
     /*
-     * Walk again and include alias links: the unknown digest may be a new alias of an old blob that
-     * is considered garbage.
+     * A manifest references an unknown non-sha256 digest, which may be an alias of a garbage blob.
+     * Scan again, including alias links.
      */
     mark->must_list_aliases = true;
     return walk_repositories(mark);

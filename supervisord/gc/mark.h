@@ -3,11 +3,11 @@
  * mark - the mark phase of garbage collection: builds an in-memory graph of the blobs, manifests
  * and tags in the storage.
  *
- * gc_mark_all() lists everything once. Each later "update" finds only what has changed. The graph
- * only grows: a manifest or tag that was seen once counts until the gc run ends, even if a client
- * deletes it or a later listing lacks it. Manifests are content-addressed, so each is read once.
- * Objects that block garbage collection are not errors here; they are recorded for offender.h.
- * Functions return 0, or a negative errno with a message in `store->err`.
+ * gc_mark_all() lists everything once. Each later rescan, gc_mark_update(), finds only what has
+ * changed. The graph only grows: a manifest or tag that was seen once counts until the gc run ends,
+ * even if a client deletes it or a later listing lacks it. Manifests are content-addressed, so each
+ * is read once. Objects that make deletion unsafe are only recorded here; gc_offender_check()
+ * reports them. Functions return 0, or a negative errno with a message in `store->err`.
  */
 #ifndef SUPERVISORD_GC_MARK_H
 #define SUPERVISORD_GC_MARK_H
@@ -17,7 +17,10 @@
 #include "supervisord/gc/store.h"
 
 enum gc_bad_key_reason {
-    /* An object named like a directory, which can hide that directory's content from listings. */
+    /*
+     * An object whose key equals a directory's path. MinIO may then omit the directory's content
+     * from listings.
+     */
     GC_BAD_KEY_HIDES_DIRECTORY,
     GC_BAD_KEY_NO_DIGEST,    /* A link file that does not contain a valid digest. */
     GC_BAD_KEY_SPECIAL_FILE, /* A symbolic link or another special file. */
@@ -26,7 +29,7 @@ enum gc_bad_key_reason {
 struct gc_bad_key {
     struct gc_bad_key *next;
     enum gc_bad_key_reason reason;
-    const char *key;        /* "" means docker/registry/v2 itself. */
+    const char *key;        /* Object key; "" means the root directory docker/registry/v2. */
     const char *version_id; /* S3 version ID; "" if unknown. */
 };
 
@@ -39,17 +42,26 @@ struct gc_mark {
     struct gc_bad_key *bad_keys;
     void *blob_tree, *link_tree, *repository_tree; /* Lookup trees for tsearch(3). */
     uint64_t blob_count, link_count, manifest_count, bad_key_count;
-    uint64_t repository_count, used_repository_count; /* the latter have revision links */
-    uint64_t version_count; /* listed versions and delete markers in repositories */
-    uint32_t scan_number;   /* Number of gc_mark_update() calls so far; 0 during gc_mark_all(). */
+    /* All repositories, and those that contain at least one manifest revision link. */
+    uint64_t repository_count, used_repository_count;
+    /* Number of S3 object versions and delete markers listed below repositories/. */
+    uint64_t version_count;
+    uint32_t scan_number; /* Number of gc_mark_update() calls so far; 0 during gc_mark_all(). */
     bool is_paused;
-    bool
-        is_first_paused_scan; /* the update that deleting relies on; a second one only finds writers */
-    bool lists_recursively; /* updates list all keys of all repositories instead of walking them */
-    /* Updates also list the links that are named by a digest other than sha256. */
+    /*
+     * This is the first gc_mark_update() call of the current registry pause. Deletion relies on
+     * this call; a second call only detects unexpected writers.
+     */
+    bool is_first_paused_scan;
+    /* Rescan with one recursive listing of repositories/, instead of directory by directory. */
+    bool lists_recursively;
+    /* Rescans must also list links whose path has a digest other than sha256. */
     bool must_list_aliases;
     bool is_root_listing_empty; /* The listing of docker/registry/v2/ was empty. */
-    /* Key and write time of the newest link that the last update found to be new or rewritten. */
+    /*
+     * Key and write time of the most recently written link that the last rescan found to be new or
+     * changed.
+     */
     const char *newest_link_key;
     int64_t newest_link_ns;
 };
@@ -58,8 +70,8 @@ struct gc_mark {
 int gc_mark_all(struct gc_mark *mark);
 
 /*
- * Finds and reads the manifests that were pushed since the last call. Also rereads the tags of
- * repositories that contain garbage manifests.
+ * Rescans the storage for manifests that were pushed since the last call, and reads them. Also
+ * rereads the tags of repositories that contain garbage manifests.
  *
  * If `is_paused`, no registry is writing, so every listed object must be readable. Listing all tags
  * would make the pause too long. Only the tags to be removed and the revision links of the
@@ -69,8 +81,8 @@ int gc_mark_all(struct gc_mark *mark);
 int gc_mark_update(struct gc_mark *mark, bool is_paused);
 
 /*
- * Checks whether blobs that this gc run deleted, but that are referenced again, have been pushed
- * again.
+ * Lists the blobs that this gc run deleted and that a new manifest references, to find out whether
+ * a client has uploaded them again.
  */
 int gc_mark_recheck_deleted_blobs(struct gc_mark *mark);
 

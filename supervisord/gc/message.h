@@ -21,31 +21,39 @@
 
 #define GC_MESSAGE_NODE_NAME_BYTES 32
 #define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
-/* Applies to every gc_request except GC_REQUEST_PAUSE, which carries its own duration. */
+/*
+ * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE uses its own `duration_ns`
+ * instead.
+ */
 #define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
 
 struct gc_job {
     struct settings_gc settings;
     bool dry_run, readonly;
     bool has_peers;             /* Other nodes may run this registry too. */
-    int64_t restart_timeout_ns; /* maximum duration of a registry restart */
+    int64_t restart_timeout_ns; /* Maximum duration of a registry restart. */
     char node_name[GC_MESSAGE_NODE_NAME_BYTES];
-    char cluster_digest[DIGEST_TEXT_BYTES]; /* same as in gc_request */
+    char cluster_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
     bool remove_dangling_tags;
 };
 
 enum gc_request_kind {
-    GC_REQUEST_CHECK,        /* check the preconditions of a gc run */
-    GC_REQUEST_PAUSE,        /* pause; answered once no registry process can write */
-    GC_REQUEST_EXTEND_PAUSE, /* confirm an unbroken pause, and stay paused even across a reboot */
+    GC_REQUEST_CHECK, /* Check that the node allows garbage collection to run. */
+    GC_REQUEST_PAUSE, /* Pause the registry. The node replies once no registry process can write. */
+    /*
+     * Confirm that the registry has stayed paused, and keep it paused for `duration_ns`, even
+     * across a reboot.
+     */
+    GC_REQUEST_EXTEND_PAUSE,
     GC_REQUEST_RESUME,
 };
 
 struct gc_request {
     uint8_t kind;
-    bool readonly;       /* pause only pushes */
-    uint64_t pause_id;   /* identifies one pause */
-    int64_t duration_ns; /* a node resumes by itself this long after the request */
+    bool readonly;     /* Block only pushes; the registry keeps serving pulls. */
+    uint64_t pause_id; /* Random ID that is the same in all requests for one registry pause. */
+    /* A node resumes its registry by itself this long after it receives the request. */
+    int64_t duration_ns;
     /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];
     char bundle_digest[DIGEST_TEXT_BYTES];
@@ -53,7 +61,8 @@ struct gc_request {
 };
 
 struct gc_reply {
-    char refusal_reason[ERR_TEXT_BYTES]; /* empty: every node has executed the request */
+    /* Why a node refused the request; empty if every node executed it. */
+    char refusal_reason[ERR_TEXT_BYTES];
 };
 
 enum gc_phase {
@@ -68,19 +77,21 @@ enum gc_phase {
 
 struct gc_totals {
     uint64_t blobs, bytes;
-    uint64_t manifests; /* the number of these blobs that are manifests */
+    uint64_t manifests; /* How many of the counted blobs are manifests. */
 };
 
 struct gc_report {
     uint8_t phase;
     struct gc_totals stored, garbage, deleted;
-    uint64_t grace_period_blobs; /* unreferenced blobs that are younger than gc.grace */
-    uint64_t untagged_manifests; /* untagged manifests that are kept */
+    /* Number of unreferenced blobs that are kept because they are younger than gc.grace. */
+    uint64_t grace_period_blobs;
+    uint64_t untagged_manifests; /* Number of untagged manifests that are kept. */
     uint64_t request_count, pause_count;
     int64_t longest_pause_ns;
-    bool may_have_deleted;       /* a DELETE may have been sent */
-    bool is_versioned;           /* the bucket keeps deleted objects as old versions */
-    char reason[ERR_TEXT_BYTES]; /* for GC_PHASE_FAILED */
+    bool may_have_deleted; /* At least one DELETE request may have been sent to the storage. */
+    /* The S3 bucket has versioning, so it keeps deleted objects as old versions. */
+    bool is_versioned;
+    char reason[ERR_TEXT_BYTES]; /* Error message if `phase` is GC_PHASE_FAILED. */
 };
 
 /*
@@ -97,9 +108,10 @@ struct gc_offender {
 extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
     gc_message_reply_layout, gc_message_report_layout, gc_message_offender_layout;
 
-/* Never blocks. Returns 0 or a negative errno. */
+/* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);
 
-const char *gc_message_phase_name(enum gc_phase phase); /* For example "marking". */
+/* Returns the name of the phase, for example "marking". */
+const char *gc_message_phase_name(enum gc_phase phase);
 
 #endif

@@ -209,8 +209,9 @@ static int report_defective_manifest(struct check_context *context, const char *
 }
 
 /*
- * Reports a dangling tag, and defective manifests that the tag leads to. An index child with
- * neither data nor a revision link is not a defect: it was never pushed, or was deleted on purpose.
+ * Reports the tag if its manifest is missing, and otherwise each defective manifest that is
+ * reachable from it. An index entry with neither data nor a revision link is not a defect, because
+ * that manifest was never pushed or was deleted on purpose.
  */
 static int check_tag(struct check_context *context, const struct gc_tag *tag,
                      bool allow_dangling_tags)
@@ -237,8 +238,8 @@ static int check_tag(struct check_context *context, const struct gc_tag *tag,
 }
 
 /*
- * Reports a defective manifest that was not reported for a tag. An old revision link without data
- * and without a tag is not a defect.
+ * Reports a defective manifest, unless check_tag() has already reported it. An old, untagged
+ * revision link whose data is missing does not count as a defect.
  */
 static int check_untagged_manifest(struct check_context *context, const struct gc_blob *blob)
 {

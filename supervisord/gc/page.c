@@ -132,8 +132,8 @@ static bool read_time(struct slice slice, int64_t *ret_ns)
 enum entry_kind { ENTRY_DIRECTORY, ENTRY_OBJECT, ENTRY_VERSION };
 
 /*
- * Reads the version fields. A version counts as the latest unless the page states otherwise,
- * because old versions may be deleted.
+ * Reads an entry's IsLatest and VersionId elements. If IsLatest is missing, the entry counts as the
+ * latest version. That is the safe default, because only older versions may be deleted.
  */
 static void read_version(struct slice element, struct gc_store_entry *entry)
 {

@@ -55,7 +55,11 @@ static bool can_reach(struct gc_blob *from, const struct gc_blob *to, bool follo
     return false;
 }
 
-/* A tag on the image in its own name, on an index of it or on one of its children is a user's tag. */
+/*
+ * Returns true if a tag named "sha256-HEX..." really points to a signature of the image HEX. If it
+ * points to that image itself, to an index that contains it or to one of its children, it is an
+ * ordinary tag.
+ */
 static bool is_signature(const struct gc_tag *tag)
 {
     return tag->subject && tag->subject->is_stored && is_parsed_manifest(tag->subject) &&
@@ -65,8 +69,8 @@ static bool is_signature(const struct gc_tag *tag)
 }
 
 /*
- * Marks the blob as needed. Returns true if it was not needed before and may make other blobs
- * needed.
+ * Marks the blob as needed. Returns true if the mark is new and must be propagated to related
+ * blobs.
  */
 static bool mark_needed(struct gc_blob *blob)
 {
@@ -77,8 +81,8 @@ static bool mark_needed(struct gc_blob *blob)
 }
 
 /*
- * If an OCI referrer or its subject is needed, marks the other one as needed too. A subject that a
- * client has deleted is not marked.
+ * Keeps an OCI referrer (such as a signature) and its subject (the signed image) together: if one
+ * is needed, marks the other as needed too. A subject that a client has deleted is not marked.
  */
 static bool propagate_subject(struct gc_blob *referrer, struct gc_blob *subject)
 {
@@ -135,8 +139,8 @@ static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *set
 }
 
 /*
- * Adds `delta` to the reference count of each blob that the manifest references. References to an
- * alias also count for the blob with the data, because an alias is never deleted by itself.
+ * Adds `delta` to the reference count of each blob that the manifest references. A reference to an
+ * alias digest also counts for the canonical blob, which has the data.
  */
 static void adjust_reference_counts(const struct gc_blob *manifest, int delta)
 {
@@ -211,8 +215,8 @@ static bool is_garbage_manifest(const struct gc_blob *blob)
 }
 
 /*
- * If exactly one of two connected garbage manifests is selected for deletion, selects the other one
- * too and returns true.
+ * Ensures that two related garbage manifests are deleted together: if only one is selected, selects
+ * the other too and returns true.
  */
 static bool select_both_manifests(struct gc_blob *manifest, struct gc_blob *related_manifest)
 {

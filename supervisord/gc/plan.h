@@ -16,13 +16,16 @@
 struct gc_repository {
     const char *prefix; /* "repositories/NAME/" */
     uint32_t revision_count;
-    /* Number of revision directories that were listed singly in update `lookup_update`. */
+    /* Number of revision directories that were listed one by one during scan `lookup_scan`. */
     uint32_t lookup_count;
-    /* This and the following members hold values of `update_number` in struct gc_mark. */
+    /*
+     * The last scan that listed single revision directories. Scans are numbered by
+     * gc_mark_update().
+     */
     uint32_t lookup_scan;
-    /* Last update that listed all revision links of the repository at once. */
+    /* The last scan that listed all revision links of the repository at once. */
     uint32_t listed_in_scan;
-    /* Last update that found a new or rewritten revision link in the repository. */
+    /* The last scan that found a new or rewritten revision link in the repository. */
     uint32_t changed_in_scan;
 };
 
@@ -34,7 +37,7 @@ struct gc_link {
     struct gc_link *next; /* Next link of the same blob. */
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
-    uint32_t listed_in_scan; /* Number of the last gc_mark_update() call that listed this link. */
+    uint32_t listed_in_scan; /* The last scan (gc_mark_update() call) that listed this link. */
     uint8_t kind;            /* An enum gc_key_kind. */
     bool is_read; /* The link's content has been read since its fingerprint last changed. */
 };
@@ -50,17 +53,20 @@ struct gc_tag {
     struct gc_tag_history_entry *history;
     /* The tagged manifest; NULL if the link is unread or the tag was removed. */
     struct gc_blob *target;
-    /* For a tag named like a signature ("sha256-HEX.sig"), the blob HEX; otherwise NULL. */
+    /*
+     * For a tag named like a signature ("sha256-HEX.sig"), the signed blob sha256:HEX; otherwise
+     * NULL.
+     */
     struct gc_blob *subject;
     struct gc_tag *next, *next_signature, *next_in_batch;
     int64_t written_ns;
     bool is_recent; /* The tag was written during this gc run. */
     /*
-     * Set by gc_plan_make(): the tag signs `subject`, and protects its target only while `subject`
-     * is needed.
+     * The tag points to a signature of `subject`. Unlike a normal tag, it keeps its manifest alive
+     * only as long as `subject` is kept. Set by gc_plan_make().
      */
     bool is_signature;
-    /* The tag is dangling and was selected for removal in the next registry pause. */
+    /* The tag's manifest is missing, and the tag will be removed during the next registry pause. */
     bool is_selected;
 };
 
@@ -82,26 +88,37 @@ enum gc_content_state {
 };
 
 /*
- * A digest that appears in an object key, a link or a manifest. Its data may be missing from the
- * storage.
+ * A blob in the graph. There is one for each digest that appears in an object key, a link or a
+ * manifest, even if its data is missing from the storage.
  */
 struct gc_blob {
     struct gc_blob *next, *next_reachable;
     struct gc_reference *references;
     struct gc_link *links;
     struct gc_tag *signature_tags; /* Signature tags whose `subject` is this blob. */
-    /* If this digest is an alias, such as a sha512 digest: the blob that has the data. */
+    /*
+     * If this digest is an alias (such as a sha512 digest), the blob under which the data is
+     * stored; otherwise NULL.
+     */
     struct gc_blob *canonical;
     uint64_t size_bytes;
     int64_t written_ns; /* Latest write time of the blob's data and links. */
-    /* When a gc run first found that no tag leads to this manifest; 0 if never. */
+    /*
+     * When garbage collection first found this manifest to be unreachable from any tag; 0 if never.
+     */
     int64_t untagged_since_ns;
-    /* Number of references and signature tags that must be deleted before this blob. */
+    /*
+     * Number of manifest references and signature tags that point to this blob. The blob can be
+     * deleted only when this is 0.
+     */
     uint32_t reference_count;
-    uint8_t content;  /* An enum gc_content. */
+    uint8_t content;  /* An enum gc_content_state. */
     bool is_stored;   /* A listing has shown the blob's data file. */
     bool is_manifest; /* The blob has a revision link or a tag. */
-    /* Another manifest references this blob as a manifest, although it may not be one. */
+    /*
+     * Another manifest, such as an image index, lists this blob as a manifest. The blob's content
+     * may still be something else.
+     */
     bool is_sub_manifest;
     bool is_referenced;
     bool was_tagged;         /* A tag was moved away from this manifest during this gc run. */
@@ -110,8 +127,8 @@ struct gc_blob {
     bool is_defect_reported; /* A defect of this blob has already been reported. */
     bool is_visited;         /* Visited flag; used only inside gc_plan_list_reachable(). */
 
-    /* The following flags are set by gc_plan_make() and gc_plan_select(). */
-    bool is_untagged; /* The blob is a manifest that no tag leads to. */
+    /* The following flags are set by gc_plan_make() and gc_plan_select_deletions(). */
+    bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
     bool is_needed;
     bool is_garbage;
     bool is_selected; /* The manifest was selected for deletion in the next registry pause. */
@@ -138,7 +155,7 @@ void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settin
 struct gc_blob *gc_plan_resolve_alias(struct gc_blob *blob);
 
 /*
- * Returns a list, linked by `next_reached`, of `root` and all blobs that it references directly or
+ * Returns a list, linked by `next_reachable`, of `root` and all blobs that it references directly or
  * indirectly. OCI `subject` references are not followed. The list is valid until the next call.
  */
 struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatures);
@@ -150,9 +167,10 @@ struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatu
 bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
 
 /*
- * Selects what the next registry pause may delete: `count` garbage manifests, the garbage manifests
- * connected to them, and `count` dangling tags. The limit exists because the pause needs one
- * request per manifest to check that it was not tagged again.
+ * Selects what to delete during the next registry pause: up to `count` garbage manifests, plus the
+ * garbage manifests that they are linked with, and up to `count` dangling tags. The limit keeps the
+ * pause short, because each selected manifest costs one request to check that it was not tagged
+ * again.
  */
 void gc_plan_select_deletions(const struct gc_graph *graph, uint64_t count);
 

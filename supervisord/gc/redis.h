@@ -2,9 +2,10 @@
 /*
  * redis - removes blobs from a registry's descriptor cache in Redis.
  *
- * That cache survives a restart of the registry, which would then accept a manifest for a deleted
- * blob. Entries are removed before their blob is deleted, so the collector may die at any moment.
- * The key layout is that of registry/storage/cache/redis in Distribution.
+ * That cache survives a restart of the registry. With a stale entry, the registry would accept a
+ * manifest that references a deleted blob. Each entry is removed before its blob is deleted, so no
+ * stale entry remains even if regha-gc crashes. The key layout is that of
+ * registry/storage/cache/redis in Distribution.
  */
 #ifndef SUPERVISORD_GC_REDIS_H
 #define SUPERVISORD_GC_REDIS_H

@@ -18,14 +18,18 @@
 /* How long to wait for reghad, in addition to the time that reghad waits for the nodes. */
 #define REGHAD_TIMEOUT_NS  (10 * NS_PER_S)
 #define REPORT_INTERVAL_NS (250 * NS_PER_MS)
-/* Interval for renewing the gc lock and rechecking the nodes' preconditions. */
+/*
+ * Interval for renewing the gc lock and for checking that all nodes still allow garbage collection.
+ */
 #define LOCK_RENEW_INTERVAL_NS (2 * NS_PER_S)
 #define READONLY_PAUSE_EXTENSION_NS                                                                \
-    (10 * NS_PER_S) /* Each renewal extends a read-only pause by this much. */
+    (10 *                                                                                          \
+     NS_PER_S) /* While the registries are read-only, each lock renewal extends the pause by this much. */
 #define RESPONSE_GRACE_NS (2 * NS_PER_S)
 #define KILL_DELAY_NS     (1 * NS_PER_S)
 /*
- * The gap between two registry pauses is gc.closed times this, so that waiting clients are served.
+ * Between two pauses the registries run for this multiple of the maximum pause duration
+ * (gc.closed), so that waiting clients are served.
  */
 #define RUN_TO_PAUSE_RATIO  3
 #define CLOCK_RESOLUTION_NS NS_PER_S /* Resolution of the storage's clock. */
@@ -35,7 +39,8 @@
 /* Maximum number of links deleted between two checks of the deadline. */
 #define BATCH_LINKS_MAX 64
 /*
- * A registry pause selects this many manifests, plus twice the number that the last pause deleted.
+ * Number of manifests to select for deletion in the first registry pause. Each later pause adds
+ * twice the number that the previous pause deleted.
  */
 #define SELECTED_MANIFESTS_MIN 32
 
@@ -51,7 +56,10 @@ struct run {
     struct monotime next_report_at, next_renewal_at;
     timer_t kill_timer;
     uint64_t removed_tag_count;
-    /* Number of manifests or tags, whichever is larger, that the last registry pause deleted. */
+    /*
+     * Number of manifests or tags, whichever is larger, that were deleted during the last registry
+     * pause.
+     */
     uint64_t last_deleted_count;
     uint64_t pause_id; /* ID of the current registry pause; 0 while the registries are running. */
     struct monotime pause_end; /* No deletion starts after this time. */
@@ -71,11 +79,11 @@ struct batch {
 };
 
 /*
- * The order in which a batch's links are deleted. The sweep can safely stop between any two stages:
- * - Blob links go first, so an image is no longer served when its signature tags are removed. Its
- *   data still exists, so the next gc run would remove those tags.
- * - A tag's history goes before its current link, because the registry would list a tag that has
- *   only history links.
+ * The order in which a batch's links are deleted. It is safe to stop between any two stages:
+ * - Blob links go first, so that an image is no longer served when its signature tags are removed.
+ *   Its data still exists, so the next gc run would find and remove those tags.
+ * - A tag's history links go before its current link, because the registry would still list a tag
+ *   that has only history links.
  */
 enum delete_stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY_LINKS, STAGE_TAG_CURRENT_LINK };
 
@@ -167,8 +175,9 @@ static int send_request(const struct run *run, enum gc_request_kind kind, int64_
 }
 
 /*
- * Makes the kernel kill this process before any node resumes its registry, because the process
- * could stall between checking the clock and sending a DELETE. A zero time disarms the timer.
+ * Arms a timer that kills this process with SIGKILL before any node resumes its registry. Otherwise
+ * the process could stall after checking the deadline, and send a DELETE while clients push again.
+ * A zero time disarms the timer.
  */
 static int arm_kill_timer(const struct run *run, struct monotime kill_at)
 {
@@ -223,8 +232,9 @@ static int extend_pause(struct run *run, struct monotime end)
     run->pause_end = end;
     store->deadline = monotime_add(end, RESPONSE_GRACE_NS);
     /*
-     * Convert the deadline to the storage's clock. That clock was read before the nodes were asked
-     * to extend the pause, so any later suspension of this machine counts against the limit.
+     * Also express the deadline in the storage's clock, which keeps running if this machine is
+     * suspended. That clock was read before the pause was extended, so the limit errs on the early
+     * side.
      */
     if (__builtin_add_overflow(store->time_ns,
                                monotime_since(start, store->deadline) + CLOCK_RESOLUTION_NS,
@@ -253,8 +263,8 @@ static int run_periodic_tasks(void *owner)
     if (monotime_reached(run->next_report_at, now))
         r = send_progress(run);
     /*
-     * Do not renew while DELETE requests are running. A refused renewal would abort them, and the
-     * nodes would have to stay paused.
+     * Do not renew while DELETE requests are in flight. A failed renewal would abort them with an
+     * unknown outcome, and the registries could then not be resumed early.
      */
     if (r == 0 && monotime_reached(run->next_renewal_at, now) &&
         run->store->unanswered_deletes == 0)
@@ -281,8 +291,8 @@ static int make_plan(struct run *run)
 }
 
 /*
- * Returns true if garbage blobs or dangling tags remain. Dangling tags get here only if they are to
- * be removed; otherwise make_plan() has failed.
+ * Returns true if garbage blobs or dangling tags remain. Without --remove-dangling-tags, a dangling
+ * tag has already made the gc run fail.
  */
 static bool has_garbage_left(const struct run *run)
 {
@@ -301,9 +311,9 @@ static int report_dangling_tag(struct run *run, const struct gc_tag *tag, const 
 }
 
 /*
- * Confirms with the other nodes that their registries are still paused. If this machine was
- * suspended, its clock, the kill timer and local storage all stopped, so only the other nodes can
- * detect that. The request does not lengthen the pause, so the nodes need not write to disk.
+ * Checks that the registries on all nodes are still paused. If this machine was suspended, its
+ * clock and the kill timer stopped too, so only the other nodes can detect that the pause has
+ * expired. The request keeps the same end time, so the nodes need not write to disk.
  */
 static int confirm_pause(struct run *run)
 {
@@ -333,7 +343,7 @@ static void queue_link_deletion(struct gc_store *store, struct gc_link *link, in
 }
 
 /*
- * Queues the deletion of up to BATCH_LINKS links of this stage. Returns their number, or a negative
+ * Queues the deletion of up to BATCH_LINKS_MAX links of this stage. Returns their number, or a negative
  * errno.
  */
 static int queue_link_deletions(struct gc_store *store, const struct batch *batch,
@@ -484,17 +494,17 @@ static int pause_registries(struct run *run)
     if (r < 0 || !job->readonly)
         return r;
     /*
-     * Wait for gc.settle: the read-only restart may have interrupted a registry's write that the
-     * storage is still executing.
+     * The registries were restarted in read-only mode, which may have interrupted a write. Wait for
+     * the gc.settle time, so that the storage can finish that write.
      */
     r = renew_lock_and_pause(run, monotime_now());
     return r < 0 ? r : sleep_with_renewals(run, job->settings.unanswered_request_wait_ns);
 }
 
 /*
- * Updates the graph while the registries are paused, and fails if something else writes to the
- * storage. Such a writer is detected by a link that is newer than the pause or, if time permits, by
- * a second update.
+ * Rescans the storage while the registries are paused. Fails if another program is writing to the
+ * storage. This is detected by a link that was written after the pause began or, if time permits,
+ * by a change between two scans.
  */
 static int rescan_while_paused(struct run *run)
 {
@@ -557,8 +567,12 @@ static int pause_and_sweep(struct run *run)
         r = make_plan(run);
     if (r == 0)
         r = extend_pause(run, run->pause_end);
+    /*
+     * Do not retry after a failed deletion, because the in-memory graph no longer matches the
+     * storage.
+     */
     if (r == 0 && delete_garbage(run) < 0)
-        r = -EIO; /* Do not retry, because the graph no longer matches the storage. */
+        r = -EIO;
     const int64_t duration_ns = monotime_since(start, monotime_now());
     resume_registries(run);
     const uint64_t tags_removed = run->removed_tag_count - tags_before;
@@ -572,7 +586,10 @@ static int pause_and_sweep(struct run *run)
                : r;
 }
 
-/* Updates the graph while the registries are running, so that the next pause has little to read. */
+/*
+ * Rescans the storage while the registries are running, so that the scan during the next pause has
+ * little to read.
+ */
 static int rescan_while_running(struct run *run)
 {
     int r = gc_mark_update(&run->mark, false);

@@ -2,28 +2,32 @@
 /*
  * run - one garbage collection run, from taking the lock to the last pause of the registries.
  *
- * The mark phase runs while clients push. Then this cycle repeats: send PAUSE to all nodes, update
- * the marks, send EXTEND, delete, send RESUME (see enum gc_request_kind).
+ * The mark phase runs while clients push. Then this cycle repeats: pause the registries on all
+ * nodes, rescan the storage, extend the pause, delete, and resume the registries. The requests are
+ * listed in enum gc_request_kind.
  *
  * No manifest can reference a deleted blob, for these reasons:
  *
- * - Every node has acknowledged PAUSE before the update starts, and a marker object has shown that
- *   listings are up to date. The update therefore finds every manifest.
- * - Every node has acknowledged EXTEND before the first DELETE. No node has resumed in between, and
- *   none will until the duration in that request is over.
+ * - Every node has acknowledged the pause before the rescan starts, and writing and listing a test
+ *   object has shown that listings are up to date. The rescan therefore finds every manifest.
+ * - Every node has acknowledged the extension before the first DELETE. No node has resumed in
+ *   between, and none will until the duration in that request is over.
  * - regha-gc counts that duration from before it sent the request, and a node from when it received
  *   it, so no clocks are compared.
  * - A manifest that is pushed later is validated against the storage by a registry whose cache is
  *   empty.
  *
- *     PAUSE    EXTEND     pause_end   + RESPONSE_WAIT  + KILL_DELAY  + gc.settle
- *       | update | delete ... | responses only | abandoned  | process killed | nodes resume
+ * A pause ends in these steps:
  *
- * RESUME ends the pause early. It is sent only if the storage has answered every DELETE.
+ * - After `pause_end`, no deletion starts.
+ * - RESPONSE_GRACE_NS later, requests without a response are abandoned.
+ * - KILL_DELAY_NS later, a timer kills regha-gc if it has not finished the pause.
+ * - gc.settle later, the nodes resume their registries by themselves.
  *
- * regha-gc's clock stops while its virtual machine is suspended. EXTEND is therefore repeated
- * before each batch of blobs, and no request starts once the storage's clock is past the response
- * wait.
+ * regha-gc resumes the registries earlier only if the storage has answered every DELETE.
+ *
+ * regha-gc's clock stops while its virtual machine is suspended. It therefore has the nodes confirm
+ * the pause before each batch of blobs, and also checks its deadline against the storage's clock.
  *
  * `socket` is connected to reghad. Functions block, and return 0 or a negative errno with a
  * message.

@@ -17,19 +17,23 @@
 #define GC_STORE_LOCK_KEY          "regha/gc-lock"
 #define GC_STORE_BODY_MAX          ((size_t)64 * 1024 * 1024)
 #define GC_STORE_READ_PREFIX_BYTES 64
-#define GC_STORE_ID_BYTES          128 /* Fits an ETag or a version ID. */
+#define GC_STORE_ID_BYTES          128 /* Buffer size for an ETag or an S3 version ID. */
 
 enum gc_store_operation {
     GC_STORE_LIST, /* List all current objects below a directory, recursively. */
-    /* Also list old versions and delete markers. Requires `must_list_versions`. */
+    /*
+     * Like GC_STORE_LIST, but includes old versions and delete markers. Only used if
+     * `must_list_versions` is set.
+     */
     GC_STORE_LIST_VERSIONS,
     /*
      * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
      */
     GC_STORE_LIST_LEVEL,
-    GC_STORE_LIST_EXACT, /* lists the object or delete marker with exactly this key; only if `is_minio` */
+    /* List the object or delete marker that has exactly this key. Only supported by MinIO. */
+    GC_STORE_LIST_EXACT,
     GC_STORE_READ,
-    GC_STORE_READ_PREFIX, /* Read at least the first GC_STORE_PEEK_BYTES of an object. */
+    GC_STORE_READ_PREFIX, /* Read at least the first GC_STORE_READ_PREFIX_BYTES of an object. */
     GC_STORE_DELETE,
 };
 
@@ -40,7 +44,7 @@ struct gc_store_request {
     char key[];
 };
 
-/* One entry of a listing. Version listings fill in only `key`, `version_id` and `is_latest`. */
+/* One entry of a listing. Version listings fill in only `key`, `version_id` and `is_latest_version`. */
 struct gc_store_entry {
     const char *key;
     uint64_t size_bytes;
@@ -59,7 +63,7 @@ struct gc_store_handlers {
     /* Called with the content of an object. `bytes` is NULL if the object does not exist. */
     int (*on_read)(void *owner, const struct gc_store_request *request, const char *bytes,
                    size_t length);
-    /* Called after a listing that found its directory empty, if `may_hide_directories` is set. */
+    /* Called if a listing returns no entries, but only if `may_hide_directories` is set. */
     int (*on_empty_listing)(void *owner, const struct gc_store_request *request);
 };
 
@@ -92,7 +96,10 @@ struct gc_store {
     struct gc_store_request *queue;
     struct monotime deadline; /* Requests fail with -ETIME after this time. */
     int64_t time_ns;          /* The storage's clock: the latest timestamp seen in a response. */
-    /* Requests fail with -ESTALE once `time_ns` is past this; 0 means no limit. */
+    /*
+     * Deadline on the storage's clock: requests fail with -ESTALE once `time_ns` is past it. 0
+     * means no deadline.
+     */
     int64_t time_limit_ns;
     uint32_t rate_limit; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
@@ -105,9 +112,15 @@ struct gc_store {
 
     const char *bucket, *prefix;  /* S3 only: bucket name and the prefix of all object keys. */
     bool has_consistent_listings; /* Listings are known to show every completed write. */
-    /* An object named like a directory may hide that directory from listings. */
+    /*
+     * The storage may omit a directory's content from listings if an object has the directory's
+     * path as its key.
+     */
     bool may_hide_directories;
-    /* A delete marker may hide a directory too, and only version listings show delete markers. */
+    /*
+     * Object versions must be listed too. A delete marker with a directory's path as its key can
+     * hide that directory, and only version listings show delete markers.
+     */
     bool must_list_versions;
     bool is_minio;
     bool is_versioned;
@@ -127,7 +140,7 @@ int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_operation verb, 
  */
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers);
 
-void gc_store_close(struct gc_store *store); /* Accepts NULL. */
+void gc_store_close(struct gc_store *store); /* Closes the storage driver. `store` may be NULL. */
 
 /* Fails if the storage's clock has passed `time_limit_ns`. */
 int gc_store_check_time_limit(const struct gc_store *store);
