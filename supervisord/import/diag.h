@@ -27,11 +27,13 @@ struct import_location {
 };
 
 enum import_diag_kind {
-    IMPORT_DIAG_LEFT_OUT,     /* Dropped: there is no equivalent, or none is needed. */
-    IMPORT_DIAG_CHANGED,      /* Converted, but not exactly. */
-    IMPORT_DIAG_NEEDS_REVIEW, /* Needs manual completion or a decision. */
-    IMPORT_DIAG_BAD_OUTPUT,   /* reghad -t would reject the output. */
-    IMPORT_DIAG_INVALID,      /* Invalid even for keepalived. */
+    /* The setting was dropped, because regha has no equivalent or needs none. */
+    IMPORT_DIAG_LEFT_OUT,
+    IMPORT_DIAG_CHANGED,      /* The setting was converted, but not exactly. */
+    IMPORT_DIAG_NEEDS_REVIEW, /* The operator must complete the setting or make a decision. */
+    /* The configuration check (reghad -t) would reject the generated file. */
+    IMPORT_DIAG_BAD_OUTPUT,
+    IMPORT_DIAG_INVALID, /* The line is invalid even for keepalived. */
     IMPORT_DIAG_KIND_COUNT,
 };
 
@@ -52,7 +54,7 @@ struct import_diag_list {
 };
 
 /*
- * Adds a diagnostic and copies its strings. If memory runs out or IMPORT_DIAG_MAX is reached, the
+ * Adds a diagnostic and copies its strings. If memory runs out or IMPORT_DIAG_COUNT_MAX is reached, the
  * diagnostic is only counted.
  */
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,

@@ -36,8 +36,9 @@ struct sequence_callback {
 };
 
 #define RANGE_ARGUMENTS_MAX 3
-#define RANGE_VALUE_MAX     0xffffff /* Larger than any VRID or address component. */
-#define INVALID_NAME_CHARS  " \t,(){}"
+/* Limit for the numbers in a ~SEQ() range; larger than any VRID or address component. */
+#define RANGE_VALUE_MAX    0xffffff
+#define INVALID_NAME_CHARS " \t,(){}"
 
 /*
  * Copies the text up to one of `delimiters`, trimming whitespace. Returns NULL if it is empty, too
@@ -122,8 +123,8 @@ static bool read_number(const char *text, int64_t *ret_number)
 }
 
 /*
- * The range of a sequence. The step defaults to 1 toward `to`, and the start to 1 (or -1 if `to` is
- * not positive).
+ * The range of a ~SEQ() sequence. If omitted, `step` is 1 or -1, whichever leads toward `to`. If
+ * omitted, `from` is 1, or -1 if `to` is not positive.
  */
 struct range {
     int64_t from, step, to;
@@ -184,7 +185,7 @@ static bool iterate_sequence(const char *text, const struct sequence_callback *c
     return strncmp(text, "~SEQx(", 6) == 0 && expand_numeric_sequence(text + 6, true, callback);
 }
 
-/* Expansion of lines. */
+/* Characters that are allowed in the name of a $NAME definition. */
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 #define BLANKS          " \t\r\n\v\f"
@@ -275,7 +276,7 @@ static bool parse_definition(struct import_expand *expand, const char *text)
     if (name_bytes == 0)
         return false;
     const char *value = text + 1 + name_bytes + 1;
-    /* The first line of a multi-line definition is empty. */
+    /* Skip leading whitespace, including the empty first line of a multi-line definition. */
     value = import_token_skip_blanks(value);
     const char *const name = copy_string(expand, text + 1, name_bytes);
     const char *const value_copy = copy_string(expand, value, strlen(value));

@@ -28,7 +28,8 @@ struct import_expand_definition {
 struct import_expand {
     struct arena *arena;
     struct import_diag_list *diags;
-    const char *config_id; /* Identifier that "@" conditionals compare with. */
+    /* Name of this node, which keepalived's "@id" conditionals are compared with. */
+    const char *config_id;
     void *owner;
     void (*emit_line)(void *owner, struct import_location loc, const char *line);
     struct import_expand_definition *definitions;

@@ -55,9 +55,10 @@ static bool is_primary_ipv4_candidate(const struct ifaddrs *entry, const char *i
 {
     const struct sockaddr_in *const mask = (const void *)entry->ifa_netmask;
 
+    /* Skip /32 addresses, which are most likely virtual IP addresses. */
     return strcmp(entry->ifa_name, interface) == 0 && entry->ifa_addr != NULL &&
            entry->ifa_addr->sa_family == AF_INET && mask != NULL &&
-           mask->sin_addr.s_addr != INADDR_BROADCAST; /* A /32 is most likely a virtual address. */
+           mask->sin_addr.s_addr != INADDR_BROADCAST;
 }
 
 static int find_address(void *owner, const char *interface, struct address *ret_address)

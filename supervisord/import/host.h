@@ -27,7 +27,7 @@ struct import_host {
                       void (*on_match)(void *match_owner, const char *path), void *match_owner);
     /* Locates a program. A name that contains a slash is checked as is, without a search. */
     int (*find_program)(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES]);
-    /* Finds the first IPv4 address of an interface that is not a /32. */
+    /* Finds the interface's first IPv4 address whose prefix length is not 32. */
     int (*find_address)(void *owner, const char *interface, struct address *ret_address);
     /*
      * Writes the errors that reghad -t finds in a configuration, one per line. NULL skips the

@@ -11,7 +11,7 @@
 #include "supervisord/import/text.h"
 #include "supervisord/import/translate.h"
 
-/* Prints the imported configuration as a regha.conf, followed by its diagnostics. */
+/* Context for printing the imported configuration as a regha.conf. */
 
 struct writer {
     const struct import_config *config;
@@ -20,8 +20,8 @@ struct writer {
 };
 
 /*
- * Names of the virtual router keys in regha.conf. write_announce() writes the keys of the announce
- * group.
+ * The regha.conf name of each virtual router setting. The two "announce" settings are printed by
+ * write_announce_settings() instead.
  */
 static const char *const key_names[IMPORT_KEY_COUNT] = {
     [IMPORT_KEY_INTERFACE] = "interface",
@@ -144,7 +144,10 @@ static void write_config_lists(const struct writer *writer)
     fputs(");\n", writer->out);
 }
 
-/* Prints the wrappers that call the per-state notify scripts. */
+/*
+ * Prints the generated wrapper scripts that call keepalived's notify_master, notify_backup and
+ * similar scripts.
+ */
 static void write_notify_wrappers(const struct writer *writer)
 {
     for (const struct import_router *router = writer->config->routers; router != NULL;

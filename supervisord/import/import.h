@@ -3,11 +3,11 @@
  * import - implements reghad --import, which converts the keepalived.conf files of one or more
  * nodes into one regha.conf.
  *
- * Each file becomes an import_source: import/text reads it and its includes, import_expand
- * substitutes its definitions, import_tree stores the statements, and import/translate maps them to
- * regha's settings. import/merge then combines all sources into one import_config, which is
- * printed. Every line that is not converted exactly produces a diagnostic (import_diag). All memory
- * comes from one arena that lasts for the run. No file is modified.
+ * Each file is read with its includes (text.h), its definitions are substituted (expand.h), and it
+ * is parsed into statements (tree.h). The statements are translated into regha's settings
+ * (translate.h). The settings of all nodes are then merged (merge.h) and printed. Every line that
+ * is not converted exactly produces a diagnostic (diag.h). All memory comes from one arena that
+ * lasts for the run. No file is modified.
  */
 #ifndef SUPERVISORD_IMPORT_H
 #define SUPERVISORD_IMPORT_H

@@ -134,7 +134,7 @@ static void handle_virtual_addresses(struct import_source *source,
 
 /* Limits and defaults for the settings of a vrrp_instance block. */
 
-#define PASSWORD_LENGTH_MAX  8 /* RFC 2338 section 5.3.10 */
+#define PASSWORD_LENGTH_MAX  8 /* The VRRPv2 limit; see RFC 2338 section 5.3.10. */
 #define GARP_REPEAT_MAX      20
 #define INTERVAL_MIN_US      10000
 #define INTERVAL_MAX_US      255000000
@@ -160,7 +160,8 @@ static void handle_vrid(struct import_source *source, const struct import_statem
 }
 
 /*
- * Clamps the priority: lower values are reserved for degraded nodes, and 255 for the address owner.
+ * Imports the priority, clamped to 9..254. regha reserves lower values for unhealthy nodes, and
+ * VRRP reserves 255 for the address owner.
  */
 static void handle_priority(struct import_source *source, const struct import_statement *statement,
                             void *target)
@@ -168,7 +169,7 @@ static void handle_priority(struct import_source *source, const struct import_st
     struct import_router *const router = target;
     int64_t priority;
 
-    /* Keepalived uses this default regardless of the "state" setting. */
+    /* For an invalid number, keepalived uses the default priority, even with "state MASTER". */
     if (!import_rule_parse_number(source, statement, &priority))
         priority = PRIORITY_DEFAULT;
     router->original_priority = priority;
@@ -400,7 +401,7 @@ static void handle_unicast_ttl(struct import_source *source,
 {
     struct import_router *const router = target;
 
-    /* An invalid number has already produced a diagnostic. */
+    /* The result is ignored, because the parser itself reports an invalid number. */
     (void)import_rule_parse_number(source, statement, &router->unicast_ttl);
 }
 

@@ -199,7 +199,7 @@ static void add_unicast_peer_nodes(struct import_config *config, const struct im
             }
 }
 
-/* Merging of globals, probes and virtual routers. */
+/* Buffer size for the text of a diagnostic. */
 
 #define REASON_BYTES 512
 
@@ -207,7 +207,11 @@ struct merge {
     struct arena *arena;
     struct import_diag_list *diags;
     struct import_config *config;
-    bool has_interface_conflict; /* Some node would need more than one interface override. */
+    /*
+     * The interfaces cannot be set per node, because some node would need different interfaces for
+     * different virtual routers.
+     */
+    bool has_interface_conflict;
 };
 
 static const char *const keepalived_keywords[IMPORT_KEY_COUNT] = {
@@ -226,8 +230,8 @@ static const char *const keepalived_keywords[IMPORT_KEY_COUNT] = {
 };
 
 /*
- * Reports that two keepalived.conf files disagree, at the line in the second file. The values are
- * omitted because they may be secret.
+ * Reports that two keepalived.conf files disagree about `keyword`. The diagnostic points to the
+ * line in the second file, and omits the values because they may be secret.
  */
 static void report_difference(struct merge *merge, const char *keyword,
                               struct import_location first, struct import_location other,
@@ -345,7 +349,7 @@ static struct import_router *find_router(const struct merge *merge,
 
 /*
  * If the interface differs between nodes, marks this by clearing the value's source location.
- * assign_interfaces() then sets the interface per node.
+ * assign_node_interface() then sets the interface per node.
  */
 static void mark_if_interface_differs(struct import_router *first,
                                       const struct import_router *other)
@@ -407,8 +411,8 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
 }
 
 /*
- * Returns the first virtual router of `router`'s sync group, or `router` if it has no group. A
- * group has a single election, which uses the first router's priority.
+ * Returns the first virtual router of `router`'s sync group, or `router` if it has no group. In
+ * regha, a group elects one Active node for all its routers, using the first router's priority.
  */
 static const struct import_router *find_first_router_in_group(const struct import_source *source,
                                                               const struct import_router *router)
@@ -458,7 +462,10 @@ static void warn_if_priorities_collide(struct merge *merge, const struct import_
                                 "give them others in the old order, 9 to 254");
 }
 
-/* If the nodes disagree on a router's interface, moves the interface setting to each node. */
+/*
+ * If a virtual router's interface name differs between nodes, stores this node's name for it in the
+ * node's own settings.
+ */
 static void assign_node_interface(struct merge *merge, const struct import_source *source,
                                   struct import_cluster_node *node)
 {
@@ -559,8 +566,8 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
         add_unicast_peer_nodes(ret_config, &sources[i]);
     for (size_t i = 0; i < count; i++) {
         /*
-         * Copy the entries, because merging relinks them while the source's list is being
-         * traversed.
+         * Merge copies of the routers and probes, because merging changes their `next` pointers and
+         * the source's lists are still needed.
          */
         struct import_router *next;
         for (struct import_router *router = sources[i].routers; router; router = next) {

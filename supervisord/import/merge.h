@@ -11,8 +11,8 @@
 #include "supervisord/import/model.h"
 
 /*
- * All `sources` must share one arena, diagnostics list and host. Their routers and probes are
- * merged into `ret_config`.
+ * Merges the nodes, virtual routers and probes of all `sources` into `ret_config`. All sources must
+ * use the same arena, diagnostics list and host.
  */
 void import_merge_all(struct import_source *sources, size_t count,
                       struct import_config *ret_config);

@@ -2,7 +2,7 @@
 /*
  * model - the content of keepalived.conf in regha's terms, with the source line of each value.
  *
- * There is one import_source per node, and import/merge combines them into one import_config.
+ * There is one import_source per node, and import_merge_all() combines them into one import_config.
  * Values are stored as they will be printed, including any quotes.
  */
 #ifndef SUPERVISORD_IMPORT_MODEL_H
@@ -18,7 +18,7 @@
 
 #define IMPORT_LIST_ITEMS_MAX 1000
 
-/* Single-valued keys of a virtual router, in output order. */
+/* The virtual router settings that have a single value, in the order in which they are printed. */
 enum import_router_key {
     IMPORT_KEY_INTERFACE,
     IMPORT_KEY_VERSION,
@@ -78,17 +78,19 @@ struct import_router {
         excluded_addresses; /* virtual_ipaddress_excluded: addresses not listed in adverts. */
     int64_t interval_us;    /* Advert interval. */
     int64_t unicast_ttl;    /* TTL of unicast adverts; 0 if not set. */
-    struct import_list required_probes; /* Names of the required probes. */
+    /* Names of the probes that must pass for this router, from its track_* blocks. */
+    struct import_list required_probes;
     struct import_value notify_scripts[IMPORT_STATE_COUNT];
-    const char *script_user[IMPORT_STATE_COUNT]; /* NULL means the global script_user. */
+    /* User that ran each notify script; NULL means keepalived's global script_user. */
+    const char *script_user[IMPORT_STATE_COUNT];
     uint8_t family;        /* Family of the first address; 0 if there is none yet. */
     const char *auth_type; /* The effective auth_type; NULL if not set. */
     bool has_ipv6;
     /* Whether the instance has a "state" line, and whether its value is MASTER. */
     bool has_state, is_state_master;
-    bool is_address_owner;               /* The priority is 255. */
-    int64_t original_priority;           /* The priority in keepalived, before clamping. */
-    bool has_group_weights;              /* The router's group has sync_group_tracking_weight. */
+    bool is_address_owner;     /* The priority is 255. */
+    int64_t original_priority; /* The priority in keepalived, before clamping. */
+    bool has_group_weights; /* The router's vrrp_sync_group has sync_group_tracking_weight set. */
     struct import_list weighted_scripts; /* Tracked scripts that have a weight. */
     /*
      * The value of the instance's strict_mode, and whether it is set. It overrides the global
@@ -105,12 +107,12 @@ struct import_probe {
     const char *name;
     const char *original_name;
     struct import_location loc;
-    const char *program; /* NULL if unknown, which makes the probe incomplete. */
+    const char *program; /* Program that the probe runs; NULL if the input names none. */
     const char *tcp_url; /* "tcp://host:port" if the script only checks a connection. */
     const char *script;  /* The vrrp_script command if the probe executes it, otherwise NULL. */
     const char *user;    /* User that ran the script; NULL means the global script_user. */
-    bool
-        is_from_vrrp_script; /* Comes from a vrrp_script, regardless of the resulting probe type. */
+    /* The probe was converted from a vrrp_script block, even if it no longer runs a script. */
+    bool is_from_vrrp_script;
     struct import_list arguments; /* Arguments of the program. */
     int64_t interval_us, timeout_us;
     int64_t rise, fall;
@@ -129,7 +131,7 @@ struct import_source {
     const struct import_host *host;
     bool is_local;           /* This keepalived.conf belongs to the local machine. */
     bool is_strict;          /* vrrp_strict is set. */
-    const char *script_user; /* NULL if not set. */
+    const char *script_user; /* keepalived's global script_user; NULL if not set. */
     /* Location of enable_script_security; `file` is NULL if absent. */
     struct import_location script_security_loc;
     struct import_router globals; /* Defaults from global_defs; only `values` is used. */
@@ -169,7 +171,7 @@ const char *import_model_format_duration(struct arena *arena, int64_t duration_u
 /* Converts `text` to a valid name: at most 31 letters, digits, '.', '_' and '-'. */
 const char *import_model_sanitize_name(struct arena *arena, const char *text);
 
-/* Returns true if import_model_name() would keep any character of `text`, which may be NULL. */
+/* Returns true if import_model_sanitize_name() would keep any character of `text`, which may be NULL. */
 bool import_model_is_usable_name(const char *text);
 
 /* Sets `value`, unless `text` is NULL because of a missing token or a failed allocation. */

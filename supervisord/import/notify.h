@@ -21,11 +21,11 @@ void import_notify_handle(struct import_source *source, const struct import_stat
 /* Returns the quoted path of the router's on_transition program, or NULL if it has none. */
 const char *import_notify_path(struct arena *arena, const struct import_router *router);
 
-/* Adds a diagnostic for each wrapper that is needed but not installed yet. */
+/* Adds a diagnostic for each generated wrapper script that is not installed yet. */
 void import_notify_check_wrappers(const struct import_config *config,
                                   const struct import_host *host, struct import_diag_list *diags);
 
-/* Prints the router's wrapper as a comment, if it needs one. */
+/* Prints the router's generated wrapper script as a comment, if the router needs one. */
 void import_notify_write_wrapper(const struct import_router *router, FILE *out);
 
 #endif

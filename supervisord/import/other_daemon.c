@@ -123,8 +123,8 @@ int import_other_daemon_read_vrids(const struct import_host *host, const char *p
                                    struct import_vrid_list *ret_vrids, struct err *err)
 {
     struct arena *const arena = arena_new();
-    struct import_diag_list diags = {.arena =
-                                         arena}; /* Discarded; keepalived reports its own errors. */
+    /* The diagnostics are discarded, because keepalived reports its own errors. */
+    struct import_diag_list diags = {.arena = arena};
     const struct import_text_params params = {
         .path = path, .config_id = host->name, .host = host, .arena = arena, .diags = &diags};
 

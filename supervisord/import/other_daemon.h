@@ -27,7 +27,10 @@ struct import_vrid_list {
 };
 
 struct import_other_daemon {
-    /* `uid` is valid. It is the uid of regha-vrrp, or -1 if that user does not exist. */
+    /*
+     * Whether `vrrp_uid` has been looked up. It is the uid of the regha-vrrp user, or -1 if that
+     * user does not exist.
+     */
     bool has_vrrp_uid;
     unsigned vrrp_uid;
     bool is_running; /* Another VRRP daemon is running. */

@@ -74,8 +74,8 @@ static void round_advert_interval(struct import_source *source, struct import_ro
 }
 
 /*
- * Reports each virtual_ipaddress_excluded address as not imported. regha lists all addresses in its
- * adverts, and keepalived would drop those adverts.
+ * Reports each virtual_ipaddress_excluded address as not imported. regha would list the address in
+ * its adverts, and a keepalived peer drops adverts whose address list differs from its own.
  */
 static void report_excluded_addresses(struct import_source *source,
                                       const struct import_router *router)
@@ -198,8 +198,8 @@ void import_resolve_instance(struct import_source *source, struct import_router 
 }
 
 /*
- * keepalived ignores weighted scripts at priority 255 and in sync groups. They are still imported
- * as required probes, because that was evidently intended.
+ * keepalived ignores tracked scripts with a weight at priority 255 and in sync groups. They are
+ * still imported as required probes, because the operator evidently meant them to take effect.
  */
 void import_resolve_ignored_weights(struct import_source *source)
 {

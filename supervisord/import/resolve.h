@@ -11,8 +11,8 @@
 #include "supervisord/import/rule.h"
 
 /*
- * Applies keepalived's defaults to the virtual router of the vrrp_instance `node`. Adds diagnostics
- * where the result differs from keepalived.conf.
+ * Applies keepalived's defaults to the virtual router that was converted from the vrrp_instance
+ * block `instance`. Adds diagnostics where the result differs from keepalived.conf.
  */
 void import_resolve_instance(struct import_source *source, struct import_router *router,
                              const struct import_statement *instance);

@@ -24,8 +24,8 @@ struct import_rule {
     /* Space-separated keywords; "x*" matches a prefix. NULL terminates the table. */
     const char *keyword;
     import_rule_handler *handle; /* Handler for the statement; may be NULL. */
-    import_rule_reader
-        *read; /* Optional: stores the argument in values[key] of the target router. */
+    /* Optional parser that stores the keyword's argument in the target router's setting `key`. */
+    import_rule_reader *read;
     enum import_router_key key;
     enum import_diag_kind kind;
     const char *reason;  /* Diagnostic for the statement; NULL for none. */
@@ -57,7 +57,10 @@ bool import_rule_parse_number(struct import_source *source,
 bool import_rule_parse_seconds(struct import_source *source,
                                const struct import_statement *statement, int64_t *ret_us);
 
-/* Readers for a VRRP version, a duration, a duration that is ignored if zero, and a string. */
+/*
+ * Argument parsers for, in this order: a VRRP version, a duration, a duration that is ignored if
+ * zero, and a string.
+ */
 import_rule_reader import_rule_read_version, import_rule_read_duration, import_rule_read_delay,
     import_rule_read_text;
 

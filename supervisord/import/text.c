@@ -144,8 +144,12 @@ static void read_line(struct reader *reader, struct import_location loc, char *l
     import_token_strip_comment(line);
     const char *const pattern = parse_include_pattern(line);
 
+    /*
+     * Skip an empty or comment line that ends with a backslash, so that it does not end a
+     * multi-line definition.
+     */
     if (*line == '\0' && is_continued)
-        return; /* An empty or comment line ends a definition, unless it ends with a backslash. */
+        return;
     if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
         report_invalid(
             reader, loc, "auth_pass",

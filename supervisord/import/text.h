@@ -16,7 +16,8 @@
 
 struct import_text_params {
     const char *path;
-    const char *config_id; /* Identifier for "@id" conditionals and ${_INSTANCE}. */
+    /* Name of the node, used for keepalived's "@id" conditionals and ${_INSTANCE}. */
+    const char *config_id;
     const struct import_host *host;
     struct arena *arena;
     struct import_diag_list *diags;

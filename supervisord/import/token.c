@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define US_PER_S     1000000
-#define SECONDS_MAX  1000000000 /* About thirty years. */
+#define SECONDS_MAX  1000000000 /* Largest accepted number; as seconds, about thirty years. */
 #define OCTAL_DIGITS 3
 
 static bool is_blank(char byte)

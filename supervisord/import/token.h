@@ -22,9 +22,9 @@ enum import_token_kind {
 };
 
 /*
- * Removes a comment, even inside single quotes, and trailing whitespace from `line`. As in
- * keepalived, a backslash at the end of the line, even after a comment, is appended to the last
- * token.
+ * Removes the comment and trailing whitespace from `line`. As in keepalived, single quotes do not
+ * protect a comment character, and a backslash at the end of the line is kept even if it follows a
+ * comment.
  */
 void import_token_strip_comment(char *line);
 
@@ -38,9 +38,9 @@ const char *import_token_find_brace(const char *text);
 enum import_token_kind import_token_next(const char **rest, char *token, size_t size_bytes);
 
 /*
- * Like import_token_next(), but for text other than script commands. There keepalived 2.2.7
+ * Like import_token_next(), but for text other than script commands. In such text keepalived 2.2.7
  * recognizes only double quotes, ends a token at a quote, and treats a backslash as an ordinary
- * character. This was verified with the passwords in its adverts.
+ * character. This was verified by capturing the passwords that keepalived sends.
  */
 enum import_token_kind import_token_next_plain(const char **rest, char *token, size_t size_bytes);
 
@@ -53,7 +53,7 @@ bool import_token_parse_number(const char *text, int64_t *ret_number);
 /* Parses seconds with an optional fraction, such as 2.71828, truncated to microseconds. */
 bool import_token_parse_seconds(const char *text, int64_t *ret_us);
 
-/* Returns true for "on", "true", "yes" and NULL. */
+/* Returns true for "on", "true" and "yes", and for NULL (a keyword without an argument). */
 bool import_token_is_on(const char *text);
 
 /*

@@ -7,10 +7,7 @@
 #include "supervisord/import/token.h"
 #include "supervisord/import/translate.h"
 
-/*
- * The command of a vrrp_script becomes a probe that runs the program directly, runs it through a
- * shell, or uses an equivalent built-in check.
- */
+/* Maximum number of arguments of a probe's command. */
 
 #define ARGUMENTS_MAX    16
 #define COMM_LENGTH_MAX  15 /* The kernel truncates process names to this length. */
@@ -77,7 +74,10 @@ static void set_shell_command(struct import_source *source, struct import_probe 
     probe->program = uses_bash ? "/bin/bash" : "/bin/sh";
     add_probe_argument(source, probe, "-c", statement);
     add_probe_argument(source, probe, command, statement);
-    /* keepalived also passes a command that starts with a redirection to a shell. */
+    /*
+     * No warning is needed if the command starts with a redirection, because keepalived then uses a
+     * shell too.
+     */
     const char *const reason =
         import_model_format(source->arena, "run by %s -c%s", probe->program,
                             strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
@@ -528,8 +528,8 @@ void import_track_scripts(struct import_source *source, const struct import_stat
 }
 
 /*
- * There is no probe type for links, so this creates an exec probe that reads the interface's
- * operstate.
+ * Finds or creates the probe for a tracked interface. regha has no probe type for link state, so
+ * this is an exec probe that reads the interface's operstate in sysfs.
  */
 static const struct import_probe *ensure_link_state_probe(struct import_source *source,
                                                           const struct import_statement *line)

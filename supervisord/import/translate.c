@@ -10,7 +10,8 @@
 #include "supervisord/import/token.h"
 
 /*
- * Warns about scripts that keepalived ran as root or that cannot run as regha's hook user.
+ * Part of the warning about a script that keepalived ran as root, because regha runs scripts as an
+ * unprivileged user.
  *
  * Without script_user, keepalived uses the user keepalived_script if it exists and root otherwise;
  * see keepalived.conf(5).
@@ -348,8 +349,9 @@ static bool is_supported_block(const struct import_statement *statement)
 }
 
 /*
- * Reports supported blocks that are nested in another block. keepalived may read them, because it
- * skips only the first line of an unknown block.
+ * Reports blocks such as vrrp_instance that are nested in another block, and therefore not
+ * imported. keepalived may still use them, because it skips only the first line of an unknown
+ * block.
  */
 static void report_nested_blocks(struct import_source *source, const struct import_statement *block)
 {

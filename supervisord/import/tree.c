@@ -226,7 +226,7 @@ const char *import_tree_join_tokens(const struct import_statement *node, size_t 
 
     text[0] = '\0';
     for (; i < node->token_count && used_bytes < size_bytes;
-         i++) /* Truncates if the buffer is full. */
+         i++) /* snprintf() truncates the text if the buffer is full. */
         used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
                                        used_bytes > 0 ? " " : "", node->tokens[i]);
     return text;

@@ -20,7 +20,7 @@ struct import_statement {
     struct import_location loc;
     unsigned last_line; /* Last line of the statement's block. */
     bool is_block;
-    size_t token_count; /* At least one, except for the root. */
+    size_t token_count; /* Number of tokens; at least one, except in the root of the tree. */
     const char **tokens;
     struct import_statement *parent, *next, *first_child, *last_child;
 };
@@ -32,10 +32,11 @@ struct import_tree {
     struct import_statement *open_block; /* The innermost open block. */
     struct import_statement
         *last_statement; /* The last statement, which a "{" on the next line turns into a block. */
-    unsigned excess_depth; /* Number of open blocks beyond the depth limit. */
+    /* Number of open blocks that are nested deeper than the depth limit and are being skipped. */
+    unsigned excess_depth;
 };
 
-/* Returns false if out of memory. */
+/* Initializes an empty tree. Returns false if out of memory. */
 bool import_tree_init(struct import_tree *tree, struct arena *arena,
                       struct import_diag_list *diags);
 
