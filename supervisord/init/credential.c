@@ -19,8 +19,8 @@
 
 #define CLUSTER_KEY_FILE_NAME "cluster.key"
 #define PROBE_SECRET_PREFIX                                                                        \
-    "probe_"              /* Matches how LoadCredential= names the files of a directory. */
-#define SECRET_BYTES 4096 /* Larger than any secret. */
+    "probe_" /* Prefix of the copied probe secrets. systemd's LoadCredential= names the files of a directory in the same way. */
+#define SECRET_BYTES 4096 /* Buffer size; larger than any secret. */
 #define SECRETS_MAX  64
 
 /* The destination directory and the owner of the copies. */

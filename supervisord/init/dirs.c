@@ -14,7 +14,7 @@
 
 struct dir {
     const char *path;
-    const char *user; /* NULL means root. */
+    const char *user; /* Owner of the directory; NULL means root. */
     mode_t mode;
 };
 

@@ -24,7 +24,8 @@
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 
 struct options {
-    char dir[PATH_MAX]; /* Directory of the programs; "" means this program's own. */
+    /* Directory that contains regha's executables; "" means the directory of regha-init itself. */
+    char dir[PATH_MAX];
     char config[PATH_MAX];
     char *log_level_name;
     enum log_level level;
@@ -142,7 +143,8 @@ static int prepare_host(int *ret_pidfile_fd, struct err *err)
     const int pidfile_fd = init_pidfile_open(INIT_PIDFILE_PATH, err);
     if (pidfile_fd < 0)
         return pidfile_fd;
-    *ret_pidfile_fd = pidfile_fd; /* Stays open until exit, because it holds the lock. */
+    /* The PID file stays open until exit, because closing it would release its lock. */
+    *ret_pidfile_fd = pidfile_fd;
     if (chdir("/") < 0)
         return err_set_from_errno(err, "cannot change to /");
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
@@ -220,8 +222,8 @@ static int generate_launcher_policy(struct loop *loop, struct options *options, 
 }
 
 /*
- * Implements --write-policy: writes the launcher's local policy file and starts no daemons. The
- * systemd units run this before a start or reload.
+ * Implements --write-policy: writes the file that lists what regha-launcher may run, and starts no
+ * daemons. The systemd units run this before a start or reload.
  */
 static int write_launcher_policy(struct options *options)
 {

@@ -58,7 +58,9 @@ static int save_policy_if_successful(const struct init_policy_generator *policy,
     return replace_policy_file(policy, err) < 0 ? 1 : 0;
 }
 
-/* Saves the policy and calls done(), once reghad has exited and its output pipe is closed. */
+/*
+ * Saves the policy file and calls on_done(), once reghad has exited and its output pipe is closed.
+ */
 static void finish_if_done(struct init_policy_generator *policy, struct monotime now)
 {
     struct err err;
@@ -146,10 +148,13 @@ void init_policy_start(struct init_policy_generator *policy, bool discard_stderr
     policy->output =
         (struct loop_io){.name = "policy", .fd = -1, .handler = handle_output, .owner = policy};
     if (policy->timeout_timer.name !=
-        NULL) /* An earlier start failed and has not been reported yet. */
+        NULL) /* The timer may still be armed to report an earlier failed start. */
         loop_timer_cancel(policy->loop, &policy->timeout_timer);
     loop_timer_init(&policy->timeout_timer, "policy", handle_timeout, policy);
-    /* A failed start is reported like an exit: from the event loop, through done(). */
+    /*
+     * If reghad cannot be started, the timer fires at once, so that on_done() is still called from
+     * the event loop.
+     */
     policy->start_error = -run_reghad(policy, discard_stderr);
     (void)loop_timer_set(policy->loop, &policy->timeout_timer,
                          policy->start_error == 0 ? monotime_add(now, GENERATION_TIMEOUT_NS) : now);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy - runs reghad as root to generate the launcher's local policy, without blocking.
+ * policy - generates regha-launcher's policy file, which lists what the launcher may run.
  *
- * `reghad --policy` prints the policy, and the file is replaced atomically.
+ * Runs `reghad --policy` as root without blocking, and replaces the file atomically with its
+ * output.
  */
 #ifndef SUPERVISORD_INIT_POLICY_H
 #define SUPERVISORD_INIT_POLICY_H
@@ -36,8 +37,8 @@ struct init_policy_generator {
 };
 
 /*
- * Starts reghad; done() is called once, later. `is_quiet` suppresses reghad's error output, because
- * the running reghad logs the same errors.
+ * Starts `reghad --policy`; on_done() is called once, later. `discard_stderr` is set for reloads,
+ * where the reghad daemon logs the same errors.
  */
 void init_policy_start(struct init_policy_generator *policy, bool discard_stderr,
                        struct monotime now);

@@ -23,14 +23,14 @@ struct init_program {
     int stop_phase; /* Stop order, starting at 0; programs of the same phase stop together. */
     int64_t stop_timeout_ns; /* Time between SIGTERM and SIGKILL. */
     /*
-     * Value for /proc/PID/oom_score_adj. regha-init sets it because lowering it needs root. The
-     * launcher resets it for the registry.
+     * Value for /proc/PID/oom_score_adj. regha-init sets it because lowering it needs root.
+     * regha-launcher resets it for the registry process, which would otherwise inherit it.
      */
     int oom_score_adjust;
     struct loop *loop;
     char path[PATH_MAX];
     char *argv[INIT_PROGRAM_ARGUMENTS_MAX + 1];
-    char *extra_env;      /* Extra environment variable; see spawn.h. */
+    char *extra_env;      /* An extra environment variable, "NAME=value", or NULL. */
     pid_t pid;            /* 0 while not running. */
     uint32_t start_count; /* Number of successful starts. */
     /*

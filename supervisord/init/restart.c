@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 
-/* Caps the shift, which would otherwise overflow. */
+/* Limits how often the delay is doubled, so that the bit shift cannot overflow. */
 #define DOUBLINGS_MAX 16
 
 int64_t init_restart_next_delay_ns(struct init_restart_backoff *restart, struct monotime started_at,

@@ -19,7 +19,10 @@
 
 /* Restart backoff state of one program; all zero until the program first exits. */
 struct init_restart_backoff {
-    uint32_t exit_count; /* Consecutive early exits. */
+    /*
+     * Number of consecutive exits that came less than INIT_RESTART_RESET_AFTER_NS after the start.
+     */
+    uint32_t exit_count;
 };
 
 /* Returns the restart delay for a program that was started at `started_at` and exited at `now`. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * tree - manages all of a node's programs: startup, reload, reaping and stop order.
+ * supervisor - manages all of a node's programs: startup, reload, reaping and stop order.
  *
  * reghad stops first, so that it does not react to the other programs stopping. regha-vrrp stops
  * next, and releases its virtual IP addresses while regha-net is still running. Then the remaining
@@ -20,10 +20,10 @@
 #define INIT_PROGRAM_COUNT 4
 
 struct init_supervisor_params {
-    char *dir;    /* Directory of the programs. */
+    char *dir;    /* Directory that contains regha's executables. */
     char *config; /* Absolute path of regha.conf. */
     char *log_level;
-    /* Which programs to run; indexed like init_tree_name(). */
+    /* Which programs to run, indexed in start order. */
     bool is_selected[INIT_PROGRAM_COUNT];
     int pidfile_fd; /* Returned by init_pidfile_open(). */
 };
@@ -35,7 +35,7 @@ struct init_supervisor {
     bool is_selected[INIT_PROGRAM_COUNT];
     struct init_policy_generator policy;
     char reghad_path[PATH_MAX];
-    int pidfile_fd; /* See pidfile.h. */
+    int pidfile_fd; /* The locked PID file that lists the running programs. */
     pid_t recorded_pids[INIT_PROGRAM_COUNT];
     bool is_started;
     /* A reload was requested while the launcher's policy file was still being written. */
@@ -47,7 +47,10 @@ struct init_supervisor {
     struct loop_timer stop_timer;
 };
 
-/* Returns the name of a program in start order ("regha-net" first), or NULL past the last. */
+/*
+ * Returns the name of the program at this position in the start order (0 is "regha-net"), or NULL
+ * past the last one.
+ */
 const char *init_supervisor_program_name(size_t program_index);
 
 /*
