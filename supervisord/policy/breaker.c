@@ -6,16 +6,17 @@
 #include "base/macro.h"
 
 /*
- * Adaptive reply timeout for a storage peer whose host is reachable.
+ * Length of one window of the response time history, from which the reply timeout is computed.
  *
  * A frozen process and a busy process look alike for a while: connections succeed, but no reply
  * arrives. If any peer was slow recently, all peers are likely to be slow, so the timeout is a
- * multiple of the slowest response. If all peers respond quickly, answer_timeout applies.
+ * multiple of the slowest response. If all peers respond quickly, the configured answer_timeout
+ * applies.
  */
 
 #define LATENCY_WINDOW_NS (10 * NS_PER_S)
 /*
- * The timeout is SLOW_FACTOR times the slowest response, but at most MAX_FACTOR times
+ * The reply timeout is 8 times the slowest recent response, but at most 6 times the configured
  * answer_timeout.
  */
 #define TIMEOUT_LATENCY_MULTIPLIER 8
@@ -53,17 +54,22 @@ static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs)
     return MAX(min_ns, slowest_ns * TIMEOUT_LATENCY_MULTIPLIER);
 }
 
-/* Evaluation interval while all peers answer. It is short enough to detect stalls of reghad. */
+/*
+ * Evaluation interval while all peers answer. A late evaluation reveals that reghad stalled, so the
+ * interval must be short.
+ */
 #define EVALUATION_INTERVAL_NS      (250 * NS_PER_MS)
 #define FAST_EVALUATION_INTERVAL_NS (25 * NS_PER_MS)
 /*
- * Time allowed for the last two probes before a breaker opens. A link that recovers just as the
- * silence period ends answers the first probe. The second probe starts after half of this time, to
- * allow for clock differences.
+ * Before a silent host is cut off, it is probed twice more within this time. The first probe
+ * succeeds if the link has just recovered. The second starts after half of this time, to allow for
+ * clock differences.
  */
 #define FINAL_PROBES_DURATION_NS    (10 * NS_PER_MS)
 #define FAST_EVALUATION_DURATION_NS (5 * NS_PER_S)
-/* A second connection attempt shortly after the first distinguishes packet loss from silence. */
+/*
+ * Require two failed connection attempts, so that a single lost packet does not open the breaker.
+ */
 #define CONNECT_ATTEMPTS_MIN 2
 /* A peer that replied within this many probe intervals counts as responsive. */
 #define REPLY_MAX_AGE_INTERVALS 2
@@ -188,15 +194,14 @@ static bool is_other_peer_responding(const struct breaker_inputs *inputs, size_t
 }
 
 /*
- * Returns when the silence period of the peer's host ends, or MONOTIME_NEVER if the host is not
- * silent. The period starts when the first missing heartbeat or advert was due. If regha stopped on
- * that host long ago, the period starts with the first unanswered probe instead.
+ * Returns when the silence timeout of the peer's host expires, or MONOTIME_NEVER if the host is not
+ * silent. The timeout starts when the first missing heartbeat or advert was due. If regha stopped
+ * on that host long ago, it starts with the first unanswered probe instead.
  *
- * A link outage of at most silence_ns must not open the breaker. The outage began no later than the
- * first missing message was due, so the link is back by the end of the period. Two final probes, at
- * the end and FINAL_PROBE_NS / 2 later, therefore succeed if the host is alive. A dead host is cut
- * off FINAL_PROBE_NS after the end; any earlier would be unsafe. From an Active node, a message is
- * due every half advert interval.
+ * A link outage that is no longer than the timeout must not open the breaker. Such an outage began
+ * no later than the first missing message was due, so it is over when the timeout expires. The peer
+ * is then probed twice more, and is cut off only if both probes fail. An Active node sends a
+ * heartbeat or an advert every half advert interval.
  */
 static struct monotime get_host_silence_deadline(const struct breaker_params *params,
                                                  const struct breaker_peer *peer,
@@ -220,8 +225,8 @@ static int64_t limit_to_time_since(int64_t duration_ns, struct monotime since, s
 }
 
 /*
- * Like unanswered_ns(), but excludes any period in which all peers were unreachable, because this
- * node may have been isolated then.
+ * Returns how long the peer has not answered, counting only the time since all peers were last
+ * unreachable at once. Until then, this node's own network may have been at fault.
  */
 static int64_t get_peer_silence_ns(const struct breaker *breaker,
                                    const struct breaker_inputs *inputs, size_t i,
@@ -232,8 +237,8 @@ static int64_t get_peer_silence_ns(const struct breaker *breaker,
 }
 
 /*
- * Whether the two final probes have had time to complete. They start at `silence_end_at` and
- * FINAL_PROBE_NS / 2 later.
+ * Whether the last two probes before cutting off a silent host have had time to complete. They
+ * start at `silence_end_at` and FINAL_PROBES_DURATION_NS / 2 later.
  */
 static bool are_final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
                                   struct monotime silence_end_at, struct monotime now)
@@ -245,8 +250,8 @@ static bool are_final_probes_done(const struct breaker *breaker, const struct br
 }
 
 /*
- * Like counted_silence_ns(), for a peer whose host sends no heartbeats either. Counts only from
- * reghad's last stall, because regha-vrrp may have stalled too and not read the heartbeats.
+ * Like get_peer_silence_ns(), but also counts only the time since reghad last stalled. Used for a
+ * host whose heartbeats are missing, because regha-vrrp may have stalled too and not read them.
  */
 static int64_t get_host_silence_ns(const struct breaker *breaker,
                                    const struct breaker_inputs *inputs, size_t i,
@@ -271,7 +276,10 @@ static bool is_host_dead(const struct breaker *breaker, const struct breaker_inp
         !are_final_probes_done(breaker, peer,
                                get_host_silence_deadline(params, peer, silent_ns, now), now))
         return false;
-    /* A peer that has just recovered accepts connections at once, but replies a little later. */
+    /*
+     * If the peer has just accepted a connection, it may be recovering, so give it more time to
+     * reply.
+     */
     return peer->connected_at.ns == 0 ||
            limit_to_time_since(monotime_since(peer->connected_at, now), breaker->last_stall_at,
                                now) >= 2 * params->connect_timeout_ns;
@@ -279,7 +287,7 @@ static bool is_host_dead(const struct breaker *breaker, const struct breaker_inp
 
 /*
  * Returns how the peer has failed: host silent, host frozen or no answer. Returns
- * BREAKER_REASON_TOO_EARLY if that is not certain yet, or BREAKER_REASON_NONE if the peer answers.
+ * BREAKER_REASON_TIMEOUT_PENDING if that is not certain yet, or BREAKER_REASON_NONE if the peer answers.
  */
 static enum breaker_reason classify_silence(const struct breaker *breaker,
                                             const struct breaker_inputs *inputs, size_t i,
@@ -336,8 +344,9 @@ static unsigned count_possibly_unavailable(const struct breaker *breaker,
 }
 
 /*
- * Counts the peers other than `i` that are certainly unavailable. Used while the breaker of `i` is
- * open, because peers that are merely slow must not close it.
+ * Counts the peers other than `i` that are certainly unavailable. If there are too many, the open
+ * breaker of `i` is closed to preserve the read quorum. Peers that are merely slow must not cause
+ * that.
  */
 static unsigned count_certainly_unavailable(const struct breaker *breaker,
                                             const struct breaker_inputs *inputs, size_t i,
@@ -595,8 +604,9 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
     for (size_t i = 0; i < count; i++)
         if (breaker->peers[i].state == BREAKER_OPEN)
             evaluate_peer(breaker, inputs, i, &verdict, now);
+        /* This invalid state marks the peer for the loop below. */
         else
-            verdict.peers[i].state = BREAKER_STATE_COUNT; /* Marks the peer for the second pass. */
+            verdict.peers[i].state = BREAKER_STATE_COUNT;
     for (size_t i = 0; i < count; i++)
         if (verdict.peers[i].state == BREAKER_STATE_COUNT)
             evaluate_peer(breaker, inputs, i, &verdict, now);

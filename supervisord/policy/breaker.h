@@ -29,18 +29,24 @@
 #define BREAKER_PEERS_MAX 64
 
 /*
- * An evaluation that is this late means that reghad stalled. The results of earlier probes are then
- * unreliable.
+ * If an evaluation runs this much later than scheduled, reghad itself is considered to have
+ * stalled, and earlier probe results are unreliable.
  */
 #define BREAKER_STALL_THRESHOLD_NS (100 * NS_PER_MS)
-/* The kernel rule of an open breaker expires after this time unless it is renewed. */
+/*
+ * Lifetime of the kernel rule that cuts off a peer. The rule is renewed for as long as the breaker
+ * is open.
+ */
 #define BREAKER_KERNEL_RULE_LIFETIME_NS (900 * NS_PER_MS)
 
 /* Reachability of the host that runs a storage peer, based on its heartbeats and VRRP adverts. */
 enum breaker_host_reachability {
     /* The host is not a regha node, or is not being monitored at the moment. */
     BREAKER_HOST_UNKNOWN,
-    /* Messages arrive from the host, or the host announced its shutdown. */
+    /*
+     * Heartbeats or adverts arrive from the host. A host that announced a clean shutdown also
+     * counts, because its silence is expected.
+     */
     BREAKER_HOST_REACHABLE,
     BREAKER_HOST_SILENT,
 };
@@ -49,9 +55,10 @@ struct breaker_params {
     int64_t probe_interval_ns;         /* Probe interval while all peers answer. */
     int64_t suspect_probe_interval_ns; /* Probe interval for a peer that does not answer. */
     int64_t connect_timeout_ns;        /* A connection attempt counts as failed after this time. */
-    int64_t answer_timeout_ns; /* Minimum time that a peer on a reachable host may take to reply. */
-    int64_t
-        host_silence_timeout_ns; /* A host counts as silent only after this long without a message. */
+    /* A peer on a reachable host is given at least this long to reply before it is cut off. */
+    int64_t answer_timeout_ns;
+    /* How long a host's heartbeats and adverts must be overdue before the host counts as failed. */
+    int64_t host_silence_timeout_ns;
     unsigned max_open_breakers;
     /* MinIO's erasure set layout, counted in drives; 0 means unknown. */
     unsigned drives_per_node, drives_per_set, read_quorum;
@@ -64,10 +71,12 @@ struct breaker_peer {
     struct monotime
         heartbeat_missed_at; /* When the host's first missing heartbeat or advert was due. */
     struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
-    unsigned attempt_count; /* Connection attempts since unanswered_since, including the first. */
-    struct monotime second_attempt_at; /* Start of the second attempt. */
-    struct monotime last_attempt_at;   /* Start of the latest attempt. */
-    /* When an attempt since unanswered_since established a TCP connection. */
+    /* Number of connection attempts since `unanswered_since`, including the first. */
+    unsigned attempt_count;
+    /* Start of the second connection attempt since `unanswered_since`. */
+    struct monotime second_attempt_at;
+    struct monotime last_attempt_at; /* Start of the latest connection attempt. */
+    /* When a TCP connection was established, if that has happened since `unanswered_since`. */
     struct monotime connected_at;
     struct monotime answered_probe_start,
         answered_at; /* Start and end of the latest probe that got any reply. */
@@ -78,7 +87,11 @@ struct breaker_peer {
 
 struct breaker_inputs {
     struct breaker_params params;
-    bool is_disabled; /* Never open a breaker: without a cluster key there are no heartbeats. */
+    /*
+     * No breaker may open. Set if there is no cluster key, because the nodes then exchange no
+     * heartbeats.
+     */
+    bool is_disabled;
     size_t peer_count;
     struct breaker_peer peers[BREAKER_PEERS_MAX];
 };
@@ -94,15 +107,19 @@ struct breaker_latency_history {
 void breaker_record_latency(struct breaker_latency_history *history, int64_t response_ns,
                             struct monotime now);
 
-/* Returns the slowest response time of the last 10 to 20 seconds, for struct breaker_peer. */
+/* Returns the peer's slowest response time in the last 10 to 20 seconds. */
 int64_t breaker_max_recent_latency_ns(const struct breaker_latency_history *history);
 
 /* State of the circuit breaker of one storage peer. */
 
 enum breaker_state {
     BREAKER_CLOSED,
-    BREAKER_OPEN,      /* The peer is cut off. */
-    BREAKER_HALF_OPEN, /* The peer answers again. It is no longer cut off, but not trusted yet. */
+    BREAKER_OPEN, /* The peer is cut off. */
+    /*
+     * The peer answers again and is no longer cut off. The breaker closes if the peer keeps
+     * answering.
+     */
+    BREAKER_HALF_OPEN,
     BREAKER_STATE_COUNT,
 };
 
@@ -116,7 +133,10 @@ enum breaker_reason {
     BREAKER_REASON_HOST_SILENT,
     /* No heartbeats or adverts from the host; TCP connections succeed but get no reply. */
     BREAKER_REASON_HOST_FROZEN,
-    /* Only the storage port is unresponsive, and the longer timeout has expired. */
+    /*
+     * The host is not known to be down, but its storage port has not replied within the reply
+     * timeout.
+     */
     BREAKER_REASON_NO_ANSWER,
     /* Reasons for not opening the breaker: */
     BREAKER_REASON_TIMEOUT_PENDING, /* The timeout has not expired, so the peer may still answer. */
@@ -140,7 +160,8 @@ struct breaker_peer_state {
         ignore_failures_before; /* Probe failures that began before this time no longer count. */
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
-    int64_t stalled_ns; /* How long reghad has stalled since unanswered_since. */
+    /* Total time for which reghad itself has stalled since `unanswered_since`. */
+    int64_t stalled_ns;
     uint64_t open_counts_by_reason[BREAKER_REASON_COUNT];
 };
 
@@ -158,19 +179,21 @@ struct breaker_peer_verdict {
     enum breaker_state state;
     /* Why the breaker is open, or why it stays closed although the peer is unresponsive. */
     enum breaker_reason reason;
-    bool is_suspect;  /* The peer does not answer: probe it and the other peers more often. */
-    bool has_changed; /* This evaluation changed the state. */
+    /* The peer does not answer or its breaker is not closed, so all peers are probed more often. */
+    bool is_suspect;
+    bool has_changed; /* This evaluation changed the breaker's state. */
     bool probe_now; /* Probe the peer immediately; the result decides whether its breaker opens. */
 };
 
 struct breaker_verdict {
     struct breaker_peer_verdict peers[BREAKER_PEERS_MAX];
     size_t open_count;
-    unsigned
-        max_unavailable_peers; /* Maximum number of peers that may be cut off or lost at once. */
+    /* Maximum number of peers that may be cut off or down at the same time. */
+    unsigned max_unavailable_peers;
     /* At least one peer does not answer or has a breaker that is not closed. */
     bool has_suspect_peer;
-    bool may_open_soon; /* A peer may be cut off soon. */
+    /* A peer may have to be cut off soon, so the breakers are evaluated more often. */
+    bool may_open_soon;
     /*
      * reghad itself stalled. All peers must be probed again, because probes in flight are
      * unreliable.
@@ -181,7 +204,7 @@ struct breaker_verdict {
 
 /*
  * Updates the circuit breakers of all storage peers. Each peer must have the same index in the
- * inputs as in the previous call, unless breaker_remap() was called in between.
+ * inputs as in the previous call, unless breaker_remap_peers() was called in between.
  */
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
                                         const struct breaker_inputs *inputs, struct monotime now);
@@ -195,7 +218,9 @@ void breaker_remap_peers(struct breaker *breaker, const size_t *old_index, size_
 /* Returns how many peers may be unavailable at the same time. */
 unsigned breaker_max_unavailable_peers(const struct breaker_params *params);
 
-const char *breaker_state_name(enum breaker_state state);    /* For example "half-open". */
-const char *breaker_reason_name(enum breaker_reason reason); /* For example "host-silent". */
+/* Returns the name of the state, for example "half-open". */
+const char *breaker_state_name(enum breaker_state state);
+/* Returns the name of the reason, for example "host-silent". */
+const char *breaker_reason_name(enum breaker_reason reason);
 
 #endif

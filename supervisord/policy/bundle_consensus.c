@@ -163,7 +163,7 @@ bundle_consensus_undecided_version(const struct bundle_consensus *consensus)
 {
     const struct bundle_consensus_version current = bundle_consensus_current_version(consensus);
     struct bundle_consensus_version undecided_version = {.generation = 0};
-    /* Counts the nodes that are unreachable or have lost their saved votes. */
+    /* The votes of nodes that are unreachable or have lost their vote record are unknown. */
     size_t unknown_vote_count = 0;
 
     for (size_t i = 0; i < consensus->node_count; i++)

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_order - the consensus rules that decide which configuration bundle is current in the
+ * bundle_consensus - the consensus rules that decide which configuration bundle is current in the
  * cluster.
  *
- * Pure: no I/O, clock or global state. A version is a generation number plus the digest of a
- * bundle. A node acknowledges (votes for) at most one digest per generation, and never a generation
- * older than its last vote. A vote counts only once it is on disk. A generation is current once a
- * majority of all nodes has acknowledged it. Any two majorities have a node in common, so no
- * generation has two digests, and two partitions of a cluster cannot both publish. A generation
- * that may have become current must be settled before a newer one is proposed.
+ * Pure: no I/O, clock or global state. A bundle is a set of registry configuration files. A version
+ * is a generation number plus the digest of a bundle. A node acknowledges (votes for) at most one
+ * digest per generation, and never a generation older than its last vote. A vote counts only once
+ * it is on disk. A generation is current once a majority of all nodes has acknowledged it. Any two
+ * majorities have a node in common, so no generation has two digests, and two partitions of a
+ * cluster cannot both publish. A generation that may have become current must be settled before a
+ * newer one is proposed.
  *
- * A node that lost its disk has no vote record. It runs the current bundle, but does not vote until
- * all other nodes are reachable and know its new store_id. Afterwards it votes only for generations
- * above the highest that any node has seen.
+ * A node that lost its disk has no vote record, and creates a new one with a new random ID. It runs
+ * the current bundle, but does not vote until all other nodes are reachable and have received that
+ * ID. Afterwards it votes only for generations above the highest that any node has seen.
  *
  * A reachable majority would not be enough. This node and an unreachable node may have committed a
  * bundle unknown to all others, and a second bundle could win the same generation. The other nodes
- * must know the store_id to reject offers that were sent before the loss. bundle_order_test loses
- * disks at random and shows that the weaker rules are unsafe.
+ * need the new ID to reject offers that were sent before the loss. The unit test loses disks at
+ * random and shows that weaker rules are unsafe.
  */
 #ifndef SUPERVISORD_POLICY_BUNDLE_CONSENSUS_H
 #define SUPERVISORD_POLICY_BUNDLE_CONSENSUS_H
@@ -36,21 +37,30 @@ struct bundle_consensus_version {
 };
 
 /*
- * State of a bundle's trial, the period in which a new bundle is verified and can be rolled back.
- * If nodes disagree, the higher value wins. The rules are in bundle_trial.h.
+ * Verification state of a newly published bundle. Until a registry has answered requests with the
+ * new bundle, the bundle is "on trial" and is rolled back if it fails. If nodes report different
+ * states, the higher value wins. The rules are in bundle_trial.h.
  */
 enum bundle_consensus_trial_state {
-    BUNDLE_CONSENSUS_TRIAL_NONE, /* No trial is known; the bundle is not rolled back. */
+    /* No verification state is known, so the bundle is never rolled back. */
+    BUNDLE_CONSENSUS_TRIAL_NONE,
     /*
-     * A new bundle with which no registry has served yet. If it fails, `other_version` is restored.
+     * A new bundle with which no registry has worked yet. If it fails, `other_version` is restored.
      */
     BUNDLE_CONSENSUS_TRIAL_NEW,
-    /* The previous bundle was restored because `other_version` failed, but has not served yet. */
+    /*
+     * The new bundle (`other_version`) failed and the previous bundle was restored. No registry has
+     * worked with the restored bundle yet.
+     */
     BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK,
-    BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK, /* Rolled back, and the restored bundle serves. */
-    /* The new bundle was restored, because the previous bundle (`other_version`) failed too. */
+    /* The previous bundle was restored, and a registry works with it. */
+    BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK,
+    /*
+     * The rollback did not help: the previous bundle (`other_version`) failed too, so the new
+     * bundle was made current again.
+     */
     BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED,
-    /* A registry has served with the bundle, or an operator chose it. */
+    /* A registry has worked with the bundle, or an operator chose it. */
     BUNDLE_CONSENSUS_TRIAL_ACCEPTED,
     BUNDLE_CONSENSUS_TRIAL_STATE_COUNT,
 };
@@ -73,14 +83,21 @@ struct bundle_consensus_report {
     /* A report arrived recently. If false, the other fields are stale and do not count. */
     bool is_reachable;
     bool lacks_vote_record; /* The node has no record of its votes: it is new or lost its disk. */
-    bool has_our_vote_record_id; /* The node knows our current store_id. */
-    /* The node is not a witness, so its configuration files count for "publish when-all-agree". */
+    /* The node has received the current ID of this node's vote record. */
+    bool has_our_vote_record_id;
+    /*
+     * The node has registry configuration files, which must match the other nodes' files for
+     * automatic publishing. False for a witness, which only votes.
+     */
     bool has_config_files;
     struct bundle_consensus_version last_vote;
     struct bundle_consensus_version current;
     /* Highest generation that the node has seen from any source. */
     uint64_t highest_seen_generation;
-    /* Local node only: it does not vote for generations up to this number. */
+    /*
+     * This node must not vote for generations up to this number, because it may have done so before
+     * it lost its vote record. Only set in the local node's report.
+     */
     uint64_t vote_generation_floor;
     /* Digest of the node's local configuration files; empty while unknown. */
     char files_digest[DIGEST_TEXT_BYTES];
@@ -92,22 +109,22 @@ struct bundle_consensus_report {
      */
     uint64_t vote_record_id;
     /*
-     * Local node only: digest of the local files at the time another bundle became current. These
-     * files are not published automatically.
+     * Digest that the local configuration files had when a different bundle became current. These
+     * superseded files are not published automatically. Only set in the local node's report.
      */
     char superseded_files_digest[DIGEST_TEXT_BYTES];
-    struct bundle_consensus_trial trial; /* Verification (trial) state of the `current` version. */
+    struct bundle_consensus_trial trial; /* Verification state of the `current` version. */
 };
 
 struct bundle_consensus {
-    size_t node_count; /* Includes this node. */
+    size_t node_count; /* Number of nodes in the cluster, including this node. */
     size_t self_index;
     struct bundle_consensus_report reports[BUNDLE_CONSENSUS_NODES_MAX];
 };
 
 size_t bundle_consensus_majority_size(size_t count);
-size_t bundle_consensus_count_reachable(
-    const struct bundle_consensus *consensus); /* Includes this node. */
+/* Counts the reachable nodes, including this node. */
+size_t bundle_consensus_count_reachable(const struct bundle_consensus *consensus);
 
 /* Whether the reachable nodes form a majority, not counting nodes that lost their saved votes. */
 bool bundle_consensus_has_majority(const struct bundle_consensus *consensus);
@@ -117,7 +134,7 @@ uint64_t bundle_consensus_highest_generation(const struct bundle_consensus *cons
 
 /*
  * Whether this node, which lost its saved votes, may resume voting for generations above
- * bundle_order_highest_seen().
+ * bundle_consensus_highest_generation().
  */
 bool bundle_consensus_may_resume_voting(const struct bundle_consensus *consensus);
 
@@ -130,7 +147,7 @@ enum bundle_consensus_vote {
     /* The node lost its saved votes and must first reach all other nodes. */
     BUNDLE_CONSENSUS_VOTE_NO_RECORD,
     BUNDLE_CONSENSUS_VOTE_NODES_DIFFER, /* The sender has a different node list. */
-    /* The offer appears to date from before the sender lost its state. */
+    /* The offer appears to have been sent before its sender lost its vote record. */
     BUNDLE_CONSENSUS_VOTE_STALE_SENDER,
     BUNDLE_CONSENSUS_VOTE_COUNT,
 };
@@ -138,8 +155,8 @@ enum bundle_consensus_vote {
 enum bundle_consensus_vote
 bundle_consensus_check_offer(const struct bundle_consensus *consensus,
                              const struct bundle_consensus_version *offered_version);
-const char *
-bundle_consensus_vote_name(enum bundle_consensus_vote vote); /* For example "nodes-differ". */
+/* Returns the name of the vote, for example "nodes-differ". */
+const char *bundle_consensus_vote_name(enum bundle_consensus_vote vote);
 const char *bundle_consensus_vote_text(enum bundle_consensus_vote vote);
 
 /* Returns the highest version known to be current; generation 0 if there is none. */
@@ -147,17 +164,17 @@ struct bundle_consensus_version
 bundle_consensus_current_version(const struct bundle_consensus *consensus);
 
 /*
- * Returns an undecided version: one that is newer than the current version and may have a majority,
- * if the unknown votes are counted. It must be offered again before any other version. Generation 0
- * means none.
+ * Returns a version whose vote is undecided: it is newer than the current version, and may have a
+ * majority if the nodes with unknown votes voted for it. It must be offered again before any other
+ * version. Generation 0 means none.
  */
 struct bundle_consensus_version
 bundle_consensus_undecided_version(const struct bundle_consensus *consensus);
 
 /*
- * Returns the undecided version with the generation under which it must be offered again;
- * generation 0 means none. The generation is normally unchanged. Votes are never withdrawn, so a
- * new generation is used if a node has voted for a newer generation or a conflicting bundle.
+ * Returns the version to offer in order to finish an undecided vote; generation 0 means none. This
+ * is normally the undecided version itself. If a node has already voted for a newer generation or a
+ * conflicting bundle, the same bundle gets a new generation, because votes cannot be withdrawn.
  */
 struct bundle_consensus_version
 bundle_consensus_version_to_reoffer(const struct bundle_consensus *consensus);
@@ -185,8 +202,8 @@ const char *bundle_consensus_common_files_digest(const struct bundle_consensus *
 bool bundle_consensus_is_idle(const struct bundle_consensus *consensus);
 
 /*
- * Whether this node publishes automatically when all nodes have the same new files. That is the
- * task of the first node that is not a witness.
+ * Whether this node is responsible for publishing automatically when all nodes have the same new
+ * configuration files. That is the first node in the list that has such files.
  */
 bool bundle_consensus_is_auto_publisher(const struct bundle_consensus *consensus);
 
@@ -200,7 +217,7 @@ enum bundle_consensus_start_decision {
 };
 
 /*
- * Decides which bundle the registry starts with. `wait_expired` is true once the "bundle_wait"
+ * Decides which bundle the registry starts with. `majority_wait_expired` is true once the "bundle_wait"
  * timeout has elapsed.
  */
 enum bundle_consensus_start_decision
@@ -217,8 +234,9 @@ struct bundle_consensus_ballot {
 
 enum bundle_consensus_ballot_outcome {
     BUNDLE_CONSENSUS_BALLOT_PENDING,
-    BUNDLE_CONSENSUS_BALLOT_WON,  /* The version is now current. */
-    BUNDLE_CONSENSUS_BALLOT_LOST, /* Too few nodes remain to reach a majority. */
+    BUNDLE_CONSENSUS_BALLOT_WON, /* The version is now current. */
+    /* So many nodes have refused or are unreachable that no majority is possible. */
+    BUNDLE_CONSENSUS_BALLOT_LOST,
 };
 
 void bundle_consensus_begin_ballot(struct bundle_consensus_ballot *ballot, size_t count,

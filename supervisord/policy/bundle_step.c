@@ -100,10 +100,10 @@ static void choose_active_bundle(struct bundle_step_state *state,
     switch (bundle_consensus_start_decision(consensus, inputs->majority_wait_expired ||
                                                            inputs->is_standalone)) {
     case BUNDLE_CONSENSUS_START_WAIT:
-        return; /* Keep the active bundle. */
+        return; /* No decision is possible yet, so keep the active version unchanged. */
     case BUNDLE_CONSENSUS_START_WITH_CURRENT:
         if (!has_current_bundle && !inputs->majority_wait_expired)
-            return; /* The current bundle is still being fetched. */
+            return; /* Wait, because this node is still fetching the current bundle. */
         is_confirmed_by_majority = has_current_bundle;
         break;
     case BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES:
@@ -122,11 +122,11 @@ static void choose_active_bundle(struct bundle_step_state *state,
     state->is_confirmed_by_majority = is_confirmed_by_majority;
 }
 
-/* Whether this node may start a proposal on its own. */
+/* Whether this node may start a proposal automatically, without an operator's command. */
 static bool may_propose(const struct bundle_step_state *state,
                         const struct bundle_step_inputs *inputs, struct monotime now)
 {
-    /* Right after a commit, the other nodes' reports lag behind our current version. */
+    /* Right after this node commits a version, the other nodes still report the previous one. */
     const bool is_ahead_of_peers = state->own_report.current.generation >
                                    bundle_consensus_current_version(&state->consensus).generation;
 
@@ -149,7 +149,7 @@ static bool should_reoffer_undecided_version(const struct bundle_step_state *sta
 
 /*
  * Whether all nodes have the same new configuration files and publishing is possible.
- * publish_delay_reason() may still postpone it.
+ * get_publish_delay_reason() may still postpone it.
  */
 static bool should_publish(const struct bundle_step_state *state,
                            const struct bundle_step_inputs *inputs, struct monotime now)
@@ -202,7 +202,10 @@ static const char *get_publish_delay_reason(const struct bundle_step_state *stat
     if (is_same_text(state->common_files_digest, state->own_report.superseded_files_digest))
         return "all nodes have the same files, and another bundle was published later: see bundle "
                "publish";
-    /* Publishing would replace a running registry with one that cannot start. */
+    /*
+     * Do not publish invalid files, because the running registries would be restarted with a
+     * configuration that cannot start.
+     */
     if (!is_first_bundle && inputs->has_config_error)
         return "all nodes have the same new files, which cannot be understood: see bundle publish";
     return inputs->is_paused ? "all nodes have the same new files: published after the pause"
@@ -230,8 +233,8 @@ static const char *get_restart_delay_reason(const struct bundle_step_state *stat
                                             struct monotime now)
 {
     /*
-     * Delay longer for an unverified bundle, so that the first node can detect a failure before the
-     * others restart.
+     * Wait twice as long if no registry has worked with the bundle yet, so that the first node can
+     * detect a failure before the others restart.
      */
     const int64_t delay_factor =
         bundle_trial_state(&state->own_report) == BUNDLE_CONSENSUS_TRIAL_NEW ? 2 : 1;
@@ -316,8 +319,8 @@ static bool is_running_current_bundle(const struct bundle_step_state *state,
 }
 
 /*
- * Checks whether the local registry serves with the current bundle. If the registry was already
- * down with the previous bundle, a rollback would not help, so the new bundle is accepted.
+ * Checks whether the local registry works with the current bundle. If the registry was already down
+ * with the previous bundle, a rollback would not help, so the new bundle is accepted.
  */
 static void verify_current_bundle(struct bundle_step_state *state,
                                   const struct bundle_step_inputs *inputs, struct monotime now)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_step - decides this node's next action for the bundle of a registry.
+ * bundle_step - decides this node's next action for the configuration bundle of a registry.
  *
- * Pure: no I/O, clock or global state. No other module makes this decision. It combines the
- * consensus rules of bundle_order with the state of the disk, the pending requests, the running
- * registry and the settings. Each step changes the state, so the caller repeats bundle_step_next()
- * until nothing is left to do. A "proposal" is this node's own attempt to make a version current.
+ * Pure: no I/O, clock or global state. No other module makes this decision. It combines the rules
+ * in bundle_consensus.h with the state of the disk, the pending requests, the running registry and
+ * the settings. Each step changes the state, so the caller repeats bundle_step_next() until nothing
+ * is left to do. A "proposal" is this node's own attempt to make a version current.
  */
 #ifndef SUPERVISORD_BUNDLE_STEP_H
 #define SUPERVISORD_BUNDLE_STEP_H
@@ -19,30 +19,38 @@
 struct bundle_step_state {
     /* The reports of all nodes. The local node's entry reflects what is saved on disk. */
     struct bundle_consensus consensus;
-    /* Our own report as it will be once all changes are saved. */
+    /* This node's report, including changes that are not yet saved to disk. */
     struct bundle_consensus_report own_report;
     bool is_saving;
     bool has_save_failed; /* The last save failed. */
     /*
-     * A version offered by another node, whose reply waits until our vote is saved; generation 0 if
-     * none.
+     * A version that another node has offered. The reply is delayed until this node's vote is saved
+     * to disk. Generation 0 means none.
      */
     struct bundle_consensus_version pending_offer;
 
-    /* This node's own proposal to make a version current. */
+    /*
+     * This node is trying to make a version current. The members up to `proposed_trial` describe
+     * that proposal.
+     */
     bool is_proposing;
     bool is_offer_sent; /* Our vote is on disk, and the offer was sent to the other nodes. */
     struct bundle_consensus_ballot ballot;
     struct monotime proposal_deadline; /* Deadline of the proposal. */
     struct monotime retry_at;          /* No new proposal starts before this time. */
-    /* Verification (trial) state that the proposed version gets if it becomes current. */
+    /* Verification state that the proposed version gets if it becomes current. */
     struct bundle_consensus_trial proposed_trial;
     bool is_fetching;
 
-    /* The bundle that the registry starts with; generation 0 means this node's local files. */
+    /*
+     * The bundle version that the local registry is to run with; generation 0 means this node's
+     * local files.
+     */
     struct bundle_consensus_version active_version;
-    bool is_active_version_known;  /* The bundle to start with has been determined. */
-    bool is_confirmed_by_majority; /* A majority currently confirms the `active` bundle. */
+    /* `active_version` has been determined, so the registry may start. */
+    bool is_active_version_known;
+    /* A majority of the nodes currently confirms `active_version`. */
+    bool is_confirmed_by_majority;
 
     /*
      * Digest of unpublished configuration files that are identical on all nodes; empty if there are
@@ -59,18 +67,18 @@ struct bundle_step_state {
      */
     struct bundle_consensus_version last_restart_version;
 
-    /* Monitors whether the local registry serves with the current bundle. */
+    /* Monitors whether the local registry works with the current bundle. */
     struct bundle_trial_watch trial_monitor;
-    bool has_registry_failed; /* The local registry fails to serve with the current bundle. */
+    bool has_registry_failed; /* The local registry does not work with the current bundle. */
 };
 
 /* The inputs for choosing the next consensus step. */
 struct bundle_step_inputs {
-    /* The "bundle_wait" timeout, for which a registry start waits for a majority, has expired. */
+    /* The registry's start has waited for a majority for longer than the "bundle_wait" timeout. */
     bool majority_wait_expired;
     bool is_standalone; /* There is no cluster key, or this host is not in the node list. */
-    bool
-        is_voted_bundle_stored; /* The content of the last acknowledged bundle is stored locally. */
+    /* The files of the bundle that this node last voted for are stored locally. */
+    bool is_voted_bundle_stored;
     /* Changed configuration files are published automatically once all nodes have them. */
     bool auto_publish;
     bool is_paused;           /* An operator has paused all automatic changes. */
@@ -83,7 +91,10 @@ struct bundle_step_inputs {
     const char *running_bundle_digest;
     int64_t
         auto_publish_delay_ns; /* New files are published after staying unchanged for this long. */
-    /* Delay of this node's registry restart relative to the first node's. */
+    /*
+     * How much later than the first node this node restarts its registry, so that restarts are
+     * staggered.
+     */
     int64_t restart_delay_ns;
     struct bundle_trial_inputs trial;
 };
@@ -93,17 +104,19 @@ enum bundle_step {
     BUNDLE_STEP_REPLY_TO_OFFER, /* Reply to another node's offer, now that saving our vote has finished. */
     BUNDLE_STEP_SEND_OFFER, /* Offer our version to the other nodes. */
     BUNDLE_STEP_COMMIT,     /* Make our proposal current, because a majority has acknowledged it. */
-    BUNDLE_STEP_ABORT_PROPOSAL,   /* Give up our proposal, which has failed. */
-    BUNDLE_STEP_ADOPT_CURRENT,    /* Adopt the version that the nodes report as current. */
-    BUNDLE_STEP_RESUME_VOTING,    /* Resume voting after this node lost its state. */
+    BUNDLE_STEP_ABORT_PROPOSAL, /* Give up our proposal, which has failed. */
+    BUNDLE_STEP_ADOPT_CURRENT,  /* Adopt the version that the nodes report as current. */
+    /* Resume voting, which was suspended because this node lost its vote record. */
+    BUNDLE_STEP_RESUME_VOTING,
     BUNDLE_STEP_PROPOSE,          /* Propose the version from bundle_step_version_to_propose(). */
     BUNDLE_STEP_RESTART_REGISTRY, /* Restart the registry with the active bundle. */
     BUNDLE_STEP_NONE,
 };
 
 /*
- * Returns the next step. Skips the steps in `done_steps_mask`, so that a failed step is not
- * repeated immediately. Also updates state->active, its flags and the timestamps.
+ * Returns the next step to perform. Skips the steps in `done_steps_mask`, so that a failed step is
+ * not repeated immediately. Also updates the active version, its flags and the timestamps in
+ * `state`.
  */
 enum bundle_step bundle_step_next(struct bundle_step_state *state,
                                   const struct bundle_step_inputs *inputs, unsigned done_steps_mask,
@@ -118,7 +131,7 @@ enum bundle_step bundle_step_next(struct bundle_step_state *state,
 struct bundle_consensus_version
 bundle_step_version_to_propose(const struct bundle_step_state *state);
 
-/* Returns why a due publication or registry restart is being delayed, or NULL. */
+/* Returns why a pending publication, rollback or registry restart is being delayed, or NULL. */
 const char *bundle_step_delay_reason(const struct bundle_step_state *state,
                                      const struct bundle_step_inputs *inputs, struct monotime now);
 
@@ -133,7 +146,8 @@ bool bundle_step_needs_rollback(const struct bundle_step_state *state);
 bool bundle_step_is_idle(const struct bundle_step_state *state);
 
 /*
- * Like bundle_order_check_offer() and bundle_order_highest_seen(), but including unsaved changes.
+ * Like bundle_consensus_check_offer() and bundle_consensus_highest_generation(), but these include
+ * this node's unsaved changes.
  */
 enum bundle_consensus_vote
 bundle_step_check_offer(const struct bundle_step_state *state,

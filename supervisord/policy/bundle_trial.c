@@ -12,7 +12,7 @@ enum bundle_consensus_trial_state bundle_trial_state(const struct bundle_consens
 {
     const struct bundle_consensus_trial *trial = &report->trial;
 
-    /* A later release may define more states. */
+    /* A peer with a newer regha may report a state that this version does not define. */
     return report->current.generation > 0 && trial->generation == report->current.generation &&
                    trial->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT
                ? (enum bundle_consensus_trial_state)trial->state
@@ -59,7 +59,10 @@ bundle_trial_begin(const struct bundle_consensus_report *report,
         trial.state = BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
         memcpy(trial.reason, report->trial.reason, sizeof(trial.reason));
     } else if (state == BUNDLE_CONSENSUS_TRIAL_NEW) {
-        /* The replaced bundle was never verified, so keep its rollback target. */
+        /*
+         * The bundle being replaced was never verified, so a rollback must go to the bundle before
+         * it.
+         */
         trial.other_version = report->trial.other_version;
     }
     return trial;
@@ -73,8 +76,8 @@ bundle_trial_guess_state(const struct bundle_consensus_report *report,
         bundle_trial_begin(report, next_version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
 
     /*
-     * Do not guess if a bundle from the previous trial is published again, because an operator may
-     * have chosen it.
+     * Leave the state unknown if the bundle was involved in the previous verification. An operator
+     * may have chosen it deliberately, and then it must not be rolled back.
      */
     if (trial.state != BUNDLE_CONSENSUS_TRIAL_NEW ||
         is_same_digest(report->trial.other_version.digest, next_version->digest))
@@ -83,8 +86,8 @@ bundle_trial_guess_state(const struct bundle_consensus_report *report,
 }
 
 /*
- * Whether the peer's trial state is newer than ours. A node that was down may have an outdated
- * rollback target.
+ * Whether the peer has newer information on the bundle's verification than this node. A node that
+ * was down may have an outdated rollback target.
  */
 static bool has_newer_trial_state(const struct bundle_consensus_report *peer_report,
                                   const struct bundle_consensus_report *own_report)
@@ -114,7 +117,7 @@ void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
     }
 }
 
-/* Ends the trial successfully, because the registry serves with the bundle. */
+/* Marks the configuration bundle as verified, because the registry works with it. */
 static void accept_bundle(struct bundle_consensus_report *own_report)
 {
     const enum bundle_consensus_trial_state state = bundle_trial_state(own_report);

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_trial - verifies that the registry serves with a new configuration bundle, and picks the
- * rollback target if it does not. This verification period is called a trial.
+ * bundle_trial - verifies that the registry works with a new configuration bundle (its replicated
+ * configuration files), and picks the rollback target if it does not. This verification period is
+ * called a trial.
  *
  * Pure: no I/O, clock or global state. The node that publishes a bundle names the rollback target.
  * The node that runs the registry detects whether a rollback is needed. The other nodes learn both
- * from the reports, and guess until the reports arrive.
+ * from these nodes' status reports, and guess until the reports arrive.
  *
- *     NEW -> ACCEPTED                  the new bundle serves
- *     NEW => ROLLBACK -> ROLLED_BACK   it fails; the previous one is republished and serves
+ *     NEW -> ACCEPTED                  the new bundle works
+ *     NEW => ROLLBACK -> ROLLED_BACK   it fails; the previous one is republished and works
  *            ROLLBACK => BOTH_FAILED   that fails too; the new one is republished and kept
  *
- * The arrow => starts a new generation. No final state leads to another generation, so bundles
- * cannot alternate forever. A bundle that an operator publishes again or rolls back to is always
- * kept.
+ * The arrow => publishes a bundle with the next generation number. No final state does that, so
+ * bundles cannot alternate forever. A bundle that an operator publishes again or rolls back to is
+ * always kept.
  */
 #ifndef SUPERVISORD_BUNDLE_TRIAL_H
 #define SUPERVISORD_BUNDLE_TRIAL_H
@@ -32,7 +33,8 @@ enum bundle_trial_cause {
 };
 
 /*
- * Returns the initial trial state for `next_version`, which is about to replace `report->current`.
+ * Returns the initial verification state for the bundle `next_version`, which is about to replace
+ * `report->current`.
  */
 struct bundle_consensus_trial
 bundle_trial_begin(const struct bundle_consensus_report *report,
@@ -40,19 +42,20 @@ bundle_trial_begin(const struct bundle_consensus_report *report,
                    enum bundle_trial_cause cause);
 
 /*
- * Guesses the trial state when another node has published `next_version`. The publisher's report
- * later replaces the guess, unless the publisher is down or too old to report trials.
+ * Guesses the verification state of the bundle `next_version`, which another node has published.
+ * The publisher's status report later replaces the guess, unless the publisher is down or its regha
+ * is too old to report that state.
  */
 struct bundle_consensus_trial
 bundle_trial_guess_state(const struct bundle_consensus_report *report,
                          const struct bundle_consensus_version *next_version);
 
-/* Returns the trial state of the current generation, as far as it is known. */
+/* Returns the verification state of the current configuration bundle, as far as it is known. */
 enum bundle_consensus_trial_state bundle_trial_state(const struct bundle_consensus_report *report);
 
 /*
- * Whether the current bundle is still being verified: no registry has served with it yet, and it
- * may be rolled back.
+ * Whether the current configuration bundle is still being verified: no registry has become ready
+ * with it yet, and it may be rolled back.
  */
 bool bundle_trial_is_in_progress(const struct bundle_consensus_report *report);
 
@@ -60,8 +63,8 @@ bool bundle_trial_is_in_progress(const struct bundle_consensus_report *report);
 bool bundle_trial_has_failed(const struct bundle_consensus_report *report, const char *digest);
 
 /*
- * Updates the trial state in `own_report` from any reachable node that has newer information on the
- * same bundle version.
+ * Copies the bundle's verification state into `own_report` from any reachable node that has newer
+ * information on the same bundle version.
  */
 void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
                                      struct bundle_consensus_report *own_report);
@@ -72,22 +75,22 @@ void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
  */
 struct bundle_trial_inputs {
     bool is_registry_state_known; /* The launcher has reported the registry's state. */
-    bool has_become_ready;        /* The registry has passed its ready probe since it started. */
-    bool has_probe_error;         /* The last probe reply was an error. */
-    bool
-        is_probe_inconclusive; /* The probe is inconclusive; the registry is only known to be running. */
-    bool is_crashing;          /* The last process exited by itself, and the restart is pending. */
-    bool is_probe_down;        /* The probe has failed long enough to count as down. */
-    /* Total number of registry starts. Used to count the starts since the trial began. */
+    bool has_become_ready; /* The registry has passed its readiness probe since it started. */
+    bool has_probe_error;  /* The last probe reply was an error. */
+    /* The readiness probe is inconclusive; only the registry's process is known to be running. */
+    bool is_probe_inconclusive;
+    bool is_crashing; /* The registry's process exited unexpectedly, and its restart is pending. */
+    bool is_probe_down; /* The readiness probe has failed long enough to count as down. */
+    /* Total number of registry starts. Used to count the starts with the new bundle. */
     uint32_t start_count;
     int64_t start_timeout_ns;
 };
 
-/* The progress of a bundle's trial on this node. Initially all zero. */
+/* Progress of verifying a new configuration bundle on this node. Initially all zero. */
 struct bundle_trial_watch {
-    struct bundle_consensus_version version; /* The version on trial; generation 0 if none. */
+    struct bundle_consensus_version version; /* The bundle being verified; generation 0 if none. */
     struct monotime started_at;
-    uint32_t initial_start_count; /* Number of registry starts before the trial began. */
+    uint32_t initial_start_count; /* Number of registry starts before the verification began. */
     /*
      * Since when the readiness probe has returned only errors; 0 if its last result was no error.
      */
@@ -95,8 +98,8 @@ struct bundle_trial_watch {
 };
 
 /*
- * Monitors the local registry while the current bundle is being verified. Returns true if the
- * bundle has failed. Accepts the bundle if the registry serves.
+ * Monitors the local registry while the current configuration bundle is being verified. Returns
+ * true if the bundle has failed. Accepts the bundle once the registry is ready.
  */
 bool bundle_trial_watch(struct bundle_trial_watch *watch,
                         struct bundle_consensus_report *own_report,

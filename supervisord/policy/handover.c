@@ -251,8 +251,8 @@ static void fail_because_vips_returned(struct handover *handover, struct monotim
 }
 
 /*
- * Whether the successor serves. If the test read never worked before the handover, it proves
- * nothing, and it suffices that another node is Active.
+ * Whether the successor is Active and answers at the VIP. If the VIP probe never succeeded before
+ * the handover, its failure proves nothing, so it suffices that another node is Active.
  */
 static bool is_successor_working(const struct handover *handover,
                                  const struct handover_inputs *inputs)
@@ -262,7 +262,7 @@ static bool is_successor_working(const struct handover *handover,
             inputs->vip_probe_result == HANDOVER_VIP_PROBE_SUCCEEDED);
 }
 
-/* A forced handover does not require a successful test read. */
+/* A forced handover does not wait for a successful probe through the VIP. */
 static void step_verifying(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
@@ -284,13 +284,13 @@ static void step_verifying(struct handover *handover, const struct handover_inpu
 
 /*
  * Tries to get the virtual router back, until this node is Active again or the successor starts to
- * serve.
+ * answer at the VIP.
  */
 static void step_reverting(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
     handover->requests_failback = inputs->are_local_registries_ready;
-    /* The successor serves after all, so it keeps the virtual router. */
+    /* The successor now answers at the VIP, so it keeps the virtual router. */
     if (is_successor_working(handover, inputs)) {
         handover->requests_failback = false;
         handover->failure_reason[0] = '\0';

@@ -38,13 +38,13 @@
  */
 #define HANDOVER_SUCCESSOR_NOTICE_NS (400 * NS_PER_MS)
 /*
- * Timeout for the kernel to start dropping the SYNs of new connections (SYN hold). If it expires,
- * the handover proceeds and interrupts requests in flight.
+ * Timeout for the kernel to start dropping the SYNs of new connections. If it expires, the handover
+ * proceeds and interrupts requests in flight.
  */
 #define HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS NS_PER_S
 /*
- * Delay between starting the SYN hold and stopping the registry, so that the registry can accept
- * connections that are already established.
+ * Delay between starting to drop new SYNs and stopping the registry, so that the registry can still
+ * accept the connections in its listen queue.
  */
 #define HANDOVER_REGISTRY_STOP_DELAY_NS (20 * NS_PER_MS)
 /*
@@ -55,8 +55,8 @@
 /* Timeout from requesting the release of the VIPs until the successor's first advert. */
 #define HANDOVER_RELEASE_TIMEOUT_NS (5 * NS_PER_S)
 /*
- * Timeout for verifying a handover: another node must be Active, and a test read that worked before
- * must work again.
+ * Timeout for verifying a handover: another node must be Active, and a probe through the VIP that
+ * succeeded before the move must succeed again.
  */
 #define HANDOVER_VERIFY_TIMEOUT_NS (5 * NS_PER_S)
 /* Delay before retrying a failed handover. It doubles each time the VIPs moved and came back. */
@@ -70,8 +70,9 @@ enum handover_phase {
      * The successor is ready. SYNs of new connections are dropped while requests in flight finish.
      */
     HANDOVER_QUIESCING,
-    HANDOVER_RELEASING, /* This node releases the addresses and then resigns. */
-    HANDOVER_VERIFYING, /* This node is no longer Active and checks that the successor serves. */
+    HANDOVER_RELEASING, /* This node removes the VIPs and then gives up the Active state. */
+    /* This node is no longer Active and checks that the successor answers requests at the VIPs. */
+    HANDOVER_VERIFYING,
     HANDOVER_REVERTING, /* Verification failed, so this node tries to become Active again. */
     HANDOVER_DRAINING,  /* Another node is Active; the local registries stop. */
     HANDOVER_DONE,
@@ -84,15 +85,16 @@ struct handover {
     int target_node;    /* The requested target node, or HANDOVER_ANY_NODE. */
     int successor_node; /* The node chosen to take over; -1 if none. */
     bool is_forced;     /* Hand over to `target` even if it is not healthy and ready. */
-    /* Maximum duration of the SYN hold, which delays new connections; 0 disables it. */
+    /* Maximum time for which SYNs are dropped to delay new connections; 0 disables this. */
     int64_t syn_hold_ns;
-    struct monotime syn_hold_since; /* When the SYN hold began; 0 if it has not begun. */
+    /* When the kernel began to drop new SYNs; 0 if it has not begun. */
+    struct monotime syn_hold_since;
     /* When the local registries stopped serving; 0 while they serve. */
     struct monotime quiesced_since;
     bool must_stop_registries; /* The local registries must stop now, before the addresses move. */
     bool interrupted_requests; /* Draining timed out, and responses in flight were interrupted. */
-    bool was_vip_reachable;    /* A test read through the addresses succeeded before the move. */
-    bool is_verified;          /* A test read succeeded after the move. */
+    bool was_vip_reachable;    /* A probe through the VIP succeeded before the move. */
+    bool is_verified;          /* A probe through the VIP succeeded after the move. */
     /* This node announces that it is ready to take the virtual router back. */
     bool requests_failback;
     /* Number of consecutive handovers after which the virtual router came back to this node. */
@@ -117,11 +119,15 @@ struct handover_peer {
     bool can_take_over; /* Reachable, eligible, and neither drained nor in maintenance. */
     /* Reachable and neither drained nor in maintenance, which suffices for a forced handover. */
     bool is_available;
-    bool is_ready; /* All registries of the virtual router already serve on this peer. */
+    /* All registries of the virtual router are already running and ready on this peer. */
+    bool is_ready;
     const char *blocked_reason; /* Why the node cannot take over; NULL if it can. */
 };
 
-/* State of the SYN hold, in which the kernel drops the SYNs of new connections to the VIPs. */
+/*
+ * State of the SYN hold: the kernel drops the SYNs of new connections to the VIPs, so that clients
+ * retransmit them after the move.
+ */
 struct handover_syn_hold {
     bool is_dropping_syns; /* The kernel is dropping the SYNs. */
     bool has_unsent_data;  /* Some client has not yet received all data written to its socket. */
@@ -130,9 +136,9 @@ struct handover_syn_hold {
     bool registry_stops_gracefully;
 };
 
-/* Result of a test read from this node through the virtual addresses, on a new connection. */
+/* Result of a probe that this node sends to the VIP on a new connection, as a client would. */
 enum handover_vip_probe_result {
-    HANDOVER_VIP_PROBE_NONE, /* No test read is possible. */
+    HANDOVER_VIP_PROBE_NONE, /* No probe through the VIP is possible. */
     HANDOVER_VIP_PROBE_PENDING,
     HANDOVER_VIP_PROBE_SUCCEEDED,
     HANDOVER_VIP_PROBE_FAILED,
@@ -143,10 +149,11 @@ struct handover_inputs {
     bool is_other_node_active; /* Another node advertises as Active. */
     bool
         are_registries_stopped; /* All local registries that may run only on the Active node have stopped. */
-    bool are_local_registries_ready; /* All registries of the virtual router serve on this node. */
+    /* All registries of the virtual router are running and ready on this node. */
+    bool are_local_registries_ready;
     struct handover_syn_hold syn_hold;
     enum handover_vip_probe_result vip_probe_result;
-    const char *vip_probe_text; /* Description of the test read's result. */
+    const char *vip_probe_text; /* Description of the VIP probe's result. */
     size_t peer_count;
     struct handover_peer peers[HANDOVER_PEERS_MAX];
 };
@@ -179,6 +186,7 @@ int handover_destination_node(const struct handover *handover);
 
 bool handover_is_in_progress(const struct handover *handover);
 
-const char *handover_phase_name(enum handover_phase phase); /* For example "prepares". */
+/* Returns the phase's name as shown to users. */
+const char *handover_phase_name(enum handover_phase phase);
 
 #endif

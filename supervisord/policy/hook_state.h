@@ -23,7 +23,7 @@ struct hook_state {
 };
 
 /*
- * Records the virtual router's VRRP state. Does nothing unless `is_decided` is set, which means
+ * Records the virtual router's VRRP state. Does nothing unless `is_state_known` is set, which means
  * that regha-vrrp has determined its state after starting.
  */
 void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,

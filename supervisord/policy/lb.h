@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share - decides which nodes get connections of a load-balanced port, and when a leaving node has
+ * lb - decides which nodes get connections of a load-balanced port, and when a leaving node has
  * drained.
  *
  * Pure: no I/O, clock or global state. There are two separate decisions, because errors in them
@@ -9,9 +9,9 @@
  * A node gets new connections only while it appears fully healthy. The first missed heartbeat stops
  * them, which costs nothing if the heartbeat was merely late.
  *
- * A node stays in the forwarding ring until its kernel no longer answers test packets. Packets of
- * its existing connections reach it through this ring. Once it leaves the ring, these connections
- * are reset.
+ * Packets of existing connections are forwarded from node to node until they reach the node that
+ * has the connection; these nodes form the forwarding ring. A node stays in the ring until its
+ * kernel no longer answers test packets, because removing it resets its connections.
  */
 #ifndef SUPERVISORD_POLICY_LB_H
 #define SUPERVISORD_POLICY_LB_H
@@ -25,11 +25,15 @@ enum lb_node_state {
      * an older regha.
      */
     LB_NODE_NOT_PARTICIPATING,
-    LB_NODE_PATH_DOWN,   /* Heartbeats arrive, but test packets do not return. */
-    LB_NODE_UNREACHABLE, /* Neither heartbeats nor test packets arrive. */
     /*
-     * A heartbeat or test packet is late. In this and the following states, the node is in the
-     * forwarding ring.
+     * The node's heartbeats arrive, but packets that test the forwarding path to it get no reply.
+     */
+    LB_NODE_PATH_DOWN,
+    /* Neither heartbeats nor replies to forwarding test packets arrive from the node. */
+    LB_NODE_UNREACHABLE,
+    /*
+     * A heartbeat or a reply to a forwarding test is late. In this and the following states,
+     * packets of existing connections are still forwarded to the node.
      */
     LB_NODE_SUSPECT,
     LB_NODE_STANDBY, /* The node is healthy but takes no new connections. */
@@ -41,20 +45,25 @@ enum lb_node_state {
 struct lb_node_inputs {
     bool
         has_forwarding_address; /* The node has recently announced its address for forwarded packets. */
-    bool reports_ready;         /* The node's last status reports that it serves. */
+    /* The node's last status reports that it accepts connections on the port. */
+    bool reports_ready;
     /*
-     * The node gets no new connections: it has different VIPs, or it is only a fallback and a
-     * better node serves.
+     * The node gets no new connections, because its VIPs differ, or because it is only a fallback
+     * and a preferred node is available.
      */
     bool is_excluded;
     bool is_reachable;      /* The node's heartbeats arrive. */
     bool is_heartbeat_late; /* A heartbeat or advert is missing, or the node's status is stale. */
     bool
         is_supervisor_down; /* The node's reghad has been down for longer than the drain timeout. */
-    /* The node has just become reachable again, so its forwarding ring may still be empty. */
+    /*
+     * The node has just become reachable again, so it may not be ready to forward packets to other
+     * nodes yet.
+     */
     bool has_just_reconnected;
     /*
-     * The local reghad has just started, so a node that it has not tested yet may have connections.
+     * The local reghad has just started. A node whose forwarding path is still untested may
+     * therefore have open connections.
      */
     bool is_local_daemon_starting;
     enum vrrp_lb_path_state forwarding_path_state;
@@ -71,7 +80,8 @@ static inline bool lb_is_forwarding_target(enum lb_node_state state)
  * Drain state of this node after it has stopped accepting new connections on a load-balanced port.
  */
 struct lb_drain {
-    struct monotime started_at;   /* When the node began to leave; 0 if it is not leaving. */
+    /* When the node stopped taking new connections; 0 if it is not draining. */
+    struct monotime started_at;
     struct monotime last_busy_at; /* When data was last transferred or queued. */
     int64_t timeout_ns;
 };
@@ -79,21 +89,21 @@ struct lb_drain {
 /* Traffic below this many bytes per second comes from probes and idle clients. */
 #define LB_BUSY_BYTES_PER_S 16384
 /*
- * A leaving node counts as drained after this long without traffic. The margin is needed because
- * traffic counters arrive once per second, and a client may pause between requests.
+ * A draining node is done after this long without traffic. The margin is needed because traffic
+ * counters arrive once per second, and a client may pause between requests.
  */
 #define LB_DRAIN_IDLE_NS (2500 * NS_PER_MS)
 
 /*
  * Returns until when the registry keeps running for its existing connections; 0 if the node is not
- * leaving.
+ * draining.
  */
 struct monotime lb_drain_deadline(const struct lb_drain *drain);
 
 /*
  * Backoff for a node that does not answer forwarded SYNs, for example because its firewall drops
- * them. Test packets cannot detect this. The node gets no new connections for a while, and the
- * period doubles if the next SYNs also go unanswered.
+ * them. The periodic test of the forwarding path cannot detect this. The node gets no new
+ * connections for a while, and the period doubles if the next SYNs also go unanswered.
  */
 struct lb_syn_backoff {
     uint64_t counted_syns; /* Unanswered SYNs already accounted for. */

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * operator - the overrides that operators have set for this node: its mode (ready, drained,
- * maintenance), a pause, stopped or read-only registries, and disabled probes.
+ * maintenance), a pause of automatic decisions, stopped or read-only registries, and disabled
+ * probes.
  *
- * Pure: no I/O, clock or global state. core/state/operator_save stores the overrides across
- * restarts, with the user ID and time of each command.
+ * Pure: no I/O, clock or global state. The overrides are saved across restarts (see
+ * core/state/override_file.h), with the user ID and time of each command.
  */
 #ifndef SUPERVISORD_OPERATOR_H
 #define SUPERVISORD_OPERATOR_H
@@ -20,13 +21,17 @@ enum operator_mode {
      * The node hands over its virtual routers and does not become Active until it is set to ready.
      */
     OPERATOR_MODE_DRAINED,
-    OPERATOR_MODE_MAINTENANCE, /* Like drained, after checking with MinIO that the node may go down. */
+    /* Like OPERATOR_MODE_DRAINED, but MinIO has first confirmed that this node may be shut down. */
+    OPERATOR_MODE_MAINTENANCE,
     OPERATOR_MODE_COUNT,
 };
 
 #define OPERATOR_PAUSE_FOREVER INT64_MAX
 
-/* Operator override for running one registry on this node. It takes precedence over the policy. */
+/*
+ * Operator override for running one registry on this node. It takes precedence over the automatic
+ * decision.
+ */
 enum operator_run_override {
     OPERATOR_RUN_OVERRIDE_AUTO,
     OPERATOR_RUN_OVERRIDE_STOP, /* The registry stays stopped here until an operator starts it. */
@@ -35,7 +40,10 @@ enum operator_run_override {
 enum operator_write_override {
     OPERATOR_WRITE_OVERRIDE_AUTO,
     OPERATOR_WRITE_OVERRIDE_READONLY, /* Read-only until an operator sets it to readwrite. */
-    /* Writable although the storage is unhealthy. The override ends when the storage recovers. */
+    /*
+     * The registry accepts pushes although the storage is unhealthy. This override ends when the
+     * storage recovers.
+     */
     OPERATOR_WRITE_OVERRIDE_READWRITE,
 };
 
@@ -64,7 +72,11 @@ struct operator_overrides {
     bool mode_is_transient;
     int64_t mode_set_at_wall_ns; /* CLOCK_REALTIME when the mode was set; 0 means never. */
     uid_t mode_set_by_uid;
-    int64_t paused_until_wall_ns; /* 0 if not paused; OPERATOR_FOREVER if paused until resumed. */
+    /*
+     * CLOCK_REALTIME when the pause of automatic decisions ends; 0 if not paused,
+     * OPERATOR_PAUSE_FOREVER if it has no end.
+     */
+    int64_t paused_until_wall_ns;
     int64_t paused_at_wall_ns;
     uid_t paused_by_uid;
     size_t registry_count; /* Number of registries that have an override. */
@@ -84,7 +96,7 @@ bool operator_has_stopped_registry(const struct operator_overrides *state, const
 
 /*
  * Returns the registry's entry for modification, creating it if needed; NULL if the table is full.
- * operator_prune() removes entries that no longer override anything.
+ * operator_prune_overrides() removes entries that no longer override anything.
  */
 struct operator_registry_override *operator_add_registry_override(struct operator_overrides *state,
                                                                   const char *name);

@@ -13,12 +13,12 @@
  * failure lasts. The failover is skipped if it would interrupt another registry that works.
  */
 
-/* A dependency failure must last this long before it causes a failover. */
+/* A failure of a registry's storage or upstream must last this long before it causes a failover. */
 #define DEPENDENCY_FAILURE_GRACE_NS (10 * NS_PER_S)
 
 /*
- * While a failure persists on the Active node, its record is renewed after this fraction of its
- * lifetime (policy.forget).
+ * A recorded registry failure expires after the time in policy.forget. While the registry keeps
+ * failing on the Active node, the record is renewed this many times per such period.
  */
 #define RENEWALS_PER_FAILURE_LIFETIME 4
 
@@ -79,9 +79,12 @@ static bool decide_stay_active(const struct role_inputs *inputs, struct role_his
 /* State of the registry on the Active node. */
 enum active_registry_health {
     ACTIVE_REGISTRY_UNKNOWN,
-    /* The registry fails on the Active node, so it would fail on this node too. */
+    /*
+     * The registry fails on the Active node. All nodes use the same storage or upstream, so it
+     * would fail here too.
+     */
     ACTIVE_REGISTRY_FAILING,
-    /* The registry serves on the Active node, so the dependency has recovered. */
+    /* The registry works on the Active node, so its storage or upstream has recovered. */
     ACTIVE_REGISTRY_WORKING,
 };
 
@@ -119,8 +122,9 @@ static size_t find_failed_registry(const struct role_inputs *inputs,
 }
 
 /*
- * Clears the recorded registry failure once it has expired. A dependency failure is renewed while
- * the registry fails on the Active node, and ends as soon as the registry serves there.
+ * Clears the recorded registry failure once it has expired. If the storage or upstream caused it,
+ * the record is kept while the registry fails on the Active node, and cleared as soon as the
+ * registry works there.
  */
 static void expire_recorded_failure(const struct role_inputs *inputs, struct role_history *memory,
                                     struct role_verdict *verdict, struct monotime now)
@@ -152,8 +156,8 @@ static void expire_recorded_failure(const struct role_inputs *inputs, struct rol
 }
 
 /*
- * Counts the nodes that could take over and on which the registry has not failed recently
- * (policy.forget). `ret_peer_count` receives the number of all nodes that could take over.
+ * Counts the nodes that could take over and on which the registry has not failed recently.
+ * `ret_peer_count` receives the number of all nodes that could take over.
  */
 static size_t count_failover_candidates(const struct role_inputs *inputs, size_t registry,
                                         size_t *ret_peer_count)
@@ -173,14 +177,15 @@ static size_t count_failover_candidates(const struct role_inputs *inputs, size_t
 }
 
 /*
- * VRRP priorities that an unhealthy node advertises, best first. The first two ranges have three
- * steps each, which preserve the configured order of the nodes. A cluster without any healthy node
- * therefore still elects the preferred node.
+ * VRRP priorities that an unhealthy node advertises, best first. The first two kinds of failure
+ * each have three priorities, assigned in the order of the nodes' configured priorities. So if all
+ * nodes have the same failure, the preferred node still wins.
  */
-/* 6 to 8: a local check other than the storage fails. */
-#define DEGRADED_PRIORITY_LOCAL_FAULT     6
-#define DEGRADED_PRIORITY_STORAGE         3 /* 3 to 5: the storage is unreachable from this node. */
-#define DEGRADED_PRIORITY_REGISTRY_FAILED 2 /* A registry failed on this node; ranks last. */
+/* Priorities 6 to 8: a local check other than the storage fails. */
+#define DEGRADED_PRIORITY_LOCAL_FAULT 6
+/* Priorities 3 to 5: the storage is unreachable from this node. */
+#define DEGRADED_PRIORITY_STORAGE         3
+#define DEGRADED_PRIORITY_REGISTRY_FAILED 2 /* Lowest priority: a registry failed on this node. */
 #define DEGRADED_PRIORITY_STEPS           ((size_t)3)
 
 /*
@@ -221,8 +226,9 @@ static bool is_probe_result_relevant(const struct role_inputs *inputs,
 }
 
 /*
- * Whether this node must wait for a sign of its peers before joining the election. This applies
- * only if the interface was guessed, because another node may be Active on a different network.
+ * Whether this node must wait for an advert or heartbeat from a peer before it joins the election.
+ * This is needed only if the router's interface was guessed: on a wrong interface, the Active
+ * node's adverts would be missed.
  */
 static bool is_waiting_for_peers(const struct role_inputs *inputs)
 {
@@ -284,7 +290,7 @@ static void record_failure(const struct role_inputs *inputs, struct role_history
 
 /*
  * Handles a failure of a registry's storage or upstream. After a grace period the failure is
- * recorded, which allows one failover.
+ * recorded. That lowers this node's priority, so that another node can try.
  */
 static void evaluate_dependency_failure(const struct role_inputs *inputs,
                                         struct role_history *memory,
@@ -448,8 +454,9 @@ static void apply_recorded_failure(const struct role_inputs *inputs, struct role
 }
 
 /*
- * Lowers the priority if the storage fails on this node but works on others. This causes at most
- * one failover per policy.forget period: if the VIPs come back, the failover did not help.
+ * Lowers this node's priority if the storage fails here but works on other nodes. An Active node
+ * does so at most once within the time in policy.forget, because if the VIPs come back sooner, the
+ * failover did not help.
  */
 static void evaluate_local_storage_failure(const struct role_inputs *inputs,
                                            struct role_history *memory,
@@ -497,8 +504,9 @@ static bool is_isolated(const struct role_inputs *inputs)
 }
 
 /*
- * Whether the guessed interface is wrong: another node is Active, but its adverts do not arrive on
- * this interface. Becoming Active would then cause a split brain.
+ * Whether the interface that regha guessed for the virtual router is wrong: a peer reports that it
+ * is Active, but its adverts do not arrive on this interface. Becoming Active would then cause a
+ * split brain.
  */
 static bool is_on_wrong_network(const struct role_inputs *inputs)
 {
@@ -542,12 +550,11 @@ static struct role_verdict evaluate_health(const struct role_inputs *inputs,
 }
 
 /*
- * Whether another node that could take over is allowed to run the registry, that is, no operator
- * has stopped it there.
+ * Whether another node could take over and run the registry, that is, no operator has stopped the
+ * registry there.
  *
- * Reachable nodes count, and so does the Active node even if its reghad is down. Unreachable nodes
- * may still run the registry, but count only if no node is reachable. Otherwise a node whose reghad
- * is down could block a takeover.
+ * Only reachable nodes and the Active node are considered. If no node is reachable, the unreachable
+ * ones are considered instead, because they may still run the registry while their reghad is down.
  */
 static bool may_registry_run_elsewhere(const struct role_inputs *inputs, size_t registry)
 {
@@ -637,11 +644,12 @@ static struct monotime next_registry_start_deadline(const struct role_inputs *in
 }
 
 /*
- * Returns the decision while an operator has paused this node. The last decision is kept, and no
- * registry is restarted.
+ * Returns the decision while an operator has paused automatic decisions on this node. The last
+ * decision is kept, and no registry is restarted.
  *
- * After a restart of reghad there is no last decision, so health is evaluated until it is good.
- * Otherwise a probe that is down in the first seconds would degrade the node for the whole pause.
+ * After a restart of reghad there is no last decision. Health is then evaluated until the node is
+ * healthy, and that result is kept. Otherwise a probe that is down in the first seconds would lower
+ * the priority for the whole pause.
  */
 static struct role_verdict evaluate_paused(const struct role_inputs *inputs,
                                            const struct role_history *memory, struct monotime now)

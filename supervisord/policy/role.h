@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role - decides whether this node may be Active and should run the registries.
+ * role - decides whether this node may be Active, with which VRRP priority, and whether it should
+ * run the registries.
  *
  * Pure: no I/O, clock or global state. Each virtual router gets one decision (struct role_verdict).
  * It is based on the router's required probes and registries, the status of the other nodes, and
  * operator overrides. Overrides take precedence over health. A probe that is UNKNOWN neither
  * promotes nor demotes a node.
  *
- * regha-vrrp elects by priority, and reghad does not withdraw a node that may be the last one left.
- * Instead, an unhealthy node advertises a priority from the degraded band (vrrp/params.h). Any
- * healthy Backup takes over from it, even without preemption. If there is no healthy Backup, the
- * node stays Active. A node leaves the election only in these cases:
+ * An unhealthy node does not leave the VRRP election, because it may be the last node left. Instead
+ * it advertises one of the low priorities reserved for unhealthy nodes (vrrp/params.h). As an
+ * extension to VRRP, any healthy Backup takes over from such a node even if preemption is off. If
+ * there is no healthy Backup, the node stays Active. A node leaves the election only in these
+ * cases:
  * - It is a witness, or a local keepalived uses the VRID.
  * - It has just started or is isolated.
  * - It is handing over, drained or in maintenance.
  *
- * A failure of the storage that all nodes use causes no failover; see role_store.h.
+ * A failure of the storage that all nodes use causes no failover; see role_storage.h.
  *
  * role_test has a case for each rule, and policy_property_test runs three nodes with random inputs.
  */

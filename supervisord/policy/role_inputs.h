@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_inputs - the inputs from which role_evaluate() decides this node's role for one virtual
- * router.
+ * role_inputs - the inputs from which role_evaluate() decides, for one virtual router, whether this
+ * node may be Active and with which priority.
  */
 #ifndef SUPERVISORD_POLICY_ROLE_INPUTS_H
 #define SUPERVISORD_POLICY_ROLE_INPUTS_H
@@ -30,8 +30,8 @@ struct role_cluster_probe_state {
     struct monotime failed_attempt_start; /* Start of the last attempt if it failed; otherwise 0. */
     bool is_up_on_other_node;             /* Another node last reported this probe as UP. */
     /*
-     * Since when another node has reported a success that is newer than the local failure; 0 if
-     * none has.
+     * The probe fails here, but another node has since reported a success. This is when that report
+     * first arrived; 0 if there is none.
      */
     struct monotime peer_succeeded_since;
     int64_t interval_ns, timeout_ns;
@@ -73,7 +73,7 @@ struct role_registry {
     struct monotime started_at; /* Start time of the running process; 0 if there is none. */
     int64_t start_timeout_ns;
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
-    bool is_healthy;             /* The registry has served without failure for some time. */
+    bool is_healthy;             /* The registry has worked without failure for some time. */
     /* A pull-through cache, which starts only while its upstream registry answers. */
     bool is_pull_through_cache;
 };
@@ -84,11 +84,12 @@ struct role_peer {
     bool is_reachable, is_active;
     bool is_out_of_service; /* Drained or in maintenance, and not Active. */
     /*
-     * One bit per registry. failed_mask: it failed recently (policy.forget). stopped_mask: an
-     * operator stopped it.
+     * One bit per registry. failed_registry_mask: the registry failed recently on that node.
+     * stopped_registry_mask: an operator stopped the registry there.
      */
     uint32_t failed_registry_mask, stopped_registry_mask;
-    uint32_t ready_registry_mask; /* Bit per registry: has served since it started. */
+    /* Bit per registry: it has become ready on that node since it started. */
+    uint32_t ready_registry_mask;
 };
 
 enum role_storage_operation {
@@ -98,7 +99,7 @@ enum role_storage_operation {
 
 /* A probe of the object storage, whether or not a virtual router requires it. */
 struct role_storage_probe {
-    unsigned operation_mask; /* What the probe tests; a mask of enum role_store_use. */
+    unsigned operation_mask; /* What the probe tests; a mask of enum role_storage_operation. */
     struct role_cluster_probe_state cluster_state;
 };
 
@@ -137,9 +138,12 @@ enum role_handover_part {
     ROLE_HANDOVER_NONE,
     ROLE_HANDOVER_OUTGOING, /* This node is handing over, and the successor is ready. */
     ROLE_HANDOVER_INCOMING, /* This node is the successor and must get ready. */
-    /* This node takes the virtual router back, because the successor does not serve. */
+    /* This node takes the virtual router back, because the successor does not answer at the VIP. */
     ROLE_HANDOVER_REVERTING,
-    /* The handover is between two other nodes; this node lowers its priority. */
+    /*
+     * The handover is between two other nodes. This node lowers its priority, so that the chosen
+     * successor wins the election.
+     */
     ROLE_HANDOVER_BETWEEN_OTHER_NODES,
 };
 
@@ -151,7 +155,7 @@ struct role_inputs {
     size_t storage_probe_count;
     struct role_storage_probe storage_probes[ROLE_STORAGE_PROBES_MAX];
     /*
-     * A storage peer is unresponsive or being cut off by the circuit breaker, so reads may stall.
+     * A storage server is unresponsive, or the circuit breaker is blocking it, so reads may stall.
      */
     bool is_storage_unstable;
     size_t peer_count;
@@ -165,11 +169,11 @@ struct role_inputs {
     size_t higher_priority_count; /* Number of nodes with a higher configured priority. */
     bool is_witness, vrid_in_use; /* vrid_in_use: a keepalived on this host uses the VRID. */
     /*
-     * interface_guessed: no network of this host contains the VIPs, so the interface is a guess.
-     * receives_adverts: another node's adverts arrive on that interface.
+     * is_interface_guessed: no network of this host contains the VIPs, so regha guessed the
+     * router's interface. receives_adverts: another node's adverts arrive on that interface.
      */
     bool is_interface_guessed, receives_adverts;
-    bool interface_missing; /* The interface does not exist. */
+    bool interface_missing; /* The virtual router has no usable network interface on this host. */
     enum role_operator_mode mode;
     bool is_mode_forced; /* Apply drain or maintenance mode even if no other node takes over. */
     bool is_paused;

@@ -2,8 +2,8 @@
 #include "supervisord/policy/role_storage.h"
 
 /*
- * Polling interval while a storage peer is unresponsive or being cut off. No event signals the end
- * of that state.
+ * Polling interval while a storage server is unresponsive or being blocked by the circuit breaker.
+ * No event signals the end of that state.
  */
 #define RECHECK_INTERVAL_NS NS_PER_S
 
@@ -44,8 +44,8 @@ bool role_storage_may_explain_failure(const struct role_storage_read_state *read
     const struct monotime recovered_at =
         monotime_max(read_state->changed_at, read_state->last_failure_at);
     /*
-     * Allow time to recover: after a storage outage, a probe may succeed once and then report an
-     * older attempt that failed.
+     * Give the failing probe time to recover after the storage has: it may still report an attempt
+     * that began during the outage.
      */
     return !monotime_reached(monotime_add(recovered_at, recovery_ns), now);
 }
@@ -80,8 +80,8 @@ bool role_storage_fails_only_locally(const struct role_cluster_probe_state *prob
         probe_state->peer_succeeded_since.ns == 0)
         return false;
     /*
-     * A timeout is inconclusive now, because every storage server waits for the unresponsive peer
-     * until its own connections time out.
+     * While one storage server is unresponsive, the others wait for it. A request can then time out
+     * on any node, so a timeout does not indicate a local fault.
      */
     if (is_storage_unstable && probe_state->has_timed_out)
         return false;
@@ -162,7 +162,7 @@ static struct operation_health combine_probe_health(const struct role_inputs *in
     return operation_health;
 }
 
-/* Whether the policy's "readonly_hold" delay has elapsed since `since`. */
+/* Whether the delay configured in policy.readonly_hold has elapsed since `since`. */
 static bool has_readonly_delay_elapsed(const struct role_inputs *inputs, struct monotime since,
                                        struct monotime now, struct monotime *ret_next_check)
 {
@@ -188,9 +188,9 @@ static void handle_read_outage(const struct role_inputs *inputs, struct role_his
 }
 
 /*
- * Whether a registry's reads are waiting for a storage that has just lost a peer. A restart of the
- * registry would interrupt its clients, and their retries would have to wait for the lost peer
- * again.
+ * Whether a registry's reads are stalled because a storage server has just become unresponsive.
+ * Switching to read-only would restart the registry and interrupt these reads, and the clients'
+ * retries would stall again.
  */
 static bool are_reads_stalled(const struct role_inputs *inputs)
 {
@@ -207,7 +207,8 @@ static bool are_reads_stalled(const struct role_inputs *inputs)
 
 /*
  * Handles a storage whose reads work but whose writes have failed since `since`. Reacts only after
- * the "readonly_hold" delay, because after a full outage reads may recover slightly before writes.
+ * the delay in policy.readonly_hold, because after a full outage reads may recover slightly before
+ * writes.
  */
 static void handle_write_outage(const struct role_inputs *inputs, struct role_history *memory,
                                 struct monotime since, struct monotime now,
@@ -216,8 +217,8 @@ static void handle_write_outage(const struct role_inputs *inputs, struct role_hi
     const enum role_storage_failure_action policy = inputs->policy.on_storage_readonly;
 
     /*
-     * Undo a state that the current policy does not prescribe. It may stem from an earlier policy
-     * or a past read outage.
+     * Clear the read-only or stopped flag unless it is the configured reaction to failing writes.
+     * It may be left over from an earlier configuration or a read outage.
      */
     memory->is_readonly &= policy == ROLE_ON_STORAGE_FAILURE_READONLY;
     memory->is_stopped_for_storage &= policy == ROLE_ON_STORAGE_FAILURE_STOP;
@@ -257,8 +258,8 @@ void role_storage_evaluate(const struct role_inputs *inputs, struct role_history
         !has_readonly_delay_elapsed(inputs, write_health.state_since, now, ret_next_check))
         return;
     /*
-     * Stay read-only for now: a storage peer has just become unresponsive, and the last write probe
-     * ran before that.
+     * Stay read-only for now: a storage server has just become unresponsive, so the last successful
+     * write probe may be outdated.
      */
     if (inputs->is_storage_unstable)
         *ret_next_check = monotime_min(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_store - the reaction to a failure of the object storage, which all nodes use.
+ * role_storage - the reaction to a failure of the object storage, which all nodes use.
  *
- * Pure: no I/O, clock or global state. Part of policy/role. A storage failure on all nodes never
- * causes a failover; registries become read-only or stop, as the policy specifies. A node gives up
- * the VIPs only if it cannot reach the storage while another node can, and only once.
+ * Pure: no I/O, clock or global state. Used by role_evaluate(). A storage failure on all nodes
+ * never causes a failover; registries become read-only or stop, as configured. A node gives up the
+ * VIPs only if it cannot reach the storage while another node can, and only once.
  *
- * The storage is "unsettled" while one of its peers is unresponsive or being cut off, and shortly
- * afterwards.
+ * The storage is called unstable while one of its servers is unresponsive or being blocked by the
+ * circuit breaker, and shortly afterwards.
  */
 #ifndef SUPERVISORD_POLICY_ROLE_STORAGE_H
 #define SUPERVISORD_POLICY_ROLE_STORAGE_H
@@ -31,22 +31,28 @@ bool role_storage_is_peer_success_newer(struct monotime success_started_at,
 
 /*
  * Whether a required probe fails because of this node, and not because of the storage.
- * `is_storage_unsettled` means that a storage peer is, or recently was, unresponsive.
+ * `is_storage_unstable` means that a storage server is, or recently was, unresponsive.
  */
 bool role_storage_is_local_fault(const struct role_required_probe *requirement,
                                  bool is_storage_unstable);
 
-/* Time that probes get to recover after a storage peer was unresponsive or cut off. */
+/*
+ * Time that probes get to recover after a storage server was unresponsive or blocked by the circuit
+ * breaker.
+ */
 #define ROLE_STORAGE_RECOVERY_NS (10 * NS_PER_S)
 
 /*
- * Whether a storage peer is unresponsive or being cut off, or was within ROLE_STORAGE_SETTLE_NS.
- * Updates the timestamp in `memory`.
+ * Whether a storage server is unresponsive or being blocked by the circuit breaker, or was so
+ * within the last ROLE_STORAGE_RECOVERY_NS. Updates the timestamp in `memory`.
  */
 bool role_storage_is_unstable(const struct role_inputs *inputs, struct role_history *memory,
                               struct monotime now, struct monotime *ret_next_check);
 
-/* State of the probe that reads the storage on which a required probe depends. */
+/*
+ * State of a storage read probe. It shows whether the storage can explain the failure of another
+ * probe.
+ */
 struct role_storage_read_state {
     enum probe_health health;
     struct monotime changed_at; /* When the health last changed. */
@@ -57,9 +63,9 @@ struct role_storage_read_state {
 };
 
 /*
- * Whether the storage may have caused a probe failure that began at `failure_started`. The storage
- * is ruled out if it has been read successfully since that time and has had no failure for
- * `recover_ns`. A probe that failed only because of the storage would have recovered by then.
+ * Whether the storage may have caused another probe's failure, which began at `failing_since`. The
+ * storage is ruled out if it has been read successfully since then and has had no failure for
+ * `recovery_ns`. A probe that failed only because of the storage would have recovered in that time.
  */
 bool role_storage_may_explain_failure(const struct role_storage_read_state *read_state,
                                       struct monotime failing_since, int64_t recovery_ns,
@@ -74,12 +80,12 @@ struct monotime role_storage_probe_state_since(const struct role_cluster_probe_s
 /*
  * Whether a storage probe fails on this node only.
  *
- * A storage that failed everywhere does not recover on all nodes at once. The probe must therefore
- * still be DOWN one interval plus timeout after another node reported a success. For refused
- * connections, the wait is at most ROLE_REFUSED_GRACE_NS.
+ * After a storage outage, the nodes' probes do not all recover at once. So the local probe must
+ * still be DOWN one probe interval plus timeout after another node reported a success. If
+ * connections are refused, this wait is at most ROLE_STORAGE_REFUSAL_GRACE_NS.
  *
- * With `is_storage_unsettled`, attempts may hang on any node. A timeout then does not count, and an
- * attempt started after the wait must have failed too.
+ * While a storage server is unresponsive (`is_storage_unstable`), attempts may hang on any node. A
+ * timeout then does not count, and an attempt started after the wait must have failed too.
  */
 bool role_storage_fails_only_locally(const struct role_cluster_probe_state *probe_state,
                                      bool is_storage_unstable, struct monotime now,

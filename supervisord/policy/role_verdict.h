@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_verdict - the result of role_evaluate() for one virtual router, and the state kept between
- * evaluations.
+ * role_verdict - the result of role_evaluate() for one virtual router: whether this node may be
+ * Active, and with which priority. Also defines the state kept between evaluations.
  */
 #ifndef SUPERVISORD_POLICY_ROLE_VERDICT_H
 #define SUPERVISORD_POLICY_ROLE_VERDICT_H
@@ -10,7 +10,8 @@
 
 enum role_cause {
     ROLE_CAUSE_HEALTHY,
-    ROLE_CAUSE_WITNESS,             /* A witness votes but never becomes Active. */
+    /* This node is a witness: it counts toward the cluster's majority but never becomes Active. */
+    ROLE_CAUSE_WITNESS,
     ROLE_CAUSE_VRID_IN_USE,         /* A keepalived on this host uses the VRID. */
     ROLE_CAUSE_STARTING,            /* Waiting for the first probe results after startup. */
     ROLE_CAUSE_REQUIRED_PROBE_DOWN, /* A required local probe is down. */
@@ -19,15 +20,19 @@ enum role_cause {
     ROLE_CAUSE_REGISTRY_FAILED, /* The registry crash-loops, or its probe still fails after a restart. */
     /* The registry has failed on all nodes, so the VIPs stay on this node. */
     ROLE_CAUSE_FAILED_ON_ALL_NODES,
-    ROLE_CAUSE_LAUNCHER_UNAVAILABLE, /* The launcher is unavailable, so nothing can be started. */
-    ROLE_CAUSE_CONFIG_UNREADABLE,    /* The registry's configuration cannot be read on this node. */
-    ROLE_CAUSE_REGISTRY_STOPPED,     /* An operator stopped the registry on this node. */
-    ROLE_CAUSE_ISOLATED,             /* No other node is reachable. */
-    ROLE_CAUSE_WRONG_NETWORK, /* The addresses' network is not (yet) configured on this host. */
+    /* regha-launcher is unavailable, so no registry can be started. */
+    ROLE_CAUSE_LAUNCHER_UNAVAILABLE,
+    ROLE_CAUSE_CONFIG_UNREADABLE, /* The registry's configuration cannot be read on this node. */
+    ROLE_CAUSE_REGISTRY_STOPPED,  /* An operator stopped the registry on this node. */
+    ROLE_CAUSE_ISOLATED,          /* No other node is reachable. */
+    ROLE_CAUSE_WRONG_NETWORK, /* The network of the VIPs is not (yet) configured on this host. */
     ROLE_CAUSE_DRAINED,
     ROLE_CAUSE_MAINTENANCE,
-    ROLE_CAUSE_HANDING_OVER,         /* Another node is ready to take over. */
-    ROLE_CAUSE_OTHER_NODES_HANDOVER, /* A handover between two other nodes is in progress. */
+    ROLE_CAUSE_HANDING_OVER, /* This node is handing the VIPs over to a successor that is ready. */
+    /*
+     * This node lowers its priority so that it does not disturb a handover between two other nodes.
+     */
+    ROLE_CAUSE_OTHER_NODES_HANDOVER,
     /* The registry fails because of its storage or upstream, and a failover would not help. */
     ROLE_CAUSE_DEPENDENCY_FAILED,
     ROLE_CAUSE_COUNT,
@@ -36,7 +41,7 @@ enum role_cause {
 struct role_verdict {
     bool may_become_active; /* This node may become Active. */
     /*
-     * Hand over to the announced successor, releasing the VIPs first. Set only if is_candidate is
+     * Release the VIPs and hand over to the announced successor. Set only if may_become_active is
      * false.
      */
     bool should_hand_over;
@@ -49,7 +54,7 @@ struct role_verdict {
     uint32_t restart_registry_mask; /* Bit per registry: restart it because its probe fails. */
     uint32_t retry_registry_mask;   /* Bit per registry: clear its failure and start it again. */
     uint32_t failed_registry_mask;  /* Bit per registry: it has just failed on this node. */
-    /* Bit per registry: it serves again, and earlier failures no longer count. */
+    /* Bit per registry: it works again, so its earlier failures no longer count. */
     uint32_t recovered_registry_mask;
     bool should_run_registries;    /* The registries should run on this node. */
     bool is_readonly;              /* The registries should reject pushes. */
@@ -67,19 +72,29 @@ struct role_history {
      */
     struct monotime failed_until;
     const struct role_recovery_attempts *failed_registry; /* Identifies the failed registry. */
-    bool has_failure_expired; /* failed_until expired in the current evaluation. */
+    /* The recorded registry failure (failed_until) expired in the current evaluation. */
+    bool has_failure_expired;
     /* The registry failed because of its storage or upstream, which all nodes use. */
     bool is_dependency_failure;
     bool has_failed_on_other_node; /* The registry has also failed on another node. */
     bool stays_active;             /* This node keeps the addresses despite the failure. */
     bool
         is_storage_failover_pending; /* This node has lowered its priority, because the storage fails only here. */
-    struct monotime storage_failover_at; /* When is_yielding was last set; 0 means never. */
-    /* When a storage peer was last unresponsive or being cut off; 0 means never. */
+    /*
+     * When this node last lowered its priority because of a local storage failure; 0 means never.
+     */
+    struct monotime storage_failover_at;
+    /*
+     * When a storage server was last unresponsive or being blocked by the circuit breaker; 0 means
+     * never.
+     */
     struct monotime storage_unstable_at;
     bool is_readonly;            /* The registries reject pushes. */
     bool is_stopped_for_storage; /* The registries are stopped because of the storage. */
-    /* `last_verdict` may be kept while the node is paused: it predates the pause or is healthy. */
+    /*
+     * `last_verdict` is valid for use during an operator's pause. It was either made before the
+     * pause or found the node healthy.
+     */
     bool has_last_verdict;
     /* The last decision, which stays in effect while an operator has paused the node. */
     struct role_verdict last_verdict;

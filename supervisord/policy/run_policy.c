@@ -8,7 +8,7 @@ static bool should_run(const struct run_policy_inputs *inputs)
             !inputs->is_stopped_for_storage);
 }
 
-/* Returns why the decision is deferred, or RUN_BY_ROLE if nothing is pending. */
+/* Returns why the decision is deferred, or RUN_REASON_FOLLOWS_VRRP_STATE if nothing is pending. */
 static enum run_decision_reason find_deferral_reason(const struct run_policy_inputs *inputs)
 {
     const bool is_active_active = inputs->mode == RUN_MODE_ACTIVE_ACTIVE;
@@ -19,8 +19,8 @@ static enum run_decision_reason find_deferral_reason(const struct run_policy_inp
     if (inputs->is_config_pending && !is_up)
         return RUN_REASON_WAITING_FOR_CONFIG;
     /*
-     * Only the Active node's registry purges uploads, so wait for the election before the first
-     * start. The election takes less than a second.
+     * Upload purging is set when the registry starts, and is enabled only on the Active node. So
+     * wait for the election, which takes less than a second.
      */
     if (is_active_active && inputs->is_election_pending && !is_up)
         return RUN_REASON_WAITING_FOR_ELECTION;

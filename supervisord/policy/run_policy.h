@@ -2,11 +2,11 @@
 /*
  * run_policy - decides whether a registry runs on this node, and which node purges stale uploads.
  *
- * Pure: no I/O, clock or global state. No other module makes this decision. The inputs are the role
- * decision for the registry's virtual router, the registry's mode, operator overrides, and pending
- * startup work. Until there is a role decision, a registry that is already running keeps running. A
- * registry whose configuration regha cannot parse runs anyway, because a degraded registry is
- * better than none.
+ * Pure: no I/O, clock or global state. No other module makes this decision. The main input is the
+ * result of role_evaluate(), which determines whether this node may be Active for the registry's
+ * virtual router. The others are the registry's mode, operator overrides, and pending startup work.
+ * Until the first result exists, a registry that is already running keeps running. A registry whose
+ * configuration regha cannot parse runs anyway, because a degraded registry is better than none.
  */
 #ifndef SUPERVISORD_RUN_POLICY_H
 #define SUPERVISORD_RUN_POLICY_H
@@ -16,8 +16,8 @@
 #include "base/monotime.h"
 
 /*
- * Only the Active node's registry purges stale uploads. Switching that restarts the registry, so
- * the VRRP state must first be stable for this long.
+ * Only the Active node's registry purges stale uploads. Turning purging on or off requires a
+ * registry restart, so the VRRP state must first be stable for this long.
  */
 #define RUN_POLICY_PURGING_SWITCH_DELAY_NS (10 * 60 * NS_PER_S)
 
@@ -31,20 +31,22 @@ struct run_policy_inputs {
     enum run_mode mode;
     bool is_router_state_known; /* regha-vrrp has determined the virtual router's state. */
     bool is_election_pending;   /* No node is known to be Active. */
-    /* There is no role decision yet, because the first probe results are pending. */
+    /* reghad has just started and is waiting for the first probe results. */
     bool is_in_startup_wait;
-    /* The role decision requires active-standby registries to run on this node. */
+    /* This node is Active or about to take over, so active-standby registries must run here. */
     bool is_active_or_taking_over;
-    bool may_become_active; /* The role decision allows this node to become Active. */
-    /* The role decision stops all registries because of a storage failure. */
+    bool may_become_active; /* This node may become Active. */
+    /* All registries must be stopped because of a storage failure. */
     bool is_stopped_for_storage;
-    bool was_recently_active; /* The Active role was lost a moment ago and may return. */
-    /* The node is leaving a load-balanced port but still has connections on it. */
+    /* This node stopped being Active a moment ago and may become Active again. */
+    bool was_recently_active;
+    /* This node takes no new load-balanced connections but still has open ones. */
     bool is_draining_connections;
     bool is_config_pending; /* The registry's configuration is still being read. */
     bool
         is_bundle_unconfirmed; /* The nodes have not yet agreed on the registry's configuration bundle. */
-    bool is_stopped_for_gc;      /* A garbage collector requires that no registry runs. */
+    /* Garbage collection currently requires all registries to be stopped. */
+    bool is_stopped_for_gc;
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
     bool must_stop_for_handover;
@@ -58,16 +60,20 @@ enum run_decision_reason {
     RUN_REASON_STOPPED_FOR_GC,
     RUN_REASON_STOPPED_BY_OPERATOR,
     RUN_REASON_STOPPED_FOR_HANDOVER,
-    /* No role decision yet: a registry that is already running keeps running. */
+    /* reghad is still starting: a registry that is already running keeps running. */
     RUN_REASON_UNCHANGED_DURING_STARTUP,
     RUN_REASON_WAITING_FOR_CONFIG, /* No start until the registry's configuration has been read. */
     RUN_REASON_WAITING_FOR_ELECTION, /* No start until a node is Active. */
-    RUN_REASON_WAITING_FOR_BUNDLE, /* No start until a majority has confirmed the configuration bundle. */
+    /*
+     * No start until a majority of the nodes has confirmed which configuration bundle is current.
+     */
+    RUN_REASON_WAITING_FOR_BUNDLE,
     /* Keeps running until its load-balanced connections have finished. */
     RUN_REASON_DRAINING_CONNECTIONS,
-    /* The Active role was just lost; the previous decision stays for a grace period. */
+    /* This node has just stopped being Active. The registry stays as it is for a grace period. */
     RUN_REASON_RECENTLY_ACTIVE,
-    RUN_REASON_FOLLOWS_VRRP_STATE, /* Determined by the role decision for the registry's virtual router. */
+    /* The normal case: it depends on whether this node is, or may become, Active. */
+    RUN_REASON_FOLLOWS_VRRP_STATE,
 };
 
 struct run_decision {
@@ -85,10 +91,11 @@ struct run_policy_upload_purge_inputs {
     bool is_purging_disabled; /* The registry was started with upload purging disabled. */
     bool restarts_gracefully; /* The registry can be restarted without interrupting clients. */
     /*
-     * The registry serves transfers on a load-balanced port, which may outlast its drain timeout.
+     * Transfers are in progress on the registry's load-balanced port, and a restart might cut them
+     * off.
      */
     bool has_active_transfers;
-    bool is_paused;                     /* Paused by an operator; evaluated again on resume. */
+    bool is_paused; /* An operator has paused automatic decisions on this node. */
     struct monotime router_state_since; /* When the router entered its current state. */
 };
 
