@@ -79,8 +79,8 @@ static void write_value(const struct dump_writer *dump, const struct config_key 
 static void write_group(struct dump_writer *dump, const struct config_key *keys, const void *base);
 
 /*
- * Writes the environment variables that regha derives for the registry. They are written as
- * comments, because no configuration key holds them. The secret is masked.
+ * Writes the environment variables that regha itself sets for the registry. They are written as
+ * comments, because they have no configuration key. The secret is masked.
  */
 static void write_generated_environment(struct dump_writer *dump,
                                         const struct settings_registry *registry)

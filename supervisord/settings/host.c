@@ -24,8 +24,8 @@
 #define KEY_FILE_BYTES_MAX 256
 
 /*
- * Mode bits that a secret file must not have. A systemd credential may have an ACL for the
- * service's user, and the ACL's mask then appears in the group bits.
+ * Mode bits that a secret file must not have. A systemd credential may be group-readable, because
+ * systemd grants access through an ACL, whose mask appears in the group bits.
  */
 #define SECRET_FILE_FORBIDDEN_MODE (S_IRWXG | S_IRWXO)
 #define FORBIDDEN_CREDENTIAL_MODE  (S_IWGRP | S_IRWXO)
@@ -383,8 +383,8 @@ static int check_file_readable(void *owner, const char *path, struct err *err)
 }
 
 /*
- * Only printable ASCII is allowed, so that the password can be compared with those in other
- * configurations.
+ * A VRRPv2 password must be printable ASCII, so that the same password can be written in other
+ * routers' configurations.
  */
 static bool is_valid_password(const char *text, size_t length)
 {

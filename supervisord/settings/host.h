@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * host - implements struct settings_host for this machine: its addresses, users, programs and
+ * host - implements struct settings_host_ops for this machine: its addresses, users, programs and
  * files.
  *
- * The addresses are a snapshot taken at creation, so create a new host for each configuration load.
- * It reads only what the current user may read. A caller that gets the registries' configurations
- * from the launcher supplies those facts itself.
+ * The addresses are a snapshot taken at creation, so create a new struct host for each
+ * configuration load. Files are read with the current user's permissions. A caller that cannot read
+ * a registry's config.yml supplies the parsed values through its own callback.
  */
 #ifndef SUPERVISORD_HOST_H
 #define SUPERVISORD_HOST_H
@@ -21,32 +21,32 @@ int host_new(struct host **ret_host, struct err *err);
 void host_free(struct host *host); /* Accepts NULL. */
 
 /*
- * Returns the callbacks through which the settings code queries this machine. The default
- * find_facts reads a registry's config.yml on demand.
- * A caller may replace find_facts and facts_error. The replacements receive `host` as `owner` and
- * can get their own data from host_owner().
+ * Returns the callbacks through which the settings code queries this machine. By default,
+ * get_registry_info reads a registry's config.yml on demand. A caller may replace get_registry_info
+ * and get_registry_error. The replacements receive `host` as `owner` and can get their own data
+ * from host_get_user_data().
  */
 struct settings_host_ops host_get_callbacks(struct host *host);
 
 /*
- * A find_facts callback that always returns -EAGAIN, for callers that do not need the registries'
- * config.yml.
+ * A get_registry_info callback that always returns -EAGAIN, for callers that do not need the
+ * registries' config.yml.
  */
 int host_skip_registry_info(void *owner, const struct registry_params *params,
                             const struct registry_info **ret_info);
 
 /*
- * host_resolve_registry() parses a registry's config.yml together with its environment. A non-NULL
- * `yaml` replaces the file's content. `ret_facts` and `ret_storage` may each be NULL.
- * Returns 0, a negative errno, or HOST_WITHOUT_ENVIRONMENT_FILE if the environment file is
- * unreadable. In the last case `err` has the reason, and the results omit that file's variables.
+ * host_parse_registry_config() parses a registry's config.yml together with its environment. A
+ * non-NULL `yaml` replaces the file's content. `ret_info` and `ret_storage` may each be NULL.
+ * Returns 0, a negative errno, or HOST_ENVIRONMENT_FILE_UNREADABLE. In the last case `err` has the
+ * reason, and the results omit that file's variables.
  */
 #define HOST_ENVIRONMENT_FILE_UNREADABLE 1
 int host_parse_registry_config(const struct registry_params *params, const char *yaml,
                                struct registry_info *ret_info, struct registry_storage *ret_storage,
                                struct err *err);
 
-/* Stores user data for a caller-supplied find_facts callback. */
+/* Stores user data for a caller-supplied get_registry_info callback. */
 void host_set_user_data(struct host *host, void *owner);
 void *host_get_user_data(const struct host *host);
 

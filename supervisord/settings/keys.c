@@ -153,7 +153,7 @@ const struct config_key settings_keys_probe_table[] = {
 /* Limits for the configuration keys of a registry. */
 
 #define READ_PROBE_SUFFIX_LENGTH                                                                   \
-    5 /* Length of "-read", which is appended to name a registry's probe. */
+    5 /* Length of "-read". A registry's default probe is named after the registry plus this suffix. */
 #define COMMAND_ARGUMENTS_MAX     32
 #define REGISTRY_FILE_ENTRIES_MAX 32
 #define ENVIRONMENT_ENTRIES_MAX   32
@@ -481,15 +481,18 @@ static const char *const storage_readonly_action_names[] = {
     [ROLE_ON_STORAGE_FAILURE_STOP] = "stop",
 };
 
-/* on_store_down has no "readonly" choice, because read-only mode is pointless if reads fail too. */
+/*
+ * policy.on_store_down has no "readonly" choice, because read-only mode is pointless if storage
+ * reads fail too.
+ */
 static const char *const storage_down_action_names[] = {
     [SETTINGS_STORAGE_DOWN_KEEP_RUNNING] = "keep",
     [SETTINGS_STORAGE_DOWN_STOP_REGISTRY] = "stop",
 };
 
 /*
- * on_isolated has no quorum choice: the shared storage allows several writers, so both sides of a
- * network partition may serve.
+ * policy.on_isolated offers no majority rule, because a split brain corrupts no data: the object
+ * storage allows registries on both sides of a partition to write.
  */
 static const char *const isolation_action_names[] = {
     [ROLE_ISOLATED_KEEP_VIPS_IF_GATEWAY_UP] = "hold-if-gateway",

@@ -2,9 +2,9 @@
 /*
  * networks - this host's interfaces and addresses, and the network that an address belongs to.
  *
- * Virtual addresses and the macvlans that carry them are not treated as networks. Otherwise a node
- * that has a virtual address would conclude that the address belongs on whatever interface it is
- * on. The data is a snapshot; create a new one when regha-net reports a change.
+ * VIPs and the macvlans that carry them are ignored when a network is looked up. Otherwise a VIP
+ * that was put on the wrong interface would make that interface look like the right one. The data
+ * is a snapshot; create a new one when regha-net reports a change.
  */
 #ifndef SUPERVISORD_NETWORKS_H
 #define SUPERVISORD_NETWORKS_H
@@ -20,7 +20,10 @@ struct networks;
 int networks_new(struct networks **ret_networks, struct err *err);
 void networks_free(struct networks *networks); /* Accepts NULL. */
 
-/* Excludes the addresses of these virtual routers from network lookups. Returns 0 or -ENOMEM. */
+/*
+ * Marks the VIPs in `settings`, so that their prefixes do not count as networks of this host.
+ * Returns 0 or -ENOMEM.
+ */
 int networks_exclude_vips(struct networks *networks, const struct settings *settings);
 
 /*
@@ -36,7 +39,7 @@ bool networks_has_interface(const struct networks *networks, const char *name);
 
 /*
  * Returns a non-zero hash that changes when the addresses or their interfaces change. Link-local
- * addresses are ignored, because every container adds one.
+ * addresses are ignored, because one appears whenever a container starts on the host.
  */
 uint32_t networks_hash(const struct networks *networks);
 

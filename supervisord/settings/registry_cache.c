@@ -63,8 +63,10 @@ int registry_cache_read_settings(struct registry_cache *cache, const char *path,
     host_ops = host_get_callbacks(host);
     host_ops.get_registry_info = get_cached_registry_info;
     host_ops.get_registry_error = NULL;
-    host_ops.check_file_as_user = NULL; /* The launcher checks the files every ten seconds. */
-    host_ops.has_storage_driver = NULL; /* The registry reports a missing driver when it starts. */
+    /* Not needed here: regha-launcher checks the registry's files every ten seconds. */
+    host_ops.check_file_as_user = NULL;
+    /* Not needed here: the registry itself reports a missing storage driver when it starts. */
+    host_ops.has_storage_driver = NULL;
     r = settings_read(path, &host_ops, errors, warnings, ret_settings);
     host_free(host);
     return r;
@@ -154,8 +156,8 @@ static void merge_local_and_bundle_info(struct registry_cache_entry *entry)
     memcpy(entry->merged_info.referenced_files, entry->local_info.referenced_files,
            sizeof(entry->merged_info.referenced_files));
     /*
-     * The redirect settings come from this node's files, because they determine the registry's
-     * environment.
+     * Take the redirect settings from this node's files, because regha uses them to decide whether
+     * to disable redirects in the local registry's environment.
      */
     entry->merged_info.redirect_target = entry->local_info.redirect_target;
     entry->merged_info.redirect_is_explicit = entry->local_info.redirect_is_explicit;

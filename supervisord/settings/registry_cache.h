@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * facts - caches the values ("facts") that reghad needs from each registry's config.yml.
+ * registry_cache - caches the values that reghad needs from each registry's config.yml.
  *
- * reghad may not read these files, because they contain the storage credentials. A child of the
- * launcher reads them as the registry's user and passes them as a configuration bundle in a sealed
- * memfd; this is called a capture. This module parses the bundle and keeps the result.
+ * reghad has no permission to read these files, because they contain the storage credentials. A
+ * child of regha-launcher reads them as the registry's user and passes them to reghad as a
+ * configuration bundle in a sealed memfd. This module parses the bundle and keeps the result.
  */
 #ifndef SUPERVISORD_SETTINGS_REGISTRY_CACHE_H
 #define SUPERVISORD_SETTINGS_REGISTRY_CACHE_H
@@ -28,8 +28,8 @@ struct registry_cache_entry {
      */
     struct registry_info bundle_info;
     /*
-     * Values from the active bundle, combined with those from this node's files. Defaults of
-     * regha.conf are derived from them.
+     * Values from the active configuration bundle, combined with those from this node's files.
+     * Defaults for regha.conf are computed from them.
      */
     struct registry_info merged_info;
     /* S3 settings from this node's files and from the active bundle. Both contain secrets. */
@@ -43,7 +43,7 @@ struct registry_cache {
 
 /*
  * Calls settings_read() for this host, using the cached values from the registries' config.yml. A
- * zeroed `facts` is a valid empty cache.
+ * zeroed `cache` is valid and empty.
  */
 int registry_cache_read_settings(struct registry_cache *cache, const char *path, FILE *errors,
                                  FILE *warnings, struct settings **ret_settings);
@@ -57,10 +57,12 @@ int registry_cache_update(struct registry_cache *cache, const char *path, int fd
                           size_t length_bytes, struct err *err);
 
 /*
- * Records the active configuration bundle for the config.yml at `path`. The bundle's port and
- * storage then take precedence over this node's files. `bytes` NULL means that the node's files are
- * active. Returns whether the cached values changed. Each `digest` is parsed only once, because
- * parsing reads the registry's executable from disk and this function runs on every bundle event.
+ * Records the configuration bundle that the registry runs with, for the config.yml at `path`. Its
+ * port and storage then take precedence over this node's files. If `bytes` is NULL, the registry
+ * runs with this node's files.
+ *
+ * Returns whether the cached values changed. A bundle with an unchanged `digest` is not parsed
+ * again, because parsing reads the registry's executable from disk.
  */
 bool registry_cache_set_active_bundle(struct registry_cache *cache, const char *path,
                                       const char *digest, const uint8_t *bytes,

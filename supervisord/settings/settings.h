@@ -4,10 +4,10 @@
  *
  * settings_read() builds the settings from a file in these stages:
  *
- * - syntax/text joins the file and its includes.
- * - syntax/parse fills the structs, driven by the key tables.
- * - derive/ fills in omitted values.
- * - check/ finds and reports errors.
+ * 1. Join the file and its includes (syntax/text.h).
+ * 2. Parse the text into structs, driven by the key tables (syntax/parse.h).
+ * 3. Compute defaults for omitted values (derive/derive.h).
+ * 4. Find and report errors (check/check.h).
  *
  * A struct settings is always valid and never changes; a reload creates a new one. All of its
  * memory is in one arena, which settings_free() releases. The module is not called "config" because
@@ -19,10 +19,10 @@
 #include "supervisord/settings/model/model.h"
 
 /*
- * Reads and validates the regha.conf at `path`, and adds defaults and derived values. Warnings
- * about valid but unwise settings go to `warnings`.
- * Returns 0, or -EINVAL after writing all errors to `errors`, one per line. After a syntax error no
- * further errors are reported. Nothing stays allocated on failure.
+ * Reads and validates the regha.conf at `path`, and fills in fixed and computed defaults. Warnings
+ * about valid but unwise settings go to `warnings`. Returns 0, or -EINVAL after writing all errors
+ * to `errors`, one per line. After a syntax error no further errors are reported. Nothing stays
+ * allocated on failure.
  */
 int settings_read(const char *path, const struct settings_host_ops *host, FILE *errors,
                   FILE *warnings, struct settings **ret_settings);

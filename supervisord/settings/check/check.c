@@ -23,8 +23,8 @@ static bool has_common_family(const struct vrrp_params *a, const struct vrrp_par
 }
 
 /*
- * A VRID must be unique per network and address family (RFC 9568 section 1.2). On a host that is
- * not (yet) a node, the routers' networks are unknown and the check is skipped.
+ * A VRID must be unique per network and address family (RFC 9568 section 1.2). The check is skipped
+ * if this host has none of the node addresses, because the routers' interfaces are then unknown.
  */
 static void check_vrid(struct settings_check_state *check, size_t router_index)
 {
@@ -143,8 +143,8 @@ static void check_vrrp_version(struct settings_check_state *check, const struct 
 }
 
 /*
- * The first IPv6 address must be link-local. If none is configured, one is derived and needs a free
- * slot.
+ * The first IPv6 address must be link-local. If none is configured, regha generates one, which
+ * needs a free entry in the address list.
  */
 static void check_link_local(struct settings_check_state *check, const struct vrrp_params *params)
 {
@@ -243,7 +243,10 @@ static void check_group_required_probes(struct settings_check_state *check,
         settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
 }
 
-/* The routers of a group share one election, so they must have the same advert interval. */
+/*
+ * The routers of a sync group fail over together in one election, so they must have the same advert
+ * interval.
+ */
 static void check_sync_group(struct settings_check_state *check, const struct vrrp_params *params)
 {
     const struct vrrp_params *first =
@@ -259,8 +262,8 @@ static void check_sync_group(struct settings_check_state *check, const struct vr
 }
 
 /*
- * Returns true if an earlier multicast virtual router uses this address family. Nodes without such
- * an address were then already reported.
+ * Returns true if an earlier multicast virtual router uses this address family. Used to warn only
+ * once about a node that has no address of the family.
  */
 static bool has_earlier_multicast_router(const struct settings *settings,
                                          const struct vrrp_params *params, uint8_t family)
@@ -544,8 +547,8 @@ static void check_router(struct settings_check_state *check, size_t router_index
 }
 
 /*
- * guard.timeout applies to all virtual routers, so it must suit the one with the longest advert
- * interval.
+ * The self-fencing timeout (guard.timeout) applies to all virtual routers, so it must suit the one
+ * with the longest advert interval.
  */
 static void check_self_fencing_timeout(struct settings_check_state *check)
 {
@@ -653,7 +656,10 @@ static void check_registry_router(struct settings_check_state *check,
                                    NULL);
 }
 
-/* Rejects "{bundle}" in any of the consecutive NUL-terminated strings. */
+/*
+ * Rejects the placeholder "{bundle}", which is allowed only in commands, in any of the consecutive
+ * NUL-terminated strings.
+ */
 static void check_no_bundle_placeholder(struct settings_check_state *check, const char *texts,
                                         size_t texts_bytes)
 {

@@ -13,8 +13,8 @@ static const char *const config_yml_only_prefixes[] = {
 };
 
 /*
- * Variables with these prefixes only cause a warning. regha still works, but the registry then uses
- * other values than regha reads from config.yml.
+ * Variables with these prefixes only cause a warning. They override values that regha reads from
+ * config.yml, so regha and the registry may disagree.
  */
 static const char *const discouraged_prefixes[] = {
     "REGISTRY_HTTP_DEBUG_ADDR",

@@ -31,8 +31,11 @@ struct settings_check_state {
     struct settings_finding *findings;
     size_t capacity;
     size_t count;
-    uint8_t seen_vips_bloom_filter
-        [1 << 15]; /* One-hash Bloom filter of the virtual addresses seen so far. */
+    /*
+     * Bloom filter (with one hash function) of the VIPs seen so far; speeds up the search for
+     * duplicates.
+     */
+    uint8_t seen_vips_bloom_filter[1 << 15];
 };
 
 static inline void settings_check_add_finding(struct settings_check_state *check,

@@ -17,7 +17,7 @@ void settings_check_probe_keys(struct settings_check_state *check,
 void settings_check_probe_url(struct settings_check_state *check, const struct probe_params *probe);
 
 /*
- * Returns the fault if the field at `offset` does not apply to the probe's type, otherwise
+ * Returns an error code if the probe's type does not support the key stored at `offset`, otherwise
  * SETTINGS_FAULT_NONE.
  */
 enum settings_fault settings_check_probe_key_applies(const struct probe_params *probe,

@@ -163,7 +163,7 @@ static void report_finding(const struct settings_reporter *reporter,
 
 /*
  * Reports check = "live" or method = "GET" on a probe type that has no such key. Both values are
- * stored as 0, so check.c cannot distinguish them from unset keys.
+ * stored as 0, so the general checks cannot distinguish them from unset keys.
  */
 static void report_zero_valued_keys(const struct settings_reporter *reporter,
                                     const struct probe_params *probe)

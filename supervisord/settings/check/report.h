@@ -11,7 +11,8 @@
 
 struct settings_reporter {
     const struct settings *settings;
-    const char *main_path; /* Location for findings that have no line of their own. */
+    /* Path of regha.conf; shown in messages that have no line of their own. */
+    const char *main_path;
     struct diagnostics *errors;
     struct diagnostics *warnings;
 };

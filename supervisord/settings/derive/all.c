@@ -68,7 +68,7 @@ static const char *key_file_error_text(int code)
 
 /*
  * Reads a cluster key file. A file that is invalid or readable by others is an error. A missing
- * file is only a warning; the nodes then use plain VRRP.
+ * file is only a warning; the nodes then exchange nothing but VRRP adverts.
  */
 static bool read_cluster_key_file(struct derive_context *derive, const char *path,
                                   uint8_t key[CLUSTER_SECRET_KEY_BYTES])
@@ -96,7 +96,7 @@ static void load_cluster_key(struct derive_context *derive)
     derive->has_cluster_key = read_cluster_key_file(derive, cluster->key_file, derive->cluster_key);
     if (cluster->old_key_file[0])
         (void)read_cluster_key_file(derive, cluster->old_key_file,
-                                    old_key); /* Only validates the file. */
+                                    old_key); /* The old key is read only to validate its file. */
     explicit_bzero(old_key, sizeof(old_key));
 }
 

@@ -73,8 +73,9 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
 }
 
 /*
- * Returns true if the storage endpoint `host` is on the cluster's nodes; only then are the storage
- * peers known. Names are not resolved, because DNS may be down or change later.
+ * Returns true if the storage endpoint `host` is one of the cluster's nodes or VIPs. Only then can
+ * regha assume that the nodes are the storage servers. Names are not resolved, because DNS may be
+ * down or change later.
  */
 static bool is_storage_on_nodes(const struct derive_context *derive, const char *host)
 {
@@ -98,8 +99,9 @@ static void add_nodes_as_storage_peers(struct derive_context *derive, uint16_t p
 }
 
 /*
- * Warns that no storage peers are known if the storage endpoint is a host name with a non-standard
- * port. Such a name may refer to the cluster's nodes.
+ * Warns that the circuit breaker has no servers to monitor if the storage endpoint is a host name
+ * with a non-standard port. Such a name may stand for the cluster's nodes, but regha does not
+ * resolve it.
  */
 static void warn_storage_hostname(struct derive_context *derive, const char *path,
                                   const struct url *url)

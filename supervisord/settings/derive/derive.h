@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * derive/derive - fills in the values that the configuration file omits, from list positions, the
- * host and each registry's own configuration.
+ * derive/derive - computes defaults for the values that regha.conf omits, from list positions, the
+ * host and each registry's config.yml.
  *
- * settings_read() creates one struct derive per load and calls derive_all_complete() after parsing.
- * That function runs the steps declared below in a fixed order, because each step needs the results
- * of earlier ones. Each step is implemented in the file of its name.
+ * settings_read() creates one struct derive_context per load and calls derive_all_defaults() after
+ * parsing. That function runs the steps declared below in a fixed order, because each step needs
+ * the results of earlier ones. Each step is implemented in the file of its name.
  *
  * The steps also run on a configuration that has errors, so that all errors are reported at once.
- * They never change a value that is set in the file. The origin of each derived value is recorded
- * with derive_record_origin(), and the dump shows it.
+ * They never change a value that is set in the file. The source of each computed default is
+ * recorded with derive_record_origin(), and the configuration dump shows it.
  */
 #ifndef SUPERVISORD_SETTINGS_DERIVE_DERIVE_H
 #define SUPERVISORD_SETTINGS_DERIVE_DERIVE_H
@@ -23,13 +23,13 @@ struct derive_context {
     struct settings *settings;
     const struct settings_host_ops *host;
     struct settings_reporter reporter;
-    /* Number of probes defined in regha.conf. They precede the derived probes in the list. */
+    /* Number of probes defined in regha.conf. They precede the generated probes in the list. */
     size_t configured_probe_count;
     char node_interface[IFNAMSIZ]; /* The interface that has this node's address. */
     bool has_cluster_key;
     /* The current user may not read the cluster key file, so it is unknown whether a key exists. */
     bool is_key_unreadable;
-    /* The cluster key. Wiped before derive_all_complete() returns. */
+    /* The cluster key. Wiped before derive_all_defaults() returns. */
     uint8_t cluster_key[CLUSTER_SECRET_KEY_BYTES];
 };
 
@@ -43,7 +43,8 @@ void derive_router_defaults(struct derive_context *derive, struct settings_route
 
 /*
  * Marks each virtual router whose guessed interface already has a router with the same VRID. This
- * is not an error, because the clash ends when the router's real network appears.
+ * is not an error: the guess is replaced once the network of the router's VIPs is configured on
+ * this host.
  */
 void derive_router_mark_vrid_clashes(struct settings *settings);
 
@@ -56,8 +57,8 @@ void derive_listen_check(struct derive_context *derive, const struct settings_re
 
 /*
  * Checks that the endpoints in a registry's config.yml remain reachable for clients and after a
- * failover. Fixes a problem with an environment variable where possible, and warns about the
- * others.
+ * failover. Where possible, a bad setting is overridden with an environment variable; otherwise
+ * there is a warning.
  */
 void derive_endpoints_check(struct derive_context *derive, struct settings_registry *registry,
                             const struct registry_info *info);
@@ -68,30 +69,30 @@ void derive_files_check(struct derive_context *derive, const struct settings_reg
 
 /*
  * Adds probes for the registry's MinIO and Redis servers, unless regha.conf defines probes of those
- * types. If a server is reached at a virtual address, that virtual router requires the probe of the
- * node's local server.
+ * types. If such a server is reached at a VIP, a node may own that VIP only while its local server
+ * passes the probe.
  */
 void derive_probes_add_minio_and_redis(struct derive_context *derive,
                                        struct settings_registry *registry,
                                        const struct registry_info *info);
 /*
- * Adds the registry's read probe and makes it a required probe of the registry's virtual router.
- * The probe reads a manifest, because /v2/ returns 200 even while the storage hangs.
- * Call this after derive_store_add(), and pass that function's result as `storage_probe`.
+ * Adds the registry's default readiness probe and makes its virtual router require that probe. The
+ * probe reads a manifest, because /v2/ returns 200 even while the storage hangs. Call this after
+ * derive_storage_probes_add(), and pass that function's result as `storage_probe`.
  */
 void derive_probes_add_readiness_probe(struct derive_context *derive,
                                        struct settings_registry *registry,
                                        const struct registry_info *info, const char *storage_probe);
 
 /*
- * Adds a probe that checks each registry at its virtual address, as clients reach it. The probe is
- * a copy of the readiness probe, so call this after all other probes are derived.
+ * Adds a probe that checks each registry at its VIP, as clients reach it. The probe is a copy of
+ * the readiness probe, so call this after all other probes have been generated.
  */
 void derive_vip_probes_add(struct derive_context *derive);
 
 /*
- * Adds a probe derived from a registry's configuration. A number is appended to the name if it is
- * already taken.
+ * Adds a probe that was generated from a registry's config.yml. A number is appended to the name if
+ * it is already taken.
  */
 struct probe_params *derive_probes_add_for_registry(struct derive_context *derive,
                                                     const struct settings_registry *registry,
@@ -122,8 +123,8 @@ void derive_probes_add_gateway(struct derive_context *derive);
 void derive_probe_keys_set_defaults(struct derive_context *derive, struct probe_params *probe);
 
 /*
- * Removes references to derived probes that do not exist yet because their registry's config.yml
- * has not been read.
+ * Removes references to automatic probes that cannot be generated yet, because their registry's
+ * config.yml has not been read.
  */
 void derive_registry_drop_pending_probes(struct derive_context *derive);
 
@@ -149,8 +150,8 @@ void derive_breaker_peers(struct derive_context *derive);
 void derive_host_resources_check(struct derive_context *derive);
 
 /*
- * Appends a copy of `probe` to the settings and returns the copy. Its origin is the file and line
- * in `from`. derive_probe_keys_complete() fills in the defaults later.
+ * Appends a copy of `probe` to the settings and returns the copy. Messages about it will cite the
+ * file and line in `origin`. derive_probe_keys_set_defaults() fills in the defaults later.
  */
 struct probe_params *derive_append_probe(struct derive_context *derive,
                                          const struct probe_params *probe,
@@ -158,12 +159,12 @@ struct probe_params *derive_append_probe(struct derive_context *derive,
                                          const char *derived_from);
 
 /*
- * Returns true if a probe of this name may still be derived from a registry's config.yml that has
+ * Returns true if a probe of this name may still be generated from a registry's config.yml that has
  * not been read yet.
  */
 bool derive_probes_may_be_added_later(const struct settings *settings, const char *name);
 
-/* Returns true if the setting at `field` is set in regha.conf or has already been derived. */
+/* Returns true if the setting at `field` already has a value, from regha.conf or as a default. */
 bool derive_is_field_set(const struct derive_context *derive, const void *field);
 
 bool derive_has_probe(const struct derive_context *derive, const char *name);
@@ -180,8 +181,8 @@ struct settings_router *derive_find_router_by_vip(const struct derive_context *d
 
 /*
  * Records where the value of the configuration key `name` comes from. `base` is the node, router,
- * probe or registry that contains the key. `derived_from` describes the source; NULL means a
- * default.
+ * probe or registry that contains the key. `derived_from` describes what a default was computed
+ * from; NULL means a fixed default.
  */
 void derive_record_origin(struct derive_context *derive, const void *base, const char *name,
                           const char *derived_from);

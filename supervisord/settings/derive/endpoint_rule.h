@@ -23,7 +23,7 @@ enum endpoint_location {
 enum endpoint_advice {
     ENDPOINT_ADVICE_USE_WILDCARD, /* Suggest listening on all addresses. */
     ENDPOINT_ADVICE_USE_VIP,      /* Suggest the virtual address that clients use. */
-    /* Suggest a server on each node at 127.0.0.1, or a virtual address. */
+    /* Suggest running the server on each node at 127.0.0.1, or reaching it through a VIP. */
     ENDPOINT_ADVICE_USE_LOCAL_OR_VIP,
 };
 

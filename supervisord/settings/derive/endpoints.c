@@ -170,7 +170,10 @@ static bool check_redirect_endpoint(const struct endpoint_check_context *context
     return version != 2;
 }
 
-/* By default a registry redirects its clients to the storage to download images. */
+/*
+ * Checks that clients can reach the storage, because by default a registry redirects blob downloads
+ * to it.
+ */
 static void check_redirects(const struct endpoint_check_context *context)
 {
     const struct registry_endpoint *storage_endpoint = &context->info->redirect_target;

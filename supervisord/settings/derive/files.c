@@ -32,8 +32,8 @@ static void warn_file_too_large(struct derive_context *derive,
 }
 
 /*
- * Warns if the registry's user cannot read the file. EISDIR is ignored, because the registry may
- * create a file in that directory, as with Debian's sample configuration.
+ * Warns if the registry's user cannot read the file. A directory (EISDIR) is accepted, because the
+ * registry may create a file in it, as with Debian's sample configuration.
  */
 static void check_file(struct derive_context *derive, const struct settings_registry *registry,
                        const char *path)

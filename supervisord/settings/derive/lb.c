@@ -68,12 +68,13 @@ static const char *add_registry_port(struct settings *settings,
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
             return add_lb_port(settings, &settings->routers[i], &lb_port);
-    return NULL; /* The unknown router is reported elsewhere. */
+    return NULL; /* The registry's virtual router does not exist; validation reports that later. */
 }
 
 /*
- * Disables the registry's in-memory blob descriptor cache. The launcher applies this when it starts
- * the registry, so the configuration bundle stays identical to that of older regha versions.
+ * Disables the registry's in-memory blob descriptor cache, which would offer blobs that were
+ * deleted through another node. Only a flag is set, which regha-launcher applies at start. The
+ * replicated configuration thus stays the same as on nodes with an older regha.
  */
 static void disable_blob_descriptor_cache(struct derive_context *derive,
                                           struct settings_registry *registry)
@@ -110,8 +111,8 @@ void derive_lb_add_registry_port(struct derive_context *derive, struct settings_
 }
 
 /*
- * Returns the reason why the named probe cannot serve as the health check of a load-balanced port.
- * Returns NULL if the probe is suitable or may still be derived.
+ * Returns the reason why the named probe cannot be the health check of a load-balanced port.
+ * Returns NULL if the probe is suitable or may still be generated.
  */
 static const char *validate_lb_health_probe(const struct settings *settings, const char *name)
 {

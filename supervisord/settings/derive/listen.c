@@ -100,7 +100,7 @@ static void warn_debug_port_conflict(struct derive_context *derive,
                     config, info->debug_address, port_owner);
 }
 
-/* A registry has no capabilities, so it cannot bind a privileged port. */
+/* The registry runs without CAP_NET_BIND_SERVICE, so it cannot bind a privileged port. */
 static void warn_privileged_port(struct derive_context *derive,
                                  const struct settings_registry *registry,
                                  const struct registry_info *info)
@@ -116,8 +116,8 @@ static void warn_privileged_port(struct derive_context *derive,
 }
 
 /*
- * Warns if the registry cannot bind its virtual listen address in advance. In a switchover, the
- * registry must be ready before its node has that address.
+ * Warns if the registry listens on a VIP and cannot bind it while this node is a Backup. In a
+ * planned handover, the registry must be ready before its node gets the VIP.
  */
 static void warn_listen_on_vip(struct derive_context *derive,
                                const struct settings_registry *registry,

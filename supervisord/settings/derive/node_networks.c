@@ -36,8 +36,8 @@ static void add_node_address(struct derive_context *derive, struct settings_node
 }
 
 /*
- * Records the node's link-local address. Its prefix, fe80::/64, identifies no network, so it is
- * assumed to be on the same link as this node's link-local address.
+ * Records a node's link-local address. Its prefix, fe80::/64, identifies no network, so the address
+ * is assumed to be on `interface`, the link of the local node.
  */
 static void add_link_local_address(struct settings_node *node, const char interface[IFNAMSIZ])
 {

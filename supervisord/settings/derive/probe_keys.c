@@ -120,7 +120,7 @@ void derive_probe_keys_set_defaults(struct derive_context *derive, struct probe_
     /* The URL cannot be validated if the type was rejected. */
     if (!derive_is_field_set(derive, &probe->type))
         memset(probe->url, 0, sizeof(probe->url));
-    /* The default, "live", is 0, so nothing needs to be stored. */
+    /* The default of `check`, "live", is stored as 0, so only its origin needs to be recorded. */
     if (probe->type == PROBE_TYPE_MINIO && !derive_is_field_set(derive, &probe->minio_check))
         derive_record_origin(derive, probe, "check", NULL);
     if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_field_set(derive, probe->read_reference)) {

@@ -13,8 +13,9 @@
 #define MINIO_CLUSTER_READ_PROBE_NAME "cluster-read"
 #define GATEWAY_PROBE_NAME            "gateway"
 #define REDIS_PROBE_NAME              "redis"
-#define REDIS_PROBES_MAX              4 /* Per registry. Further Redis servers are not probed. */
-#define READ_PROBE_NAME_SUFFIX        "-read"
+/* Maximum number of Redis servers that are probed per registry. */
+#define REDIS_PROBES_MAX       4
+#define READ_PROBE_NAME_SUFFIX "-read"
 
 #define DEFAULT_RISE_COUNT 2
 #define DEFAULT_FALL_COUNT 3
@@ -52,8 +53,8 @@ static void format_read_probe_name(const struct settings_registry *registry,
 }
 
 /*
- * Matches the names of derived backend probes. Those for a second endpoint are called minio2 and so
- * on.
+ * Whether `name` is that of an automatically generated storage or Redis probe. A number may follow,
+ * as in "minio2".
  */
 static bool is_backend_probe_name(const char *name)
 {
@@ -84,7 +85,7 @@ bool derive_probes_may_be_added_later(const struct settings *settings, const cha
     return false;
 }
 
-/* Appends a derived probe with the default rise and fall counts. */
+/* Appends a generated probe with the default rise and fall counts. */
 static struct probe_params *append_probe_with_defaults(struct derive_context *derive,
                                                        const struct probe_params *probe,
                                                        const struct value_origin *origin,
@@ -256,7 +257,8 @@ static void add_minio_live_probe(const struct registry_probe_context *context,
     if (location == SERVER_AT_VIP) {
         if (!format_local_node_url(settings, endpoint, probe.url))
             return;
-        probe.tls_verify = false; /* The certificate is issued for the virtual address. */
+        /* The probe uses the node's address, but the certificate is issued for the VIP. */
+        probe.tls_verify = false;
     }
     use_registry_ca_file(context, &probe);
     make_unique_name(derive, MINIO_LIVE_PROBE_NAME, probe.name);
@@ -310,7 +312,10 @@ static void add_redis_probe(const struct registry_probe_context *context,
     struct probe_params probe = {.type = PROBE_TYPE_REDIS,
                                  .scope = location == SERVER_ON_OTHER_HOST ? PROBE_SCOPE_SHARED
                                                                            : PROBE_SCOPE_LOCAL,
-                                 /* Without TLS, tls_verify must keep its default, true. */
+                                 /*
+                                  * With TLS, the certificate is not verified. Without TLS,
+                                  * tls_verify keeps its default, true.
+                                  */
                                  .tls_verify = !context->info->redis_uses_tls};
     const bool is_ipv6 = strchr(redis->host, ':');
 
@@ -390,8 +395,8 @@ static void add_minio_probes(const struct registry_probe_context *context)
         return;
     }
     /*
-     * Skip the MinIO health probes: they use no proxy, and there may be no direct route. The S3
-     * bucket probes are still added.
+     * The registry reaches this storage through an HTTP proxy. MinIO health probes cannot use a
+     * proxy, so skip them. The S3 bucket probes are still added.
      */
     if (context->info->s3_uses_http_proxy &&
         classify_server_location(context->derive, url.host, &router) == SERVER_ON_OTHER_HOST)
@@ -463,7 +468,8 @@ static void configure_read_probe(const struct registry_probe_context *context,
         memcpy(probe->server_name, info->server_name, sizeof(probe->server_name));
     if (tls_problem) {
         probe->type = PROBE_TYPE_TCP;
-        probe->tls_verify = true; /* A probe without TLS must keep this default. */
+        /* A tcp probe has no TLS, so validation rejects any value but the default. */
+        probe->tls_verify = true;
         scheme = "tcp";
         warn_about_config(context, tls_problem);
     } else if (info->is_pull_through_cache) {
@@ -490,7 +496,7 @@ static void configure_read_probe(const struct registry_probe_context *context,
              tls_problem ? "" : info->url_prefix, path);
 }
 
-/* Warns if the registry requires credentials but the configured ready probe has none. */
+/* Warns if the registry requires credentials but its configured readiness probe has none. */
 static void warn_missing_credentials(const struct registry_probe_context *context)
 {
     const struct settings *settings = context->derive->settings;

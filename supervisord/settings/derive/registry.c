@@ -165,9 +165,10 @@ static void add_files_from_config(struct derive_context *derive, struct settings
 }
 
 /*
- * Sets the default of `handover` (start the new registry process while the old one drains). It is
- * on only if http.draintimeout is set, because the registry then closes its listener first. It is
- * off for a custom command, which may hold resources other than the port.
+ * Sets the default of `handover`, which lets a restart start the new registry process while the old
+ * one drains. It is on only if http.draintimeout is set, because only then does the old process
+ * free its port early. It is off for a custom command, which may lock resources other than the
+ * port.
  */
 static void set_default_overlapping_restart(struct derive_context *derive,
                                             struct settings_registry *registry,
@@ -232,9 +233,9 @@ static void set_default_drain_timeout(struct derive_context *derive,
 }
 
 /*
- * Derives http.secret from the cluster key. All nodes get the same secret, so an upload can
- * continue on another node. With different secrets, the registry rejects the next chunk with 404
- * BLOB_UPLOAD_INVALID.
+ * Computes the registry's http.secret from the cluster key. All nodes get the same secret, so an
+ * upload can continue on another node. With different secrets, the registry rejects the next chunk
+ * with 404 BLOB_UPLOAD_INVALID.
  */
 static void generate_http_secret(struct derive_context *derive, struct settings_registry *registry)
 {
@@ -307,7 +308,10 @@ static const struct registry_info *load_registry_info(struct derive_context *der
     return NULL;
 }
 
-/* Facts are stored by the path of the configuration, so such registries share one set of them. */
+/*
+ * Warns if two registries use the same config.yml with different environments. regha caches the
+ * parsed values by file path, so it would use the same values for both.
+ */
 static void warn_duplicate_config_path(struct derive_context *derive,
                                        const struct settings_registry *registry)
 {

@@ -110,7 +110,7 @@ static int64_t self_fencing_timeout_ns(const struct settings_self_fencing *guard
 
 /*
  * Returns true if the virtual router uses this address family and every node has an address of that
- * family. check.c reports the nodes that have none.
+ * family.
  */
 static bool all_nodes_have_family(const struct settings *settings, const struct vrrp_params *params,
                                   uint8_t family)
@@ -126,8 +126,8 @@ static bool all_nodes_have_family(const struct settings *settings, const struct 
 }
 
 /*
- * Warns if a node's address on this interface is unknown, because adverts from any sender must then
- * be accepted.
+ * Warns if some node's address in this router's network is unknown. Adverts then cannot be filtered
+ * by source address, so any sender is accepted.
  */
 static void warn_unknown_peer_address(struct derive_context *derive,
                                       const struct settings_router *router)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Derives the probes that access a registry's storage, a bucket or a directory, in the same way as
- * the registry.
+ * Generates the probes that access a registry's storage, a bucket or a directory, in the same way
+ * as the registry.
  */
 #include <string.h>
 
@@ -10,7 +10,10 @@
 #include "supervisord/settings/derive/derive.h"
 
 #define REGISTRY_OBJECT_KEY_PREFIX "docker/registry/v2/"
-/* The S3 object that the registry itself reads for a request for regha/any:latest. */
+/*
+ * The S3 object that the registry itself reads when asked for regha/any:latest, the image that its
+ * default probe requests.
+ */
 #define READ_PROBE_OBJECT_KEY                                                                      \
     REGISTRY_OBJECT_KEY_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
 /*
@@ -124,8 +127,8 @@ static bool make_bucket_probe(const struct settings_registry *registry,
 }
 
 /*
- * Adds a separate probe that tests writes to the bucket. It runs only on the node that runs the
- * registry.
+ * Adds a separate probe that tests writes to the bucket. This probe runs only on a node where the
+ * registry is running.
  */
 static void add_write_probe(struct derive_context *derive, const struct settings_registry *registry,
                             const struct registry_info *info, const struct probe_params *read_probe)

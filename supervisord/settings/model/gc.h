@@ -17,8 +17,8 @@ struct settings_gc {
     int64_t unanswered_request_wait_ns;
     uint32_t max_requests_per_s; /* Storage requests per second; 0 means no limit. */
     /*
-     * The operator declares that the storage's listings are strongly consistent; needed if gc does
-     * not recognize the storage.
+     * The operator declares that the storage's object listings are strongly consistent. Garbage
+     * collection requires this if it does not recognize the storage product.
      */
     bool has_consistent_listing;
 };

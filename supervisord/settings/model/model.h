@@ -42,8 +42,9 @@ struct settings_node {
     struct address
         addresses[SETTINGS_NODE_ADDRESSES_MAX]; /* The node's addresses in other networks. */
     struct address link_local; /* Source address of the node's IPv6 adverts; family 0 if unknown. */
-    int priority; /* Effective priority: configured, or derived from the position in the list. */
-    /* "" selects the interface whose prefix contains the virtual address. */
+    /* VRRP priority: configured, or a default computed from the node's position in the list. */
+    int priority;
+    /* Interface for this node's VIPs; "" selects the one whose prefix contains the VIP. */
     char interface[IFNAMSIZ];
     bool is_witness;
     int lb_weight; /* Load-balancing weight for new connections. */
@@ -69,16 +70,16 @@ struct settings_lb_port_config {
 };
 
 /*
- * A load-balanced port for one address family. It is configured on a virtual router or derived from
- * a registry.
+ * A load-balanced port for one address family. It is configured on a virtual router, or is the port
+ * of an active-active registry.
  */
 struct settings_lb_port {
     char router[SETTINGS_NAME_BYTES];
     uint8_t family;
     uint16_t port;
     /*
-     * Name of the registry that serves the port. If "", the health probe named in `probe` shows
-     * whether this node serves the port.
+     * Name of the registry that listens on the port. If "", the probe named in `probe` shows
+     * whether this node can take connections.
      */
     char registry[SETTINGS_NAME_BYTES];
     char probe[PROBE_NAME_BYTES];
@@ -89,7 +90,8 @@ struct settings_lb_port {
 #define SETTINGS_BREAKER_PEERS_MAX  64
 #define SETTINGS_BREAKER_PEER_BYTES 64
 /*
- * Keyword in breaker.peers that stands for all nodes, at the port of the registries' S3 endpoint.
+ * Keyword in breaker.peers. It means that each node is a storage server, at the port of the
+ * registries' S3 endpoint.
  */
 #define SETTINGS_BREAKER_ALL_NODES_KEYWORD "storage"
 
@@ -106,9 +108,11 @@ struct settings_breaker {
     int64_t answer_timeout_ns;
     int64_t min_host_silence_ns;
     int max_blocked_peers;
-    int drives_per_node, drives_per_set; /* 0 if unknown. */
+    /* Drives of one MinIO erasure set, per node and in total; 0 if unknown. */
+    int drives_per_node, drives_per_set;
     /*
-     * The storage peers to monitor, derived from `peers`. This host's own addresses are excluded.
+     * The storage servers to monitor, computed from `peers`. This host's own addresses are
+     * excluded.
      */
     size_t monitored_peer_count;
     struct settings_breaker_peer monitored_peers[SETTINGS_BREAKER_PEERS_MAX];
@@ -117,12 +121,14 @@ struct settings_breaker {
 /* Limits for the on_transition hook programs. */
 
 #define SETTINGS_HOOKS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
-#define SETTINGS_HOOKS_MAX   4    /* Per list. A router runs its own hooks and the global ones. */
+#define SETTINGS_HOOKS_MAX   4    /* Maximum number of hooks in one on_transition list. */
 
 struct settings_hooks {
     uint16_t hook_paths_bytes;
     char hook_paths[SETTINGS_HOOKS_BYTES];
-    /* User that runs the hooks. It reaches the launcher only through the root-owned allowlist. */
+    /*
+     * User that runs the hooks. regha-launcher takes this name only from its root-owned allowlist.
+     */
     char user[32];
     int64_t timeout_ns;
 };
@@ -139,22 +145,25 @@ struct settings_policy {
     int64_t failure_lifetime_ns;
     int64_t supervisor_loss_grace_ns;
     unsigned on_storage_readonly; /* An enum role_storage_failure_action. */
-    unsigned on_storage_down;     /* An enum settings_on_down. */
+    unsigned on_storage_down;     /* An enum settings_storage_down_action. */
     int64_t readonly_delay_ns;
-    unsigned on_isolated; /* An enum role_on_isolated. */
+    unsigned on_isolated; /* An enum role_isolation_action. */
     int64_t handover_syn_hold_ns;
     int64_t lb_drain_timeout_ns;
-    struct address gateway; /* Family 0 if none is configured. */
+    /* Router that is pinged to detect isolation; family 0 if none is configured. */
+    struct address gateway;
 };
 
 /* Limits for regha.conf as a whole. */
 
-#define SETTINGS_PATH_BYTES                256
-#define SETTINGS_NODES_MAX                 32
-#define SETTINGS_ROUTERS_MAX               255
-#define SETTINGS_REQUIRED_PROBES_MAX       8
-#define SETTINGS_GROUP_REQUIRED_PROBES_MAX 64 /* Total over all virtual routers of a group. */
-#define SETTINGS_PROBES_MAX                1024 /* Limit for configured probes; derived ones are extra. */
+#define SETTINGS_PATH_BYTES          256
+#define SETTINGS_NODES_MAX           32
+#define SETTINGS_ROUTERS_MAX         255
+#define SETTINGS_REQUIRED_PROBES_MAX 8
+/* Maximum number of required probes over all virtual routers of a sync group. */
+#define SETTINGS_GROUP_REQUIRED_PROBES_MAX 64
+/* Limit for the probes in regha.conf; generated probes do not count. */
+#define SETTINGS_PROBES_MAX 1024
 /* Maximum number of probes with scope "shared" whose results are sent to other nodes. */
 #define SETTINGS_SHARED_PROBES_MAX 24
 #define SETTINGS_REGISTRIES_MAX    16
@@ -162,7 +171,7 @@ struct settings_policy {
 
 struct settings_cluster {
     char name[SETTINGS_NAME_BYTES];
-    /* First entry of key_files; this key is used for sending. */
+    /* First entry of key_files; this key protects outgoing cluster messages. */
     char key_file[SETTINGS_PATH_BYTES];
     /* Second entry of key_files, or "". Must directly follow key_file. */
     char old_key_file[SETTINGS_PATH_BYTES];
@@ -172,20 +181,20 @@ struct settings_cluster {
 };
 
 /*
- * A virtual router as configured, with addresses of both families. model/router_family.h splits it
- * into one VRRP election per family.
+ * A virtual router as configured, with addresses of both families. router_family_extract() splits
+ * it into one VRRP instance per family.
  */
 struct settings_router {
-    /* VRRP parameters for this node. A witness node never becomes Active. */
+    /* VRRP parameters for this node. */
     struct vrrp_params params;
     /* VRRPv2 password from regha.conf; "" if there is none or it is in legacy_password_file. */
     char legacy_password[VRRP_PARAMS_PASSWORD_BYTES + 1];
     char legacy_password_file[SETTINGS_PATH_BYTES];
-    /* The interface is a guess, because no network of this host contains the addresses. */
+    /* regha guessed the router's interface, because no network of this host contains the VIPs. */
     bool is_interface_guessed;
     /*
-     * The guessed interface already has a virtual router with this VRID, so this router cannot run
-     * until its own network appears.
+     * The router has no usable interface, because the guessed one already has a router with this
+     * VRID. It cannot run until the network of its VIPs is configured.
      */
     bool interface_missing;
     size_t priority_count;
@@ -209,21 +218,25 @@ enum settings_bundle_publish_mode {
 struct settings_registry {
     struct registry_params params;
     /*
-     * User that runs the registry. It reaches the launcher only through the root-owned allowlist,
-     * never in a message from reghad.
+     * User that runs the registry. regha-launcher takes this name only from its root-owned
+     * allowlist, never from a message of the unprivileged reghad.
      */
     char user[SETTINGS_NAME_BYTES];
     char router_name[VRRP_PARAMS_NAME_BYTES];
     unsigned mode;
     bool is_load_balanced;
     uint16_t environment_bytes;
-    /* Environment variables from regha.conf. params.environment also includes the derived ones. */
+    /*
+     * Environment variables from regha.conf. params.environment also includes those that regha
+     * adds.
+     */
     char environment[REGISTRY_STRING_LIST_BYTES];
-    /* Name of the probe that shows whether the registry serves; "" if there is none. */
+    /* Name of the registry's readiness probe; "" if there is none. */
     char readiness_probe[PROBE_NAME_BYTES];
     /* Name of the probe that uses the virtual address as clients do, or "". */
     char vip_probe[PROBE_NAME_BYTES];
-    char credentials[PROBE_NAME_BYTES]; /* Secret file for the derived read probe, or "". */
+    /* Secret file with the credentials for the default readiness probe, or "". */
+    char credentials[PROBE_NAME_BYTES];
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;
@@ -234,7 +247,7 @@ struct settings_registry {
     uint16_t hook_paths_bytes;
     char hook_paths[SETTINGS_HOOKS_BYTES]; /* Hook programs, as in struct settings_router. */
     /*
-     * The registry's config.yml has been read. Until then, the settings derived from it are
+     * The registry's config.yml has been read. Until then, the defaults computed from it are
      * missing.
      */
     bool is_config_parsed;
@@ -242,9 +255,12 @@ struct settings_registry {
     bool is_pull_through_cache;
     bool
         has_drain_timeout; /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
-    /* No http.secret is configured, so the environment has one derived from the cluster key. */
+    /* No http.secret is configured, so regha passes one that it computed from the cluster key. */
     bool has_generated_secret;
-    /* The registry's in-memory cache is disabled, because its port is load-balanced. */
+    /*
+     * The registry's in-memory cache is disabled, because with load balancing it would miss
+     * deletions made through other nodes.
+     */
     bool is_cache_disabled;
     /*
      * Redirects to the storage are disabled by an environment variable, because clients cannot
@@ -263,7 +279,8 @@ struct settings_registry {
 
 struct settings_self_fencing {
     bool enabled;
-    int64_t timeout_ns; /* 0 derives the timeout from each virtual router's advert interval. */
+    /* 0 selects a default computed from each virtual router's advert interval. */
+    int64_t timeout_ns;
 };
 
 struct settings_control_socket {
@@ -271,8 +288,9 @@ struct settings_control_socket {
 };
 
 struct settings_metrics {
-    int port;             /* 0 disables the listener. */
-    unsigned compat_mode; /* 0 is "none", 1 is "keepalived". */
+    int port; /* 0 disables the listener. */
+    /* Whose metrics are also exported for compatibility: 0 is "none", 1 is "keepalived". */
+    unsigned compat_mode;
 };
 
 struct settings {
@@ -291,14 +309,15 @@ struct settings {
     size_t router_count;
     struct settings_router *routers;
     size_t probe_count;
-    struct probe_params *probes; /* Configured probes, followed by derived ones. */
+    struct probe_params *probes; /* The probes from regha.conf, followed by the generated ones. */
     size_t registry_count;
     struct settings_registry *registries;
     size_t lb_port_count;
     struct settings_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
-    uint32_t networks_hash;       /* Hash of this host's networks at load time; 0 if unknown. */
-    uint32_t config_text_hash;    /* Hash of the configuration text without comments; never 0. */
-    struct origin_table *origins; /* Where each value comes from, for the dump. */
+    uint32_t networks_hash;    /* Hash of this host's networks at load time; 0 if unknown. */
+    uint32_t config_text_hash; /* Hash of the configuration text without comments; never 0. */
+    /* Where each value comes from, for error messages and the configuration dump. */
+    struct origin_table *origins;
     struct arena *arena;
 };
 
@@ -320,8 +339,8 @@ struct settings_host_ops {
     /* Resolves an interface name, possibly an alternative one, to its primary name. Optional. */
     int (*resolve_interface_name)(void *owner, const char *name, char ret_name[IFNAMSIZ]);
     /*
-     * Excludes the addresses of these virtual routers from network lookups. Returns a hash of the
-     * host's networks, or 0 if unknown. May be NULL if the host has no virtual addresses.
+     * Makes later network lookups ignore the VIPs in `settings`. Returns a hash of the host's
+     * networks, or 0 if unknown. May be NULL if the host has no VIPs.
      */
     uint32_t (*exclude_vips)(void *owner, const struct settings *settings);
     /*
@@ -331,14 +350,13 @@ struct settings_host_ops {
     int (*get_registry_info)(void *owner, const struct registry_params *params,
                              const struct registry_info **ret_info);
     /*
-     * Returns the message for a find_facts() error other than -EAGAIN, or NULL if only the errno is
-     * known.
+     * Returns the message for a get_registry_info() error other than -EAGAIN, or NULL if only the
+     * errno is known.
      */
     const char *(*get_registry_error)(void *owner, const char *path);
     /*
-     * Reads the cluster key, from which http.secret is derived. Returns -ENOENT if there is none,
-     * -EACCES if this user may not read it, -EPERM if it is readable by others, or -EINVAL if it is
-     * malformed.
+     * Reads the cluster key. Returns -ENOENT if there is none, -EACCES if this user may not read
+     * it, -EPERM if it is readable by others, or -EINVAL if it is malformed.
      */
     int (*read_cluster_key)(void *owner, const char *path, uint8_t key[32]);
     /* Reads a password of 1 to 8 characters from a file, or sets `err`. Optional. */
@@ -359,8 +377,8 @@ struct settings_host_ops {
     int (*check_file_as_user)(void *owner, const char *user, const char *path,
                               int64_t *ret_remaining_s);
     /*
-     * find_user checks that the user exists, and returns -EPERM for root. find_binary checks that
-     * the path is an executable file.
+     * check_user checks that the user exists, and returns -EPERM for root. check_executable checks
+     * that the path is an executable file.
      */
     int (*check_user)(void *owner, const char *name);
     int (*check_executable)(void *owner, const char *path);

@@ -8,7 +8,10 @@
 #include "base/net/url.h"
 #include "probes/params.h"
 
-/* A new Active node responds within milliseconds, so retry quickly if it does not. */
+/*
+ * The copied probe verifies a handover. The new Active node should respond within milliseconds, so
+ * retry quickly.
+ */
 #define RETARGETED_PROBE_INTERVAL_NS (100 * NS_PER_MS)
 #define RETARGETED_PROBE_TIMEOUT_NS  NS_PER_S
 
@@ -32,7 +35,10 @@ bool probe_retarget_to_address(const struct probe_params *source, const struct a
     if (strcmp(url.scheme, "https") == 0 && params.server_name[0] == '\0' && !url.is_ipv6 &&
         strspn(url.host, "0123456789.") != strlen(url.host))
         snprintf(params.server_name, sizeof(params.server_name), "%s", url.host);
-    /* The debug URL refers to this node's own process. */
+    /*
+     * Drop the debug URL, because it would check the local registry and not the one at the new
+     * address.
+     */
     memset(params.debug_url, 0, sizeof(params.debug_url));
     memset(params.storage_probe_name, 0, sizeof(params.storage_probe_name));
     params.interval_ns = RETARGETED_PROBE_INTERVAL_NS;

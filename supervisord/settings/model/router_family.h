@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * model/router_family - splits a virtual router into its elections, one per address family.
+ * model/router_family - splits a configured virtual router into one VRRP instance per address
+ * family.
  *
- * Pure: no I/O, clock or global state. In the settings a virtual router appears as configured, with
- * addresses of both families. A VRRP election covers one family, so each virtual router becomes one
- * or two elections with the same name and VRID.
+ * Pure: no I/O, clock or global state. In regha.conf a virtual router may have both IPv4 and IPv6
+ * addresses. VRRP runs separately for each family, so each virtual router becomes one or two
+ * instances with the same name and VRID.
  *
  * Source: RFC 9568 sections 1.2, 5.1.2 and 7.4.
  */
@@ -16,23 +17,23 @@
 #define ROUTER_FAMILY_COUNT 2
 
 /*
- * The address families in election order. AF_INET is first, because a registry tracks the state of
- * its virtual router's first election.
+ * The address families, in the order in which their VRRP instances are created. AF_INET is first,
+ * because a registry follows the state of its router's first instance.
  */
 extern const uint8_t router_families[ROUTER_FAMILY_COUNT];
 
 /*
- * Builds the settings of the VRRP election for `family`. Returns false if the virtual router has no
- * address of that family. If the first IPv6 address is not link-local, a link-local address derived
+ * Builds the settings of the VRRP instance for `family`. Returns false if the virtual router has no
+ * address of that family. If the first IPv6 address is not link-local, a link-local address formed
  * from the virtual MAC is prepended.
  */
 bool router_family_extract(const struct settings *settings, const struct settings_router *router,
                            uint8_t family, struct settings_router *ret_router);
 
 /*
- * Returns true if the source address of every node's adverts is known for this election. If not,
- * adverts from any sender are accepted, because dropping a node's adverts would cause a split
- * brain.
+ * Returns true if the source address of every node's adverts is known for this router and family.
+ * If not, adverts from any sender are accepted, because dropping a node's adverts would cause a
+ * split brain.
  */
 bool router_family_peers_are_known(const struct settings *settings,
                                    const struct settings_router *router, uint8_t family);

@@ -12,7 +12,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#define DIAGNOSTIC_LINES_MAX 500 /* At most this many are printed; the rest are only counted. */
+/* At most this many errors or warnings are printed; the rest are only counted. */
+#define DIAGNOSTIC_LINES_MAX 500
 
 struct source_location {
     const char *file;
@@ -27,8 +28,8 @@ struct diagnostics {
     size_t messages_bytes;
     FILE *out;
     /*
-     * Length of the stored messages. Once `list` is full, each further message is written at this
-     * offset and then overwritten by the next.
+     * Length of the stored messages. Once `list` is full, further messages are discarded: each is
+     * written at this offset, where the next one overwrites it.
      */
     long stored_bytes;
 };

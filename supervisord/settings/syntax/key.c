@@ -11,8 +11,8 @@
 #include "base/integer.h"
 
 /*
- * Accepts an extended regular expression without back-references (\1 to \9), whose matching time is
- * unbounded.
+ * Accepts an extended regular expression, but rejects back-references (\1 to \9), because they can
+ * make matching extremely slow.
  */
 static bool is_valid_pattern(const char *text)
 {
@@ -60,8 +60,7 @@ static void write_range_value(const struct config_key *key, const void *field, F
 
 #define DOTTED_KEY_PATH_BYTES 128
 /*
- * A misspelling may have one wrong letter per this many letters. With more, it counts as a
- * different word.
+ * A key name is suggested as a correction only if it differs in at most one of this many letters.
  */
 #define MIN_LETTERS_PER_TYPO 4
 
@@ -319,7 +318,7 @@ size_t key_list_length(const struct config_key *key, const void *base)
     return count;
 }
 
-/* The field of a GROUPS key is a pointer to the elements; other lists are stored inline. */
+/* The field of a list of groups is a pointer to the elements; other lists are stored inline. */
 static const char *get_list_elements(const struct config_key *key, const void *base)
 {
     const char *field = (const char *)base + key->offset;

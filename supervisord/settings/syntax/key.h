@@ -51,28 +51,33 @@ struct config_key {
     enum key_kind kind;
     enum key_arity arity;
     size_t offset;
-    size_t size_bytes; /* Size of the field; for GROUPS, the size of a pointer. */
+    size_t size_bytes; /* Size of the field; for a list of groups, the size of a pointer. */
     size_t count_offset;
     size_t count_field_bytes;
     size_t element_bytes;
-    const struct config_key *members; /* Table of the member keys, for GROUP and GROUPS. */
-    const char *const *choices;       /* Value names for BOOL and ENUM, indexed from min to max. */
+    /* Table of the member keys, for a group or a list of groups. */
+    const struct config_key *members;
+    const char *const *choices; /* Value names for BOOL and ENUM, indexed from min to max. */
     /* Allowed range: in nanoseconds for a duration, in characters for a string. */
     int64_t min, max;
     size_t count_min, count_max;
-    bool allows_bare_value;   /* String lists: a single value may be written without brackets. */
-    size_t spare_capacity;    /* For KEY_KIND_GROUPS: extra list capacity for derived elements. */
-    const char *default_text; /* Default value in configuration syntax, or NULL. */
+    bool allows_bare_value; /* String lists: a single value may be written without brackets. */
+    /* For KEY_KIND_GROUP_LIST: extra list capacity for elements that regha generates. */
+    size_t spare_capacity;
+    const char *default_text;        /* Default value in configuration syntax, or NULL. */
     const char *default_description; /* Description of the default, if it is not a fixed value. */
     /*
      * If set, a list element may also be written as a group with these keys; see struct
      * key_path_entry.
      */
     const struct config_key *element_group_keys;
-    /* Name of the configuration key that receives the list elements with `local = true`. */
+    /*
+     * Name of the list (such as "local_files") that receives the elements marked with `local =
+     * true`.
+     */
     const char *local_list_name;
     bool is_secret;     /* The value is never printed. */
-    bool omit_if_unset; /* The dump omits the key if it is not set. */
+    bool omit_if_unset; /* The configuration dump omits the key if it is not set. */
     const char *help;
 };
 
@@ -183,11 +188,11 @@ bool key_parse_and_store(const struct config_key *key, const char *text, void *b
 
 /*
  * Appends a value to a list. Returns false if the value is invalid. The caller must check count_max
- * first and, for a PACKED list, key_has_space().
+ * first and, for a list of packed strings, key_list_has_space().
  */
 bool key_list_append(const struct config_key *key, const char *text, void *base);
 
-/* Returns true if another string of this length fits into a PACKED list. */
+/* Returns true if another string of this length fits into a list of packed strings. */
 bool key_list_has_space(const struct config_key *key, size_t text_bytes, const void *base);
 
 /* Get and set the number of values in a list, and get the address of one element. */

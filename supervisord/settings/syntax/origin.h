@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * syntax/origin - records where each value in the settings comes from: a line in a file, a default,
- * or a derivation.
+ * syntax/origin - records where each value in the settings comes from: a line in a file, a fixed
+ * default, or a default computed from other values.
  *
  * An origin is looked up by the address of the value, which works because settings never move in
- * memory. Origins give errors their location and appear in the dump. All memory belongs to the
- * arena.
+ * memory. Origins give errors their location and appear in the configuration dump. All memory
+ * belongs to the arena.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_ORIGIN_H
 #define SUPERVISORD_SETTINGS_SYNTAX_ORIGIN_H
@@ -35,13 +35,12 @@ struct value_origin {
     enum origin_source source;
     const struct config_key *key;
     const char *path; /* Key path, such as "virtual_routers[0].vrid". */
-    /*
-     * File that sets the value. For a default or derived value, the file that contains the
-     * enclosing group.
-     */
+    /* File that sets the value. For a default, the file that contains the enclosing group. */
     const char *file;
     unsigned line; /* 0 if there is no line. */
-    /* For a derived value, its source, such as "the position in the list"; otherwise NULL. */
+    /*
+     * What a default was computed from, such as "the position in the list"; NULL for other values.
+     */
     const char *derived_from;
 };
 

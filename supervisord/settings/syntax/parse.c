@@ -203,8 +203,8 @@ static int parse_group_members(const struct group_parse_context *context,
 }
 
 /*
- * Allocates a list for `count` elements plus spare capacity for derived elements, and stores its
- * pointer in the key's field.
+ * Allocates a list for `count` elements plus spare capacity for those that regha generates, and
+ * stores its pointer in the key's field.
  */
 static void *allocate_list(const struct group_parse_context *context, const struct config_key *key,
                            size_t count)

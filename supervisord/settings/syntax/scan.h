@@ -15,7 +15,10 @@
 
 #define SETTINGS_SCAN_WORD_BYTES  128
 #define SETTINGS_SCAN_NESTING_MAX 32
-/* Limit per group, because libconfig compares each name with all earlier ones in the group. */
+/*
+ * Maximum number of settings in one group. libconfig's parsing time grows quadratically with this
+ * number.
+ */
 #define SETTINGS_SCAN_KEYS_PER_GROUP_MAX 10000
 
 /*
@@ -50,7 +53,7 @@ enum settings_scan_token {
 
 enum settings_scan_result {
     SETTINGS_SCAN_CONTINUE,
-    SETTINGS_SCAN_FOUND_INCLUDE, /* The caller must now feed the file named in `include`. */
+    SETTINGS_SCAN_FOUND_INCLUDE, /* The caller must now feed the file named in `include_path`. */
     SETTINGS_SCAN_ERROR,         /* A syntax error; see `error` and `error_location`. */
 };
 
