@@ -32,13 +32,13 @@ struct setup_answers {
     char certificate_path[256], private_key_path[256];
 };
 
-/* Fills in the values that are still empty from `other`. */
+/* Copies each value that is still empty in `answers` from `defaults`. */
 void setup_answers_fill_missing(struct setup_answers *answers,
                                 const struct setup_answers *defaults);
 
 /*
- * Return true if `a` and `b` agree in the values for regha.conf (first function) or for the
- * registry's config.yml (second function).
+ * These two functions compare the values that go into one generated file: regha.conf or the
+ * registry's config.yml.
  */
 bool setup_answers_have_same_regha_config(const struct setup_answers *a,
                                           const struct setup_answers *b);

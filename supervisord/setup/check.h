@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* check - validates the setup values against this machine. */
+/*
+ * check - validates regha-setup's input (nodes, virtual address, options) against this machine's
+ * network.
+ */
 #ifndef SUPERVISORD_SETUP_CHECK_H
 #define SUPERVISORD_SETUP_CHECK_H
 

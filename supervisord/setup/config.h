@@ -34,13 +34,16 @@ void setup_config_format_regha(const struct setup_answers *answers, struct strbu
 void setup_config_find_yaml_value(const char *yaml, const char *key, char *ret_value,
                                   size_t size_bytes);
 
-/* Appends the instructions for clients. `tls` is true if the registry has a certificate. */
+/*
+ * Appends the instructions for configuring clients such as docker. `has_tls` is true if the
+ * registry has a certificate.
+ */
 void setup_config_add_client_instructions(const struct setup_answers *answers, bool has_tls,
                                           struct strbuf *text);
 
 /*
- * Appends the instructions for the other nodes, which copy the file `join_path` from the node with
- * index `self`. `sudo` is the command prefix, "sudo " or "". Appends nothing for a single node.
+ * Appends the instructions for setting up the other nodes, which copy the file `join_path` from
+ * node `self_index`. `sudo_prefix` is "sudo " or "". Appends nothing if there is only one node.
  */
 void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self_index,
                                         const char *join_path, const char *sudo_prefix,

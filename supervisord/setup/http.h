@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store - regha-setup's blocking requests to MinIO and to the new registry. The endpoint and
+ * http - regha-setup's blocking HTTP requests to MinIO and to the new registry. The endpoint and
  * credentials come from struct setup_answers.
  *
  * Unless noted otherwise, the functions return 0, or a negative errno with the cause in `err`.

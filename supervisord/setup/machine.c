@@ -158,7 +158,9 @@ static void read_minio_config(struct setup_answers *answers)
     struct strbuf text = strbuf_from_buffer(node_list, sizeof(node_list));
     for (size_t i = 0; i < count; i++)
         strbuf_add_all(&text, hosts[i], " ", NULL);
-    /* Fails harmlessly if MinIO uses host names instead of addresses. */
+    /*
+     * If MinIO uses host names instead of addresses, parsing fails and the node list stays empty.
+     */
     (void)setup_nodes_parse(node_list, answers, &ignored_err);
 }
 

@@ -10,11 +10,12 @@
 #include "supervisord/setup/node_files.h"
 
 struct setup_machine {
-    const struct setup_node_files *supplied_files; /* Files named by command-line options. */
+    /* Files that the user supplied with --join, --certificate or --certificate-key. */
+    const struct setup_node_files *supplied_files;
     struct host *host;
     /*
-     * Callbacks through which the settings parser queries `host`. They do not read the registry's
-     * config.yml.
+     * Callbacks that the regha.conf parser uses to look up this machine's addresses and interfaces.
+     * They do not read the registry's config.yml.
      */
     struct settings_host_ops host_ops;
     /*
@@ -22,7 +23,11 @@ struct setup_machine {
      * --join was used.
      */
     struct setup_answers configured_values;
-    struct setup_answers guessed_values; /* Fallback values: MinIO's nodes and common defaults. */
+    /*
+     * Defaults for values that are not configured: the node list from MinIO's configuration, and
+     * the usual port, bucket and region.
+     */
+    struct setup_answers guessed_values;
     /* The registry's settings from regha.conf; all zero if there are none. */
     struct registry_params registry;
     /* The registry's environment variables override storage settings of its config.yml. */

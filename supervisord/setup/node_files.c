@@ -91,8 +91,8 @@ int setup_node_files_write_join_file(struct err *err)
 }
 
 /*
- * Returns the content of the embedded file `part` and advances the cursor. Returns NULL if the next
- * entry is another file or is incomplete.
+ * Returns the content of the join file's next entry and advances the cursor. Returns NULL if that
+ * entry is incomplete or is not the file `kind`.
  */
 static const char *parse_embedded_file(char **cursor, const char *end, enum setup_file_kind kind)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * parts - the configuration files and keys of a node ("parts"), and the join file that carries them
- * to another node.
+ * node_files - the configuration files and keys of a node, and the "join file" that bundles them
+ * for setting up another node.
  *
  * The join file contains secrets, so only its owner may read it, and it is in a directory that is
  * cleared at boot.
@@ -30,7 +30,7 @@ struct setup_node_files {
     /* Content of each file; NULL if the user did not supply it. */
     const char *contents[SETUP_FILE_KIND_COUNT];
     bool is_from_join_file; /* The files come from another node's join file. */
-    struct file buffers[2]; /* Buffers that `texts` points into. */
+    struct file buffers[2]; /* Buffers that `contents` points into. */
 };
 
 const char *setup_node_files_path(enum setup_file_kind kind);
@@ -43,8 +43,8 @@ bool setup_node_files_exists(enum setup_file_kind kind);
 bool setup_node_files_has_content(enum setup_file_kind kind, const char *text);
 
 /*
- * Packs this machine's configuration files and keys into SETUP_PARTS_JOIN_PATH, owned by the user
- * who ran sudo.
+ * Packs this machine's configuration files and keys into SETUP_NODE_FILES_JOIN_PATH, owned by the
+ * user who ran sudo.
  */
 int setup_node_files_write_join_file(struct err *err);
 

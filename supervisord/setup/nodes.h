@@ -12,12 +12,12 @@
  */
 int setup_nodes_parse(const char *text, struct setup_answers *answers, struct err *err);
 
-/* Writes only the addresses, separated by spaces. */
+/* Writes the nodes' addresses to `text`, separated by spaces and without the node names. */
 void setup_nodes_format(const struct setup_answers *answers, char *text, size_t size_bytes);
 
 /*
- * Gives each unnamed node a name: that of the node with the same address in `known`, or else n1,
- * n2, ... by position.
+ * Names each unnamed node. It gets the name that `configured_values` has for its address, or else
+ * n1, n2, ... by position.
  */
 void setup_nodes_assign_names(struct setup_answers *answers,
                               const struct setup_answers *configured_values);

@@ -22,7 +22,7 @@ struct setup_plan {
     /* Systemctl verb for reghad: "enable --now", "restart" or "reload"; NULL for none. */
     const char *reghad_systemctl_verb;
     bool publish_registry_config; /* Publish the new registry configuration to all nodes. */
-    /* Push an empty image for the registry probe to read, once the registry responds. */
+    /* Once the registry responds, push an empty image for the health probe to pull. */
     bool push_probe_image;
     char registry_config[SETUP_CONFIG_BYTES],
         regha_config[SETUP_CONFIG_BYTES]; /* Generated contents of the two configuration files. */

@@ -12,7 +12,10 @@ bool setup_prompt_is_possible(void)
     return isatty(STDIN_FILENO);
 }
 
-/* Avoids stdio, whose buffer would keep a copy of a secret. */
+/*
+ * Reads one line from standard input with read(2), because stdio's buffer would keep a copy of a
+ * secret.
+ */
 static bool read_line(char *line, size_t size_bytes)
 {
     size_t used = 0;
@@ -60,7 +63,8 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     no_echo.c_lflag &= ~(tcflag_t)ECHO;
     sigaction(SIGINT, &action, &old_action);
     /*
-     * Turn echo off before printing the prompt, because this discards input that was typed earlier.
+     * Turn echo off before printing the prompt, because TCSAFLUSH discards pending input and would
+     * drop a fast answer.
      */
     const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo) == 0;
     printf("%s: ", prompt);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * reach - tests with a TCP connect whether an address is in use and a port is open. Blocks for up
- * to 0.5 s.
+ * tcp_probe - tests with a TCP connect whether an address is in use and a port is open. Blocks for
+ * up to 0.5 s.
  */
 #ifndef SUPERVISORD_SETUP_TCP_PROBE_H
 #define SUPERVISORD_SETUP_TCP_PROBE_H
