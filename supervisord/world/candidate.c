@@ -5,7 +5,7 @@
 
 /*
  * Returns the status that `node` reports for registry `i`. Returns NULL if there is none or the
- * registry is not in the leader's sync group.
+ * registry is not in the sync group of `group_leader`.
  */
 static const struct peer_status_registry *
 find_registry_status(const struct world *world, const struct world_router *group_leader, size_t i,
@@ -18,7 +18,7 @@ find_registry_status(const struct world *world, const struct world_router *group
                : NULL;
 }
 
-/* Whether a registry of the leader's sync group has failed on `node`. */
+/* Whether a registry in the sync group of `group_leader` has failed on `node`. */
 static bool has_registry_failed(const struct world *world, const struct world_router *group_leader,
                                 const struct world_node *node)
 {

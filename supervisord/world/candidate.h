@@ -3,8 +3,8 @@
  * candidate - whether another node could take over a virtual router, according to that node's
  * reported status.
  *
- * The parameter `leader` stands for its whole sync group: all virtual routers that fail over
- * together, and their registries.
+ * Virtual routers that fail over together form a sync group. The parameter `group_leader` is the
+ * virtual router that represents the group; each check covers the whole group and its registries.
  */
 #ifndef SUPERVISORD_WORLD_CANDIDATE_H
 #define SUPERVISORD_WORLD_CANDIDATE_H
@@ -21,7 +21,7 @@ const char *world_candidate_blocked_reason(const struct world *world,
                                            struct monotime now);
 
 /*
- * Whether all registries of the leader's sync group already serve on `node`. Registries that an
+ * Whether all registries of the sync group are ready for requests on `node`. Registries that an
  * operator stopped there are ignored.
  */
 bool world_candidate_has_ready_registries(const struct world *world,
@@ -29,9 +29,8 @@ bool world_candidate_has_ready_registries(const struct world *world,
                                           const struct world_node *node);
 
 /*
- * Whether a registry of the leader's sync group would run with different configuration files on
- * `node`. Registries with a replicated bundle are ignored, because all nodes start with that
- * bundle.
+ * Whether a registry of the sync group would run with different configuration files on `node`.
+ * Registries with a replicated configuration bundle are ignored, because all nodes use that bundle.
  */
 bool world_candidate_config_differs(const struct world *world,
                                     const struct world_router *group_leader,

@@ -19,16 +19,17 @@ enum world_event_kind {
     WORLD_EVENT_ROUTER,   /* A router changed its state. */
     WORLD_EVENT_ADDRESS,  /* An address was restored, is in conflict, or cannot be set. */
     WORLD_EVENT_PROBE,    /* A probe's health changed. */
-    WORLD_EVENT_REGISTRY, /* A registry started, became ready, died or was refused. */
+    WORLD_EVENT_REGISTRY, /* A registry started, became ready, died, or was not allowed to start. */
     WORLD_EVENT_PROCESS,  /* A regha process disconnected or came back. */
     WORLD_EVENT_RELOAD,
-    WORLD_EVENT_ROLE_DECISION, /* A role decision, with its inputs. */
-    WORLD_EVENT_NODE,          /* Another node became reachable or unreachable. */
-    WORLD_EVENT_OPERATOR,      /* An operator changed an override on this node. */
-    WORLD_EVENT_BREAKER,       /* A storage peer's circuit breaker opened or closed. */
-    WORLD_EVENT_BUNDLE,        /* A configuration bundle was published, refused or not confirmed. */
-    WORLD_EVENT_LB_PORT,       /* A node joined or left a load-balanced port. */
-    WORLD_EVENT_GC,            /* Garbage was found, deleted or kept. */
+    /* Reghad decided whether this node may become Active; the event lists the decision's inputs. */
+    WORLD_EVENT_ROLE_DECISION,
+    WORLD_EVENT_NODE,     /* Another node became reachable or unreachable. */
+    WORLD_EVENT_OPERATOR, /* An operator changed an override on this node. */
+    WORLD_EVENT_BREAKER,  /* A storage peer's circuit breaker opened or closed. */
+    WORLD_EVENT_BUNDLE,   /* A configuration bundle was published, refused or not confirmed. */
+    WORLD_EVENT_LB_PORT,  /* A node joined or left the load balancing of a port. */
+    WORLD_EVENT_GC,       /* Garbage collection found, deleted or kept unreferenced blobs. */
     WORLD_EVENT_KIND_COUNT,
 };
 
@@ -47,7 +48,7 @@ const char *world_event_kind_name(enum world_event_kind kind);
 /* Stores a copy of the event with the next sequence number, and returns the copy. */
 struct world_event *world_event_add(struct world *world, const struct world_event *event);
 
-/* Returns the newest retained event whose number is at most `number`, or NULL. */
+/* Returns the newest retained event whose sequence number is at most `max_number`, or NULL. */
 const struct world_event *world_event_find(const struct world *world, uint64_t max_number);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc - the garbage collections that this node has run, and whether it is paused for one.
+ * gc - the registry garbage collections that this node has run, and whether its registry is paused
+ * for one.
  */
 #ifndef SUPERVISORD_WORLD_GC_H
 #define SUPERVISORD_WORLD_GC_H
@@ -15,7 +16,7 @@ struct world_gc {
     bool is_running, dry_run;
     /* Finished collections by final phase (DONE or FAILED), excluding dry runs. */
     uint64_t outcome_counts[GC_PHASE_COUNT];
-    uint64_t freed_bytes;         /* Total for all collections. */
+    uint64_t freed_bytes;         /* Bytes freed by all garbage collections together. */
     int64_t last_success_wall_ns; /* Time of the last successful collection; 0 if none. */
     int64_t next_run_wall_ns;     /* Time of the next scheduled collection; 0 if none. */
     /* Why the scheduled collection is postponed; empty if it is not. */
@@ -29,12 +30,13 @@ enum world_gc_pause_effect {
 };
 
 /*
- * The pause of a registry during garbage collection. The registry is identified by name, so that
- * the pause survives reloads that remove and re-add it.
+ * A restriction (delayed connections, read-only or stopped) that keeps pushes out of a registry
+ * during garbage collection. The registry is identified by name, so that the pause survives a
+ * reload that removes and re-adds it.
  */
 struct world_gc_pause {
     char registry_name[REGISTRY_NAME_BYTES];
-    unsigned effect_mask; /* Mask of enum world_gc_effect; 0 if not paused. */
+    unsigned effect_mask; /* Mask of enum world_gc_pause_effect; 0 if not paused. */
     struct monotime expires_at;
 };
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share - the state of a shared (load-balanced) port of a virtual router, in one address family.
+ * lb - the state of a load-balanced port of a virtual router, in one address family.
+ *
+ * The nodes that may have connections on the port form a forwarding ring: a node passes a packet of
+ * an unknown connection to the next node.
  */
 #ifndef SUPERVISORD_WORLD_LB_H
 #define SUPERVISORD_WORLD_LB_H
@@ -15,23 +18,30 @@ struct world_registry;
 struct world_lb_node {
     uint32_t id; /* Hash of the node's name. */
     const struct world_node *node;
-    /* The node's last report; for the local node, the report that we send. */
+    /*
+     * The node's last status for this port; for the local node, the status that we send to the
+     * others.
+     */
     struct peer_status_lb_port report;
-    struct monotime report_received_at; /* Time of the last reload; 0 means never. */
+    struct monotime report_received_at; /* When `report` arrived; 0 means never. */
     enum vrrp_lb_path_state path_state;
     enum lb_node_state state;
     struct monotime state_entered_at; /* When `state` was entered. */
-    /* When the node last rejoined the forwarding ring; 0 means never. */
+    /* When the node last rejoined the load balancing; 0 means never. */
     struct monotime rejoined_at;
-    struct monotime left_ring_at; /* When the node last left the forwarding ring; 0 means never. */
-    uint32_t lost_connections; /* Connections that all nodes reset in the minute after lost_at. */
+    /* When the node last dropped out of the load balancing; 0 means never. */
+    struct monotime left_ring_at;
+    /* Connections that all nodes reset in the minute after this node dropped out. */
+    uint32_t lost_connections;
 };
 
 struct world_lb_port {
     struct settings_lb_port settings;
     uint32_t id;
     struct world_router *router;
-    /* The registry behind the port; NULL if a probe decides whether this node serves. */
+    /*
+     * The registry behind the port; NULL if a probe decides whether this node accepts connections.
+     */
     struct world_registry *registry;
     struct monotime created_at;
     /*
@@ -40,7 +50,7 @@ struct world_lb_port {
      */
     struct monotime startup_completed_at;
     struct kernel_lb_status status; /* As reported by regha-net. */
-    /* Number of connections that regha-vrrp has reset because no node owned them. */
+    /* Number of connections that regha-vrrp has reset because no node had a socket for them. */
     uint32_t orphan_reset_count;
     struct address active_address; /* Address of the last known Active router. */
     uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
@@ -49,7 +59,7 @@ struct world_lb_port {
     bool
         is_finishing_connections; /* This node accepts no new connections but still has some to finish. */
     size_t node_count;
-    struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the settings. */
+    struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the configured node list. */
     struct kernel_lb_goal last_goal;
 };
 

@@ -14,7 +14,8 @@
 /* A virtual router for which a node reports that it is Active. */
 struct world_node_active_router {
     uint8_t vrid, family;
-    struct monotime active_since; /* Arrival of the first heartbeat that reported this. */
+    /* When the first heartbeat arrived that reported the router as Active. */
+    struct monotime active_since;
 };
 
 /*
@@ -26,7 +27,7 @@ struct world_node {
     bool is_reachable;
     bool is_heartbeat_overdue; /* A heartbeat or advert from the node is overdue. */
     bool is_shutting_down;     /* The node announced its shutdown, so its silence is expected. */
-    struct monotime reachable_changed_at; /* When `reachable` last changed; 0 means never. */
+    struct monotime reachable_changed_at; /* When `is_reachable` last changed; 0 means never. */
     struct monotime last_seen_at;         /* When the node was last seen; 0 means never. */
     char version[32];
     uint8_t vrrp_state; /* The enum vrrp_state of the node's first virtual router. */
@@ -53,7 +54,7 @@ struct world_node {
     struct monotime wrong_cluster_key_at;
     /* Local node only: the last sender that has our cluster key but is not in the node list. */
     struct address unlisted_sender;
-    struct monotime unlisted_sender_at; /* When that sender was last seen; 0 means never. */
+    struct monotime unlisted_sender_at; /* When `unlisted_sender` was last seen; 0 means never. */
     size_t active_router_count;
     /* The virtual routers for which the node is Active, according to its heartbeats. */
     struct world_node_active_router active_routers[VRRP_PEER_ROUTERS_MAX];

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ready - whether a local registry serves according to its ready probe, and which probes should
- * run.
+ * readiness - whether a local registry is ready for requests according to its readiness probe, and
+ * which probes should run.
  *
- * If a registry has no ready probe, or an operator has disabled it, a running registry counts as
- * serving.
+ * If a registry has no readiness probe, or an operator has disabled it, a running registry counts
+ * as ready.
  */
 #ifndef SUPERVISORD_WORLD_READINESS_H
 #define SUPERVISORD_WORLD_READINESS_H
@@ -23,9 +23,9 @@ bool world_readiness_is_registry_alive(const struct world_registry *registry);
 bool world_readiness_should_run_probe(const struct world *world, const char *probe_name);
 
 /*
- * Whether a probe may write to the storage with a registry's credentials. This is allowed only
- * where the registry should run, because writes cost more than reads and matter only to that
- * registry.
+ * Whether a probe may write to the storage with a registry's credentials. Only nodes on which that
+ * registry should run may write, because writes cost more than reads and the other nodes do not
+ * need the result.
  */
 bool world_readiness_may_probe_write(const struct world *world, const struct probe_params *params);
 
@@ -33,7 +33,7 @@ bool world_readiness_may_probe_write(const struct world *world, const struct pro
 const char *world_readiness_probe_health_name(const struct world *world,
                                               const struct probe_state *probe);
 
-/* Returns the registry's ready probe, or NULL if it has none or it is disabled. */
+/* Returns the registry's readiness probe, or NULL if it has none or the probe is disabled. */
 const struct probe_state *world_readiness_find_probe(const struct world *world,
                                                      const struct world_registry *registry);
 
@@ -44,7 +44,10 @@ const struct probe_state *world_readiness_find_probe(const struct world *world,
 const struct probe_state *world_readiness_find_bucket_probe(const struct world *world,
                                                             const struct world_registry *registry);
 
-/* Whether the registry has passed its ready probe since it started. */
+/*
+ * Whether the registry has passed its readiness probe since it started. Without such a probe,
+ * whether the registry is running.
+ */
 bool world_readiness_has_passed_probe(const struct world *world,
                                       const struct world_registry *registry);
 

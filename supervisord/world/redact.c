@@ -6,7 +6,10 @@
 
 #include "base/macro.h"
 
-/* All probe arguments are hidden, because a password may stand alone, as in -psecret. */
+/*
+ * Start of the setting that lists a probe program's arguments. All of them are hidden, because a
+ * password may appear without a name, as in "-psecret".
+ */
 #define PROBE_ARGUMENTS_PREFIX "arguments = "
 
 static bool is_name_char(char byte)

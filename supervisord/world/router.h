@@ -16,12 +16,12 @@
 #include "vrrp/message.h"
 
 /*
- * An address conflict: another host uses one of our addresses. host.count is 0 if no other host was
- * seen.
+ * An address conflict: another host uses one of our addresses. last_report.count is 0 if no other
+ * host was seen.
  */
 struct world_address_conflict {
-    struct vrrp_address_conflict last_report; /* The conflicting host seen last. */
-    int64_t previously_seen_ns; /* When a conflicting host was seen before `host`; 0 if never. */
+    struct vrrp_address_conflict last_report; /* regha-vrrp's latest report of the conflict. */
+    int64_t previously_seen_ns; /* Time of the report before `last_report`; 0 if there was none. */
     struct monotime logged_at;  /* When the conflict was last recorded in the journal. */
 };
 
@@ -50,10 +50,11 @@ struct world_router {
      */
     uint8_t vrid_alias;
     /*
-     * Leader of this virtual router's sync group (see leader.h); may be this virtual router itself.
+     * The virtual router that represents this router's sync group (the routers that fail over
+     * together); may be this router itself.
      */
     struct world_router *group_leader;
-    bool has_vrrp_status; /* regha-vrrp has reported this router. */
+    bool has_vrrp_status; /* regha-vrrp has sent a status for this router. */
     struct vrrp_status status;
     struct vrrp_counters counters;
     /* When an advert with mismatching parameters was last dropped; 0 means never. */
@@ -63,30 +64,38 @@ struct world_router {
     struct kernel_link link;
     bool has_kernel_status;
     struct kernel_status kernel_status;
-    struct world_address_conflict conflicts[WORLD_CONFLICTS_MAX]; /* Unordered. */
-    bool is_eligible;                  /* The role decision allows this node to become Active. */
-    enum role_cause eligibility_cause; /* Reason for the role decision. */
+    /* Address conflicts with other hosts, in no particular order. */
+    struct world_address_conflict conflicts[WORLD_CONFLICTS_MAX];
+    bool is_eligible;                  /* This node may become Active for this virtual router. */
+    enum role_cause eligibility_cause; /* Why this node may or may not become Active. */
     char ineligible_reason[128];       /* Why the node is not eligible; empty if it is. */
     /* Results of the virtual router's hook scripts; the name is empty until a result arrives. */
     struct registry_hook_status hook_status;
     struct handover handover; /* The last handover from this node. */
-    /* Test reads through the virtual address during a handover; otherwise NULL. */
+    /*
+     * During a handover, probes that read from the registry through the virtual address; otherwise
+     * NULL.
+     */
     struct probe_set *handover_probes;
     /* Failover durations, from the previous Active node's last advert until this node was ready. */
     struct histogram failover_durations;
 
-    /* State that the policy keeps between evaluations. */
+    /* State that role_evaluate() keeps between its decisions whether this node may be Active. */
     struct role_history role_memory;
     struct role_verdict role_verdict;
-    struct monotime verdict_changed_at; /* When the role decision last changed; 0 means never. */
+    struct monotime verdict_changed_at; /* When `role_verdict` last changed; 0 means never. */
     /*
-     * After an operator forced the virtual router onto this node, failing probes do not move it
-     * until this time.
+     * After an operator forced the virtual router onto this node, it stays here until this time,
+     * even if probes fail or another node is preferred.
      */
     struct monotime pinned_until;
-    /* Since when a preferred node has been able to take over; 0 if no preferred node can. */
+    /*
+     * Since when a node that is preferred over this one has been able to take over; 0 if there is
+     * no such node.
+     */
     struct monotime preferred_node_ready_since;
-    bool drain_handover_started; /* A handover was started because the node is being drained. */
+    /* A handover to another node was started because an operator is draining this node. */
+    bool drain_handover_started;
     /*
      * After starting, regha-vrrp has decided whether to resume its previous state, so `status` is
      * valid.
@@ -94,10 +103,11 @@ struct world_router {
     bool is_initial_state_known;
     /* When the router left the Active state; 0 if it is Active or never was. */
     struct monotime left_active_at;
-    int64_t last_transition_ns; /* Time of the newest transition that was counted. */
+    /* Time of the newest state transition that is included in `transition_counts`. */
+    int64_t last_transition_ns;
     /* Last advert from the previous Active node; 0 if no failover is in progress. */
     int64_t previous_active_seen_ns;
-    uint8_t last_transition_reason; /* The enum vrrp_reason of the newest transition. */
+    uint8_t last_transition_reason; /* The enum vrrp_transition_reason of the newest transition. */
 
     struct world_hook_dispatch hooks;
     bool is_goal_sent;

@@ -14,7 +14,7 @@
 /* Where distributions store the ruleset. A host has only one of these files. */
 static const char *const ruleset_paths[] = {
     "/etc/nftables.conf",           /* Debian and Ubuntu. */
-    "/etc/sysconfig/nftables.conf", /* The RHEL family. */
+    "/etc/sysconfig/nftables.conf", /* RHEL and related distributions. */
 };
 
 /* Matches lines such as "table netdev regha {" in nft's listing, for regha and regha_breaker. */
@@ -40,7 +40,10 @@ bool saved_rules_has_regha_tables(const char *path)
     return found;
 }
 
-/* Runs in the child. Returns the 1-based index of the file with regha's tables, or 0. */
+/*
+ * Runs in a child process. Returns the 1-based index of the ruleset file that contains regha's
+ * tables, or 0.
+ */
 static int scan_files(void *unused)
 {
     (void)unused;

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * leader - virtual routers that fail over together (a sync group), and the leader that represents
- * them.
+ * sync_group - virtual routers that fail over together, and the one among them that represents the
+ * group (the group leader).
  *
  * A dual-stack virtual router has one entry in the settings, but one struct world_router per
  * address family, with the same name and VRID. Per-family state is therefore looked up by name and
  * family.
  *
- * Both families have one common election in regha-vrrp, and so do the virtual routers of a group.
- * In reghad they have one role decision, one handover and one successor, all stored in the leader.
- * The leader is the IPv4 object of a dual-stack router, or the first virtual router of a group. It
- * is evaluated with the required probes and the registries of all members, and the other members
- * copy the result. Nodes with the same configuration have the same leaders.
+ * The two families of a virtual router always fail over together, and so do virtual routers with
+ * the same group name. reghad decides once per group whether this node may be Active and to which
+ * node it hands over. It stores these decisions in the group leader, and the other members copy
+ * them.
+ *
+ * The group leader is the IPv4 object of a dual-stack router, or the first virtual router of a
+ * named group. Its decisions take the required probes and the registries of all members into
+ * account. Nodes with the same configuration choose the same group leaders.
  */
 #ifndef SUPERVISORD_WORLD_SYNC_GROUP_H
 #define SUPERVISORD_WORLD_SYNC_GROUP_H
@@ -19,14 +22,14 @@
 #include "supervisord/world/world.h"
 
 /*
- * Links each virtual router to the leader of its sync group, and each registry to its virtual
- * router.
+ * Links each virtual router to the router that represents its sync group, and each registry to its
+ * virtual router.
  */
 void world_sync_group_assign_leaders(struct world *world);
 
 /*
- * Whether the registry's virtual router is in the sync group of `leader`. Always false if `leader`
- * does not lead a group.
+ * Whether the registry's virtual router is in the sync group that `group_leader` represents. Always
+ * false if `group_leader` represents no group.
  */
 bool world_sync_group_has_registry(const struct world_router *group_leader,
                                    const struct world_registry *registry);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clients - whether clients are served at a registry's virtual address.
+ * vip_health - whether clients can reach a registry at its virtual IP address (VIP).
  *
- * Nodes that are not Active probe the VIP as a client would, and exchange the results. The probe is
- * derived from the readiness probe (settings/derive/clients.c). It detects that clients cannot
- * reach the VIP, which the Active node cannot test by itself.
+ * The Active node cannot test the network path to its own VIP. The other nodes therefore probe the
+ * VIP as a client would, and exchange the results. By default that probe is a copy of the
+ * registry's readiness probe, directed at the VIP.
  */
 #ifndef SUPERVISORD_WORLD_VIP_HEALTH_H
 #define SUPERVISORD_WORLD_VIP_HEALTH_H
@@ -36,7 +36,7 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
                                                             struct monotime now,
                                                             const char **ret_reason);
 
-/* Returns the registry whose VIP the probe named `probe` tests, or NULL. */
+/* Returns the registry whose VIP is tested by the probe `probe_name`, or NULL. */
 const struct world_registry *world_vip_health_find_probed_registry(const struct world *world,
                                                                    const char *probe_name);
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 /*
- * A conflict persists if the other host is seen again within this time plus the self-fencing guard
- * time. A host that keeps the address is normally seen again after 10 s.
+ * An address conflict counts as persistent if the other host is seen again within this time plus
+ * the self-fencing timeout. A host that keeps the address is normally seen again after 10 s.
  */
 #define CONFLICT_REPEAT_WINDOW_NS (15 * NS_PER_S)
 

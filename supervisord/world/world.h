@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world - the complete state of reghad: one object per virtual router, registry and node.
+ * world - reghad's complete in-memory state (struct world): one object per virtual router, registry
+ * and node.
  *
- * The core (core/reconcile.c) writes it; commands, metrics and status pages only read it. Counters
+ * core/reconcile.c writes this state; commands, metrics and status pages only read it. Counters
  * start at zero when reghad starts. Counters received from another process reset when that process
  * restarts.
  */
@@ -37,7 +38,7 @@ struct breaker_view_peer {
     struct address address;
     uint16_t port;
     char label[BREAKER_VIEW_LABEL_BYTES]; /* For example "10.0.0.12:9000". */
-    /* Name of the node that hosts the peer; empty if it is not on a node. */
+    /* Name of the regha node that runs this storage peer; empty if none does. */
     char node_name[BREAKER_VIEW_NODE_BYTES];
     struct breaker_peer_verdict verdict;
     enum breaker_host_reachability host_reachability;
@@ -65,14 +66,15 @@ struct breaker_view_peer {
 struct breaker_view {
     bool is_disabled; /* The circuit breakers are disabled; see disabled_reason. */
     char disabled_reason[96];
-    bool has_kernel_status;         /* regha-net has sent a report. */
-    bool is_supported;              /* The kernel supports the breaker. */
-    int error;                      /* errno from regha-net's last change; 0 on success. */
-    unsigned max_unavailable_peers; /* Maximum number of peers that may be cut off or lost. */
+    bool has_kernel_status; /* regha-net has sent a circuit breaker status. */
+    bool is_supported;      /* The kernel supports the breaker. */
+    int error; /* errno of regha-net's last change to the breaker rules; 0 on success. */
+    /* Maximum number of storage peers that may be blocked or down at once. */
+    unsigned max_unavailable_peers;
     size_t open_breaker_count;
     /*
-     * A storage peer has just become unresponsive or been cut off, so a failed read is
-     * inconclusive.
+     * A storage peer has just stopped responding or been blocked. A failed read may therefore be
+     * transient.
      */
     bool has_recent_peer_failure;
     size_t peer_count;
@@ -89,9 +91,10 @@ bool world_breaker_has_effect(const struct breaker_view *view,
 /* MinIO's reply to the query whether this node may go down for maintenance. */
 
 enum minio_maint_result {
-    MINIO_MAINT_NOT_CHECKED,          /* No query was made. */
-    MINIO_MAINT_PENDING,              /* No reply yet. */
-    MINIO_MAINT_NO_SERVER_CONFIGURED, /* There is no MinIO probe, and so no server to query. */
+    MINIO_MAINT_NOT_CHECKED, /* No query was made. */
+    MINIO_MAINT_PENDING,     /* No reply yet. */
+    /* No MinIO probe is configured, so there is no server to query. */
+    MINIO_MAINT_NO_SERVER_CONFIGURED,
     MINIO_MAINT_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
     MINIO_MAINT_ALLOWED,         /* The node may go down. */
     MINIO_MAINT_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
@@ -108,7 +111,7 @@ struct minio_maint_check {
 
 #define WORLD_BUNDLE_HISTORY_MAX 3
 
-/* This node's last attempt to make a bundle current. */
+/* This node's last attempt to publish a configuration bundle to the cluster. */
 struct world_bundle_publish_attempt {
     uint64_t number; /* Sequence number; 0 if there was no attempt yet. */
     bool is_running;
@@ -118,8 +121,8 @@ struct world_bundle_publish_attempt {
 };
 
 /*
- * Counters of this node's replies to bundle offers: one per enum bundle_order_vote, and one more
- * for errors.
+ * Indexes for counting this node's replies when another node proposes a configuration bundle: one
+ * per enum bundle_consensus_vote, and one for errors.
  */
 #define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_CONSENSUS_VOTE_COUNT
 #define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_CONSENSUS_VOTE_COUNT + 1)
@@ -132,7 +135,7 @@ enum world_bundle_damage_source {
     WORLD_BUNDLE_DAMAGE_SOURCE_COUNT,
 };
 
-/* A bundle that was current at some time. */
+/* A configuration bundle that is or was in effect. */
 struct world_bundle_history_entry {
     uint64_t generation;
     char digest[DIGEST_TEXT_BYTES];
@@ -141,31 +144,31 @@ struct world_bundle_history_entry {
 };
 
 struct world_bundle {
-    bool
-        is_consensus_possible; /* Agreement is possible: there is a cluster key, or only one node. */
-    bool is_start_bundle_known; /* The bundle that the registry starts with has been determined. */
-    bool is_confirmed_by_majority; /* A majority currently confirms the active bundle. */
+    bool is_consensus_possible; /* There is a cluster key, or only one node. */
+    /* It is known which configuration bundle the registry starts with. */
+    bool is_start_bundle_known;
+    bool is_confirmed_by_majority; /* A majority of the nodes confirms the active bundle. */
     uint64_t generation;
     /* Digest of the active bundle; empty if this node's local files are used. */
     char digest[DIGEST_TEXT_BYTES];
     /* Digest of the local configuration files; empty while unknown. */
     char local_files_digest[DIGEST_TEXT_BYTES];
-    bool lacks_vote_record;        /* This node has no record of its votes. */
+    bool lacks_vote_record;        /* This node has no saved record of how it voted on bundles. */
     bool differs_from_local_files; /* A bundle is active and differs from the local files. */
     /* Digest of the local registry binary; empty while unknown. */
     char binary_digest[DIGEST_TEXT_BYTES];
     size_t binary_mismatch_count;  /* Number of reachable nodes with a different registry binary. */
     char binary_mismatch_node[32]; /* Name of one node with a different registry binary. */
-    /* A generation whose vote may have reached a majority, but is not known to; 0 if none. */
+    /* A proposed bundle generation whose vote has an unknown outcome; 0 if none. */
     uint64_t undecided_generation;
     size_t reachable_count, node_count;
     size_t
         node_list_mismatch_count; /* Nodes with a different node list. They count as unreachable. */
-    bool is_dir_unwritable; /* The bundle directory is not writable; `issue` has the reason. */
+    bool is_dir_unwritable; /* The bundle directory is not writable; see `replication_issue`. */
     /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
     char replication_issue[160];
     struct bundle_consensus_trial
-        verification; /* Verification (trial) state of the current generation. */
+        verification; /* Whether the registry has proven to work with the current bundle. */
     struct world_bundle_publish_attempt publish_attempt;
     uint64_t offer_result_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
     uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCE_COUNT];
@@ -196,10 +199,10 @@ struct world_registry {
      * objects if it is dual-stack.
      */
     struct world_router *tracked_router;
-    bool has_launcher_status; /* The launcher has reported this registry. */
+    bool has_launcher_status; /* regha-launcher has sent a status for this registry. */
     struct registry_status status;
-    bool should_run;           /* The policy's decision that the registry should run. */
-    bool should_be_readonly;   /* The policy's decision that the registry should reject pushes. */
+    bool should_run;           /* reghad has decided that the registry should run on this node. */
+    bool should_be_readonly;   /* reghad has decided that the registry should reject pushes. */
     char decision_reason[128]; /* Why the registry runs or does not. */
     /*
      * Since when a configuration difference (see has_config_drift) has been seen; 0 if there is
@@ -214,28 +217,31 @@ struct world_registry {
     char drift_description[128]; /* Description of the configuration difference. */
     struct world_bundle bundle;
     struct world_gc gc;
-    /* Consensus state for this registry's configuration bundle; see supervisord/bundle. */
+    /* State of the nodes' vote on this registry's configuration bundle. */
     struct agreement *agreement;
     struct registry_hook_status hook_status; /* Results of the registry's hook scripts. */
     struct histogram time_to_ready;          /* Time from start to the first successful probe. */
     bool is_config_read;                     /* The registry's own configuration has been read. */
     char config_error[192];
 
-    /* State that the policy keeps between evaluations. */
+    /* When the registry was last retried or restarted after a failure. */
     struct role_recovery_attempts recovery;
     uint32_t restart_serial;
-    /* The process that is being restarted because settings.no_cache changed. */
+    /* PID of the registry that is being restarted to switch its blob descriptor cache on or off. */
     int64_t cache_restart_pid;
-    /* The next start disables upload purging, because another node purges. */
+    /*
+     * The registry's next start disables the purging of stale uploads, because another node does
+     * it.
+     */
     bool is_upload_purging_disabled;
-    /* When the registry was last restarted to change purging; 0 means never. */
+    /* When the registry was last restarted to switch upload purging; 0 means never. */
     struct monotime purging_restart_at;
     struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
-    /* The process being stopped to switch read-only mode on or off; 0 if none. */
+    /* PID of the registry that is being stopped to switch read-only mode; 0 if none. */
     int64_t readonly_switch_pid;
-    /* Reghad has adopted the read-only mode of a registry that was already running. */
+    /* After its own start, reghad has taken over the read-only mode of the running registry. */
     bool is_readonly_mode_synced;
-    int64_t ready_pid; /* The process that was seen to be ready; 0 if none. */
+    int64_t ready_pid; /* PID of the registry that was seen to be ready; 0 if none. */
 
     struct world_hook_dispatch hooks;
     /*
@@ -246,8 +252,8 @@ struct world_registry {
     bool is_goal_sent;
     struct registry_goal last_goal; /* The last desired state sent to regha-launcher. */
     /*
-     * The bundle named in last_goal has not been sent to regha-launcher. It is sent only if it
-     * differs from the local files.
+     * The configuration bundle named in `last_goal` must still be sent to regha-launcher. That is
+     * needed only if it differs from the local files.
      */
     bool must_send_bundle;
 };
@@ -257,7 +263,7 @@ enum world_result {
     WORLD_RESULT_DONE = 0,
     WORLD_RESULT_FAILED = 1, /* The command was refused or failed. */
     WORLD_RESULT_USAGE_ERROR = 2,
-    WORLD_RESULT_NO_DAEMON = 3, /* Used only by reghactl. */
+    WORLD_RESULT_NO_DAEMON = 3, /* reghad is not reachable; set only by reghactl. */
     WORLD_RESULT_DENIED = 4,
     WORLD_RESULT_TIMEOUT = 5,
     WORLD_RESULT_PRECONDITION_UNMET = 6,
@@ -273,7 +279,7 @@ enum world_result {
 struct world_reload {
     uint64_t attempt_count, failure_count;
     bool last_succeeded;
-    int64_t last_wall_ns; /* When `report` arrived; 0 means never. */
+    int64_t last_wall_ns; /* CLOCK_REALTIME time of the last reload; 0 means never. */
     char *errors;         /* Errors of the last failed reload; NULL if there are none. */
 };
 
@@ -308,7 +314,8 @@ struct world {
      * Name of the command for each row of command_results, for example "show info"; NULL if unused.
      */
     const char *command_names[WORLD_COMMANDS_MAX];
-    struct operator_overrides overrides; /* Operator overrides for this node. */
+    /* Overrides that an operator set on this node, such as drain. */
+    struct operator_overrides overrides;
     struct minio_maint_check
         minio_maint_check;         /* Whether the storage cluster can spare this node. */
     bool are_saved_overrides_lost; /* The saved operator overrides could not be read. */
@@ -320,7 +327,7 @@ struct world {
     /* Counters of requests between nodes; NULL if requests are not accepted. */
     const struct request_counters *request_counters;
     struct import_other_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
-    /* Check for regha's tables in the nftables ruleset that is loaded at boot. */
+    /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct saved_rules saved_rules;
     /* lacks_cluster_key: other nodes are configured, but there is no cluster key. */
     bool is_stopping, lacks_cluster_key;
@@ -351,7 +358,7 @@ const char *world_process_name(enum world_process_kind kind);
 const char *world_result_name(enum world_result result); /* For example "done" or "denied". */
 
 /*
- * Returns the role of the whole node for status lines: "active", "backup", "mixed" or "initialize".
+ * Summarizes the VRRP states of all virtual routers: "active", "backup", "mixed" or "initialize".
  */
 const char *world_overall_state_name(const struct world *world);
 
