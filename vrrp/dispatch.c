@@ -205,8 +205,8 @@ enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
     }
     if (drop == VRRP_ACCEPTED) {
         /*
-         * Read pending heartbeats before replying to the advert, because they may show that the
-         * sender took over while this node was stalled.
+         * An Active router reads pending heartbeats before it handles the advert. They may show
+         * that the sender took over while this process was stalled.
          */
         if (shared->read_heartbeats && vrrp_router_state(router) == VRRP_ACTIVE)
             shared->read_heartbeats(shared->peers, now);

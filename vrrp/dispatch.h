@@ -3,21 +3,21 @@
  * dispatch - receives the adverts of one interface and delivers each to the group of its virtual
  * router.
  *
- * vrrp/routers keeps one dispatcher per interface that has a virtual router. The dispatcher owns
- * one receive socket per address family for all virtual routers of the interface. With a socket per
- * router, the kernel would copy every advert to each socket. A table maps each VRID to its router;
- * vrrp/routers owns the routers.
+ * There is one dispatcher per interface that has a virtual router. It owns one receive socket per
+ * address family for all virtual routers of the interface. With a socket per router, the kernel
+ * would copy every advert to each socket. A table maps each VRID to its router; struct vrrp_routers
+ * owns the routers and the dispatchers.
  *
- * The path of a packet:
+ * A packet passes through these files:
  *
- *     filter             in the kernel: passes our VRIDs and a sample of the others
- *     socket             reads a batch of datagrams and strips their IP headers
- *     protocol/packet    runs the checks that need no configuration, extracts the VRID
- *     router             runs the virtual router's checks and updates its counters
- *     peers/peers        records that the sending node is alive
- *     group              turns the advert into an event for the election
- *     protocol/election  runs the state machine, which returns actions for the routers
- *     router             sends adverts, and has regha-net move and announce addresses
+ *     filter.c             in the kernel: passes our VRIDs and a sample of the others
+ *     socket.c             reads a batch of datagrams and strips their IP headers
+ *     protocol/packet.c    runs the checks that need no configuration, extracts the VRID
+ *     router.c             runs the virtual router's checks and updates its counters
+ *     peers/peers.c        records that the sending node is alive
+ *     group.c              turns the advert into an event for the election
+ *     protocol/election.c  runs the state machine, which returns actions for the routers
+ *     router.c             sends adverts, and has regha-net move and announce addresses
  *
  * This module depends on both routers and groups; neither of them depends on it.
  *
@@ -46,7 +46,7 @@ struct vrrp_discard_log_slot {
 
 struct vrrp_discard_log {
     struct vrrp_discard_log_slot slots[VRRP_DISCARD_LOG_SLOTS];
-    uint64_t unlogged_count; /* Packets dropped without a log line because `sources` was full. */
+    uint64_t unlogged_count; /* Packets dropped without a log line because all slots were in use. */
 };
 
 #define VRRP_DISPATCH_VRID_COUNT   256
@@ -57,7 +57,7 @@ struct vrrp_receiver {
     struct vrrp_dispatch *dispatch;
     uint8_t family;
     unsigned ifindex;  /* Interface that the socket is bound to. */
-    struct loop_io io; /* fd is -1 while the socket is closed. */
+    struct loop_io io; /* The socket; io.fd is -1 while it is closed. */
     struct vrrp_router *routers[VRRP_DISPATCH_VRID_COUNT]; /* Indexed by VRID; not owned. */
     size_t router_count;
     /* VRIDs that the kernel filter accepts; empty while the socket is closed. */

@@ -7,9 +7,9 @@
 #define VRID_OFFSET             1
 #define ACCEPT_PACKET           UINT32_MAX
 #define IP_HEADER_OFFSET        0
-#define INSTRUCTIONS_PER_RANGE  4 /* Instructions per range. */
+#define INSTRUCTIONS_PER_RANGE  4 /* BPF instructions that test one range. */
 #define INSTRUCTIONS_PER_BRANCH 2 /* Instructions per branch of the binary search. */
-/* Stack size, enough for a binary search over VRRP_FILTER_RANGES ranges. */
+/* Stack size, enough for a binary search over VRRP_FILTER_RANGES_MAX ranges. */
 #define SEARCH_DEPTH_MAX 16
 
 struct bpf_writer {

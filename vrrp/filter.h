@@ -50,14 +50,14 @@ bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
 
 /*
  * Builds the BPF filter for adverts with the given VRIDs. Returns the instruction count, at most
- * VRRP_FILTER_INSTRUCTIONS.
+ * VRRP_FILTER_INSTRUCTIONS_MAX.
  */
 unsigned short
 vrrp_filter_build_for_vrids(const struct vrrp_filter_vrids *vrids, uint8_t family,
                             struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX]);
 
 /*
- * Merges the ascending `numbers` into at most VRRP_FILTER_RANGES ascending ranges and returns their
+ * Merges the ascending `numbers` into at most VRRP_FILTER_RANGES_MAX ascending ranges and returns their
  * count. `ranges` must have space for `count` entries.
  */
 size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goal_check - validates the desired state (goals) received from reghad.
+ * goal_check - validates the desired state received from reghad.
  *
  * Pure: no I/O, clock or global state. reghad has validated its configuration by the same rules.
- * regha-vrrp checks again, because an invalid goal would fail an assertion while this node has the
- * virtual addresses.
+ * regha-vrrp checks again, because invalid input would fail an assertion and crash the process
+ * while this node has the virtual addresses.
  */
 #ifndef VRRP_GOAL_CHECK_H
 #define VRRP_GOAL_CHECK_H

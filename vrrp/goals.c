@@ -12,9 +12,9 @@
 static void send_state(struct vrrp_goal_server *goals, struct channel_peer *peer,
                        const struct wire_layout *layout, const void *value)
 {
+    /* The result is ignored: on failure the connection is closed and the client reconnects. */
     if (peer)
-        (void)channel_send(peer, layout, value,
-                           -1); /* On failure the connection is closed and the client reconnects. */
+        (void)channel_send(peer, layout, value, -1);
     else
         channel_broadcast(goals->channel, layout, value);
 }

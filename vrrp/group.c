@@ -5,7 +5,7 @@
 
 /* An advert counts as late if it is delayed by more than a tenth of the interval. */
 #define LATE_ADVERT_INTERVAL_DIVISOR 10
-/* A group starts without a router that has been unable to run for this long. */
+/* If one router of a group has been unable to run for this long, the group starts without it. */
 #define PARTIAL_START_DELAY_NS (5 * NS_PER_S)
 /*
  * Priority of a group that runs without one of its routers. It is low, so that a node that can run
@@ -24,8 +24,8 @@ static struct vrrp_router *next_router(const struct vrrp_router *router)
 }
 
 /*
- * Merges the election inputs (priority, candidacy, intervals) of all routers in the group. The
- * group must not be empty.
+ * Merges the election inputs of all routers in the group: priority, intervals and permission to be
+ * Active. The group must not be empty.
  */
 static struct vrrp_election_conditions merge_router_conditions(const struct vrrp_group *group)
 {
@@ -314,7 +314,8 @@ static void leave_election(struct vrrp_router *router, enum vrrp_transition_reas
         router, VRRP_REMOVE_ADDRESSES | (should_resign ? VRRP_SEND_RESIGNATION : 0), now);
     router->member.has_joined = false;
     vrrp_router_record_transition(router, state, reason, now);
-    router->has_resigned = should_resign; /* The resignation is also announced in the heartbeats. */
+    /* The heartbeats to the other nodes also announce the resignation. */
+    router->has_resigned = should_resign;
 }
 
 void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_transition_reason reason,
@@ -351,8 +352,8 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *targe
     if (keeps_state)
         mark_joined(router, now);
     /*
-     * Both groups are Active, but one of them is handing over and has already removed its
-     * addresses. Adjust the router's addresses to its new group.
+     * The old and the new group are both Active, but one is in a handover and has already removed
+     * its addresses. Add or remove the router's addresses to match its new group.
      */
     if (keeps_state && target_group->election.fsm.is_handing_over != was_yielding)
         vrrp_router_execute_actions(router,
@@ -381,9 +382,11 @@ static bool may_all_routers_resume(const struct vrrp_group *group, struct monoti
 }
 
 /*
- * Starts sending the routers' desired address state to regha-net. Resuming as Active depends on the
- * link state, which regha-net reports only after this first message. The message therefore keeps
- * the addresses if the group might resume.
+ * Starts sending the routers' desired address state to regha-net.
+ *
+ * Whether a restarted regha-vrrp can resume as Active depends on the link state. regha-net reports
+ * that state only after it has received this first message. The message therefore requests to keep
+ * the addresses as long as resuming is possible.
  */
 static void enable_kernel_goals(struct vrrp_group *group, struct monotime now)
 {
@@ -537,8 +540,8 @@ static void check_addresses_released(struct vrrp_group *group, struct monotime n
 bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
 {
     /*
-     * The link states are unknown until regha-net first connects. After a later disconnect, its
-     * last report is used.
+     * Wait for the first connection to regha-net, because the link states are unknown until then.
+     * After a later disconnect, the last reported link states are used.
      */
     if (group->shared->is_stopping ||
         (!group->kernel_goals_enabled && !group->shared->is_regha_net_ready))
@@ -564,9 +567,9 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
     if (readiness != VRRP_ROUTER_LINK_UNKNOWN)
         finish_resume_attempt(group);
     /*
-     * Request a retry if a socket is missing, or if a group with several routers is stopped. Such a
-     * group may start without its failed routers after a delay, and no link event would trigger
-     * that.
+     * Returning false makes the caller retry. That is needed if a socket is missing. It is also
+     * needed for a stopped group with several routers, because no event signals that
+     * PARTIAL_START_DELAY_NS has passed.
      */
     return min_readiness(group, true) != VRRP_ROUTER_NO_SOCKET &&
            (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first_member->next);

@@ -6,23 +6,23 @@
  * same name, which are the IPv4 and IPv6 halves of one virtual router (RFC 9568 section 1.2). Any
  * other router is a group by itself.
  *
- * A group owns the election (vrrp/protocol/election), which contains the single state machine of
- * all its routers. vrrp/routers owns the groups and the routers, and assigns routers to groups.
- * Events come from these callers:
+ * A group runs a single VRRP state machine for all its routers (struct vrrp_election). struct
+ * vrrp_routers owns the groups and the routers. A group receives these events:
  *
- *     dispatch     vrrp_group_handle_advert()            an advert for one of the routers
- *     event loop   the group's timer                     the state machine's deadline
- *     routers      vrrp_group_reconcile()                settings, link or regha-net changed
- *     peers/peers  vrrp_group_handle_peer_resignation()  the Active node lost its link
+ *     vrrp_group_handle_advert()            an advert for one of the routers
+ *     the group's timer                     the state machine's deadline
+ *     vrrp_group_reconcile()                settings, link or regha-net changed
+ *     vrrp_group_handle_peer_resignation()  the Active node lost its link
  *
- * Each call becomes a state machine event, and the resulting actions are executed for every router.
+ * Each of them becomes a state machine event, and the resulting actions are executed for every
+ * router.
  *
- * A link that is down, addresses that the kernel rejects or a withdrawn candidacy affect the whole
- * group, because a node with only some of the addresses is of little use. However, all nodes may
- * have the same problem, so there are two exceptions:
+ * The whole group gives up the Active state if one link is down, the kernel rejects its addresses,
+ * or reghad forbids one router to be Active. A node with only some of the addresses is of little
+ * use. However, all nodes may have the same problem, so there are two exceptions:
  * - A router added to a running group does not block the other routers until it has run once.
  * - A group starts without a router that has been unable to run for a few seconds. The group then
- *   has a degraded priority, so that a node with all routers wins.
+ *   advertises a low priority, so that a node with all routers wins.
  */
 #ifndef VRRP_GROUP_H
 #define VRRP_GROUP_H
@@ -35,7 +35,10 @@ struct vrrp_group {
     /* The `owner` of each election member is a struct vrrp_router. */
     struct vrrp_election election;
     struct loop_timer timer;
-    /* The desired address state of the group's routers may be sent to regha-net. */
+    /*
+     * It is known whether to keep or remove the addresses after startup, so their desired state may
+     * be sent to regha-net.
+     */
     bool kernel_goals_enabled;
     /*
      * After a restart: resume as Active once the link states are known, unless it is too late by
@@ -87,7 +90,10 @@ void vrrp_group_handle_event(struct vrrp_group *group, const struct vrrp_event *
 void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,
                               struct monotime now);
 
-/* Handles a resignation that the current Active router sent in a heartbeat instead of an advert. */
+/*
+ * Handles a resignation that the Active node sent in a node-to-node heartbeat, because its link is
+ * down and it cannot send a priority 0 advert.
+ */
 void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotime now);
 
 /*

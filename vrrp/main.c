@@ -2,27 +2,27 @@
 /*
  * regha-vrrp - elects, for each virtual router, the node that gets its addresses.
  *
- * It reads no configuration file; reghad sends it the desired state (vrrp/goals). Because it parses
+ * It reads no configuration file; reghad sends it the desired state (goals.h). Because it parses
  * packets from the network, it has no privilege to change the network: regha-net adds and removes
- * the addresses (vrrp/net_client). It never blocks, because adverts must be sent on time.
+ * the addresses (net_client.h). It never blocks, because adverts must be sent on time.
  *
- * The kernel blocks the virtual addresses' traffic if no advert is sent for the time `guard`
- * (self-fencing). If one of these processes is killed, the others keep running:
+ * Self-fencing: the kernel blocks the virtual addresses' traffic if no advert is sent within a
+ * timeout (the setting `guard`). If one of these processes is killed, the others keep running:
  *
  *     reghad      The state does not change. After orphan_grace (10 s by default) the node
  *                 advertises priority 1, so that a node with a working reghad takes over. If
- *                 there is none, this node keeps the addresses (vrrp/routers).
- *     regha-vrrp  The node is fenced after `guard`. regha-net renews the addresses for
- *                 another 3 s and then lets their lifetime expire (9 s; 3 s without
- *                 self-fencing). If regha-vrrp is back within both `guard` and three
+ *                 there is none, this node keeps the addresses.
+ *     regha-vrrp  The node fences itself after the timeout. regha-net renews the addresses
+ *                 for another 3 s and then lets their lifetime expire (9 s; 3 s without
+ *                 self-fencing). If regha-vrrp is back within both the timeout and three
  *                 intervals of its last advert, it resumes as Active and advertises first.
  *                 Otherwise it releases the addresses and listens. A stall has the same
  *                 effect.
  *     regha-net   The addresses stay until their lifetime expires; the next regha-net adopts
  *                 them. An Active node without regha-net resigns after 3 to 4 s and does not
- *                 take over again until regha-net is back (vrrp/group).
- *     all three   As for regha-vrrp: the node is fenced after `guard`, so only the node that
- *                 takes over answers. If all restart in time, the address is never lost.
+ *                 take over again until regha-net is back.
+ *     all three   As for regha-vrrp: the node fences itself, so only the node that takes
+ *                 over answers. If all restart in time, the address is never lost.
  */
 #include <linux/capability.h>
 #include <signal.h>

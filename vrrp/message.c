@@ -20,7 +20,10 @@
     WIRE_BOUNDED_INT(struct_tag, name.family, AF_INET6),                                           \
         WIRE_BOUNDED_INT(struct_tag, name.prefix_bits, 128), WIRE_BYTES(struct_tag, name.bytes)
 
-/* A fixed-size array is encoded as its individual elements. */
+/*
+ * Wire fields for four consecutive elements of an integer array. A fixed-size array is encoded
+ * element by element.
+ */
 #define FOUR_ARRAY_INT_FIELDS(struct_tag, array, first)                                            \
     WIRE_INT(struct_tag, array[first]), WIRE_INT(struct_tag, array[first + 1]),                    \
         WIRE_INT(struct_tag, array[first + 2]), WIRE_INT(struct_tag, array[first + 3])

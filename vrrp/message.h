@@ -18,13 +18,14 @@
 #include "vrrp/params.h"
 
 /*
- * The state that regha-vrrp reports for a load-balanced port. It is sent after each update of the
- * port's desired state, after each change of a path to a node, and once a second.
+ * The state that regha-vrrp reports for a load-balanced port. It is sent once a second, after each
+ * update of the port's desired state, and when another node becomes reachable or unreachable for
+ * forwarded packets.
  */
 
 /*
- * State of the packet path to another node, measured with test packets that the node's
- * load-balancing rules reflect.
+ * Whether load-balanced packets reach another node. This is measured with test packets, which that
+ * node's nftables rules send back.
  */
 enum vrrp_lb_path_state {
     VRRP_LB_PATH_UNTESTED,
@@ -35,12 +36,15 @@ enum vrrp_lb_path_state {
 
 struct vrrp_lb_node_path {
     uint32_t id;
-    uint8_t path_state; /* enum vrrp_ring_path */
+    uint8_t path_state; /* An enum vrrp_lb_path_state. */
 };
 
 struct vrrp_lb_state {
     uint32_t id; /* ID of the load-balanced port, as in kernel_share_goal. */
-    /* Connections that no node owned and that regha-vrrp has terminated since it started. */
+    /*
+     * Connections that regha-vrrp has reset since it started, because no node had a socket for
+     * them.
+     */
     uint32_t orphan_reset_count;
     uint8_t node_count;
     struct vrrp_lb_node_path nodes[KERNEL_LB_NODES_MAX];
@@ -65,7 +69,8 @@ enum vrrp_transition_reason {
     VRRP_REASON_RESUMED,          /* A restarted regha-vrrp continues as Active. */
     VRRP_REASON_ACTIVE_TIMED_OUT, /* The Active_Down_Timer expired. */
     VRRP_REASON_PEER_RESIGNED,    /* An advert with priority 0 was received. */
-    VRRP_REASON_PEER_DEGRADED,    /* The Active router advertised a degraded priority. */
+    /* The Active router advertised a priority of 1 to 8, which signals that it is unhealthy. */
+    VRRP_REASON_PEER_DEGRADED,
     /* An advert with a higher priority arrived, or with equal priority from a greater address. */
     VRRP_REASON_PREEMPTED,
     VRRP_REASON_PREEMPTING,     /* This node has the higher priority and may preempt. */
@@ -119,9 +124,10 @@ struct vrrp_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    uint8_t state; /* enum vrrp_state */
+    uint8_t state; /* An enum vrrp_state. */
     /*
-     * Advertised priority; VRRP_PRIORITY_ORPHANED if reghad has been disconnected for orphan_grace.
+     * Advertised priority. It drops to 1 once reghad has been disconnected for the configured grace
+     * period (orphan_grace).
      */
     uint8_t priority;
     bool may_be_active;
@@ -146,7 +152,7 @@ struct vrrp_transition {
     uint8_t from_state;
     uint8_t to_state;
     uint8_t reason;
-    int64_t at_ns; /* CLOCK_MONOTONIC */
+    int64_t at_ns; /* CLOCK_MONOTONIC time of the transition. */
     /* When the last advert from the previous Active router arrived; 0 means never. */
     int64_t last_advert_ns;
 };
@@ -162,7 +168,10 @@ struct vrrp_counters {
     uint64_t resignations_received;
     /* Adverts with priority 0 from routers other than the current Active router. */
     uint64_t resignations_ignored;
-    /* Adverts sent in immediate reply to another Active router that loses the election. */
+    /*
+     * Adverts sent in immediate reply to another Active router with a lower priority, so that it
+     * becomes Backup.
+     */
     uint64_t reply_adverts_sent;
     uint64_t rfc9568_checksum_count; /* Received adverts whose checksum omits the pseudo-header. */
     uint64_t interval_mismatches;    /* Accepted adverts whose interval differs from ours. */
@@ -187,42 +196,43 @@ struct vrrp_address_conflict {
         was_local_address; /* This node had the address at the time; if false, no cluster node had it. */
     struct address address;
     uint8_t mac[KERNEL_MAC_BYTES]; /* The other host's MAC address; all zero if unknown. */
-    struct address source;         /* Source of its Neighbor Advertisement; family 0 for ARP. */
-    uint64_t count;                /* Conflicts since regha-vrrp started. */
-    int64_t detected_ns;           /* CLOCK_MONOTONIC */
+    /* Source address of the other host's Neighbor Advertisement; family 0 for ARP. */
+    struct address source;
+    uint64_t count;      /* Conflicts since regha-vrrp started. */
+    int64_t detected_ns; /* CLOCK_MONOTONIC time at which the conflict was detected. */
 };
 
-/* Why a heartbeat frame from another node was rejected. */
+/* Why a heartbeat packet from another node was rejected. */
 enum vrrp_heartbeat_drop {
     VRRP_HEARTBEAT_ACCEPTED,
     VRRP_HEARTBEAT_UNKNOWN_SENDER, /* The source address belongs to no node. */
-    VRRP_HEARTBEAT_BAD_LENGTH,     /* Too short or too long to be a heartbeat frame. */
+    VRRP_HEARTBEAT_BAD_LENGTH,     /* Too short or too long to be a heartbeat. */
     VRRP_HEARTBEAT_AUTH_FAILED,    /* Authentication failed: wrong key, or forged. */
     VRRP_HEARTBEAT_BAD_VERSION,    /* Authentic, but of an unsupported version. */
     VRRP_HEARTBEAT_MALFORMED,      /* Authentic, but cannot be decoded. */
-    /*
-     * Addressed to another regha-vrrp instance (incarnation) on this node, such as the one before a
-     * restart.
-     */
+    /* Addressed to another regha-vrrp process on this node, such as the one before a restart. */
     VRRP_HEARTBEAT_WRONG_RECEIVER,
-    /* The sending process has not answered our anti-replay challenge yet. */
+    /*
+     * The sender has not yet completed the handshake that proves that its heartbeats are not
+     * replayed.
+     */
     VRRP_HEARTBEAT_UNVERIFIED_SENDER,
-    VRRP_HEARTBEAT_REPLAYED, /* Not newer than the last accepted frame. */
+    VRRP_HEARTBEAT_REPLAYED, /* Not newer than the last accepted heartbeat. */
     VRRP_HEARTBEAT_DROP_COUNT,
 };
 
 struct vrrp_peer_state {
     char name[VRRP_PARAMS_NAME_BYTES];
     /*
-     * Index of the node in vrrp_cluster_goal.nodes. The entry for the local node has no liveness
-     * data; its `rejected` array counts heartbeats from unknown senders.
+     * Index of the node in vrrp_cluster_goal.nodes. The local node's entry has no liveness data;
+     * its `rejected_heartbeats` counts those from unknown senders.
      */
     uint8_t node_index;
     bool is_reachable;     /* Fewer than three consecutive heartbeats were missed. */
     bool is_shutting_down; /* The node announced its shutdown, so its silence is not a failure. */
     /* CLOCK_MONOTONIC time of the node's last accepted heartbeat; 0 means never. */
     int64_t last_heartbeat_ns;
-    int64_t reachable_changed_ns; /* When `reachable` last changed. */
+    int64_t reachable_changed_ns; /* When `is_reachable` last changed. */
     /* When the first missing heartbeat or advert was due; 0 if none is missing. */
     int64_t overdue_since_ns;
     /*

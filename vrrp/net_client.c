@@ -25,8 +25,8 @@ static void handle_net_message(void *owner, struct channel_message *message, str
     /* Work that depends on regha-net's report is done at the end of the event loop iteration. */
     routers->shared.flush_pending = true;
     /*
-     * `kernel_ready` is false while regha-net sends its initial state after connecting. That state
-     * is evaluated only once it is complete.
+     * `is_regha_net_ready` is false while regha-net sends its initial state after connecting. That
+     * state is evaluated only once it is complete.
      */
     if (routers->shared.is_regha_net_ready && message->layout == &kernel_message_link)
         vrrp_routers_reconcile(routers, now);
@@ -76,7 +76,10 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
         channel_client_is_ready(client->channel))
         (void)channel_client_commit(client->channel, true);
     vrrp_conflicts_check(&client->conflicts, now);
-    /* -ENOMEM is ignored, because every other message to regha-net also counts as a keepalive. */
+    /*
+     * A failure to set the timer (-ENOMEM) is ignored, because regha-net also counts each address
+     * update as a keepalive.
+     */
     (void)loop_timer_set(
         client->routers->shared.loop, timer,
         monotime_add(now, has_stalled ? KEEPALIVE_DELAY_AFTER_STALL_NS : KEEPALIVE_INTERVAL_NS));
@@ -131,9 +134,10 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
         if (!router->kernel_goal_enabled || !(send_all || router->is_kernel_goal_dirty))
             continue;
+        /* The connection failed; the complete desired state is sent again after reconnecting. */
         if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
             0)
-            return; /* The complete desired state is sent again after reconnecting. */
+            return;
         router->is_kernel_goal_dirty = false;
         count++;
     }

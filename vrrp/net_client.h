@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net_client - sends the desired address state (goals) to regha-net and receives the actual state.
+ * net_client - sends the desired address state to regha-net and receives the actual state.
  *
  * Changes are sent at the end of the event loop iteration. An empty update is sent once a second as
  * a keepalive; after 3 s without one, regha-net lets the addresses expire. The keepalive timer also
- * runs the address conflict check (vrrp/conflict/conflicts).
+ * runs the address conflict check, vrrp_conflicts_check().
  */
 #ifndef VRRP_NET_CLIENT_H
 #define VRRP_NET_CLIENT_H
@@ -21,7 +21,7 @@ struct vrrp_net_client {
 };
 
 /*
- * Connects to regha-net at `path`. `server_user` is the user that regha-net must run as. Returns 0,
+ * Connects to regha-net at `path`. `server_uid` is the user that regha-net must run as. Returns 0,
  * or a negative errno with the reason in `err`.
  */
 int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *routers,

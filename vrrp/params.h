@@ -23,14 +23,14 @@
 #define VRRP_PARAMS_FOREIGN_ROUTERS_MAX 8
 #define VRRP_PARAMS_PASSWORD_BYTES      8 /* Bytes of authentication data in version 2. */
 
-/* Max Advertise Interval is 12 bits of centiseconds. */
+/* The advert's Max Advertise Interval field has 12 bits and counts centiseconds. */
 #define VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS (1 * NS_PER_CENTISECOND)
 #define VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS (4095 * NS_PER_CENTISECOND)
 
 /*
- * Priorities 1 to 8 are the degraded range, and configured priorities are higher. A node without a
- * working registry or reghad advertises a degraded priority. A healthy Backup then takes over even
- * if preemption is off.
+ * regha reserves priorities 1 to 8 ("degraded") for a node without a working registry or reghad;
+ * configured priorities are higher. A healthy Backup takes over from a degraded node even if
+ * preemption is off.
  */
 #define VRRP_PRIORITY_WITHOUT_REGHAD 1
 #define VRRP_PRIORITY_DEGRADED_MAX   8
@@ -61,10 +61,10 @@ enum vrrp_checksum_mode {
  * are known, because two nodes that rejected each other's adverts would both be Active.
  */
 struct vrrp_params {
-    uint8_t vrid;     /* 1..255 */
+    uint8_t vrid;     /* Virtual router ID, 1 to 255. */
     uint8_t family;   /* AF_INET or AF_INET6 */
     uint8_t version;  /* 2 (IPv4 only, intervals in whole seconds) or 3. */
-    uint8_t priority; /* 1..255 */
+    uint8_t priority; /* Configured priority, 1 to 255. */
     uint8_t transport;
     uint8_t checksum_mode;
     /*
@@ -137,10 +137,11 @@ static inline int64_t vrrp_params_min_active_down_ns(int64_t interval_ns)
 }
 
 struct vrrp_goal {
-    struct vrrp_params params; /* params.priority is the configured priority. */
-    uint8_t priority;   /* Effective priority: params.priority, or one in the degraded range. */
+    struct vrrp_params params; /* The configured parameters, including the configured priority. */
+    /* Priority to advertise: params.priority, or 1 to 8 while the node is unhealthy. */
+    uint8_t priority;
     bool may_be_active; /* This node may be Active. If false, it resigns and stays Backup. */
-    /* Graceful handover: if `candidate` is false, remove the addresses before resigning. */
+    /* Graceful handover: if `may_be_active` is false, remove the addresses before resigning. */
     bool is_handing_over;
     /* This node is the handover target and becomes Active as soon as the Active router resigns. */
     bool is_handover_target;
@@ -178,8 +179,8 @@ struct vrrp_peer_router {
 };
 
 /*
- * The heartbeat configuration from reghad; an update contains at most one. `keys` are derived from
- * the cluster keys and used only for heartbeats. The first key is used for sending.
+ * The heartbeat configuration from reghad; an update contains at most one. `keys` authenticate only
+ * the heartbeats and are computed from the cluster keys. The first key is used for sending.
  */
 struct vrrp_cluster_goal {
     uint8_t self_index; /* Index of this node in `nodes`. */
@@ -189,7 +190,9 @@ struct vrrp_cluster_goal {
     struct vrrp_cluster_key keys[2];
     uint8_t node_count;
     struct vrrp_cluster_node nodes[VRRP_CLUSTER_NODES_MAX];
-    /* Length of `blob`, the opaque status that this node's reghad sends to the other nodes. */
+    /*
+     * Length of `status_blob`, the opaque status that this node's reghad sends to the other nodes.
+     */
     uint16_t status_blob_bytes;
     uint8_t status_blob[VRRP_PEER_STATUS_BLOB_BYTES];
 };

@@ -10,14 +10,14 @@
 #include <stdint.h>
 
 /*
- * Advert intervals below this threshold need real-time scheduling. The normal scheduler's latency
- * would otherwise reach a third of the peers' timeout.
+ * Advert intervals below this value need real-time scheduling. With the normal scheduler, an advert
+ * could be late by a third of the time after which a Backup takes over.
  */
 #define VRRP_REALTIME_BELOW_INTERVAL_NS (100 * INT64_C(1000000))
 
 /*
  * Configures the process for the advert interval `interval_ns`.
- * - Below VRRP_REALTIME_THRESHOLD_NS it enables SCHED_FIFO and locks memory, or logs a warning if
+ * - Below VRRP_REALTIME_BELOW_INTERVAL_NS it enables SCHED_FIFO and locks memory, or logs a warning if
  *   that is not permitted.
  * - At longer intervals it disables both, and drops the required capabilities from the effective
  *   set.

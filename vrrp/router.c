@@ -93,7 +93,10 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
                                                 (enum vrrp_checksum_mode)params->checksum_mode),
         .omits_link_local_address = router->peer_quirks.omits_link_local_address,
     };
-    /* A Backup also sends adverts, right after it has lost an election. */
+    /*
+     * Check the state, because a router that has just lost an election may still send adverts as
+     * Backup.
+     */
     const bool is_active = router->fsm->state == VRRP_ACTIVE;
     const struct vrrp_sender_options options = {
         .send_fencing_keepalive = is_active && params->transport == VRRP_TRANSPORT_UNICAST &&
@@ -231,18 +234,17 @@ enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
 /* Creating, configuring and freeing a router. */
 
 /*
- * Updates the desired address state for regha-net, including the self-fencing timeout. Self-fencing
- * recognises adverts by their packet mark, so it is disabled if the socket cannot set marks. It
- * stays enabled until a socket is open, so that a restart keeps the existing rules.
+ * Updates the desired address state for regha-net, including the self-fencing timeout.
+ *
+ * The self-fencing rules recognise adverts by their packet mark, so self-fencing is disabled if the
+ * socket cannot set marks. Before a socket is open, marks are assumed to work, so that a restart
+ * keeps the existing rules.
  */
 static void update_kernel_goal(struct vrrp_router *router)
 {
     const bool can_mark = !router->sender.is_open || router->sender.can_set_mark;
 
-    /*
-     * If the addresses changed, make the conflict detection (vrrp/conflict/conflicts) start over
-     * with the new ones.
-     */
+    /* If the addresses changed, restart the address conflict detection with the new ones. */
     if (vrrp_kernel_goal_fill(&router->kernel_goal, &router->params,
                               can_mark ? router->params.guard_ns : 0))
         router->conflicts.location.is_detection_enabled = false;
@@ -250,8 +252,8 @@ static void update_kernel_goal(struct vrrp_router *router)
 }
 
 /*
- * Stores a new desired state. If the send socket is open or no source address is configured, the
- * socket's address remains the advert source.
+ * Stores a new desired state. The current advert source address is kept while the send socket is
+ * open, or if the desired state names none.
  */
 static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
 {

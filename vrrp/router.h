@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * router - one virtual router on this node: its desired state (goal), send sockets, counters and
- * reports.
+ * router - one virtual router on this node: its desired state, send sockets, counters and reports.
  *
- * A router makes no decisions. The state machine belongs to its group's election (vrrp/group),
- * which may serve several virtual routers. The router has a `const` view of the state machine,
- * `fsm`, and executes its actions. Calls come only from higher modules:
+ * A router makes no decisions. The VRRP state machine belongs to its group (group.h), which may
+ * contain several virtual routers. The router has read-only access to the state machine, `fsm`, and
+ * executes its actions. Calls come only from higher modules:
  *
- * - vrrp/dispatch calls vrrp_router_receive() to validate a datagram, and passes the resulting
- *   advert to the group.
- * - vrrp/group calls vrrp_router_execute_actions() to send adverts and request address changes.
- * - vrrp/group calls vrrp_router_prepare_sockets() after a link change.
+ * - dispatch.c calls vrrp_router_receive() to validate a datagram, and passes the resulting advert
+ *   to the group.
+ * - group.c calls vrrp_router_execute_actions() to send adverts and request address changes.
+ * - group.c calls vrrp_router_prepare_sockets() after a link change.
  *
  * Updates are sent at the end of the event loop iteration, so that many changes become one message.
- * `kernel_dirty` triggers a message to regha-net (vrrp/net_client), and `status_dirty` a report to
- * reghad (vrrp/goals).
+ * `is_kernel_goal_dirty` triggers a message to regha-net, and `is_status_dirty` a report to reghad.
  */
 #ifndef VRRP_ROUTER_H
 #define VRRP_ROUTER_H
@@ -36,8 +34,12 @@ struct vrrp_process_context {
     struct vrrp_net_cache view;
     struct vrrp_transmitter *transmitter;
     bool is_regha_net_ready; /* regha-net is connected and has sent its initial state. */
-    bool is_reghad_lost;     /* reghad has been disconnected for at least orphan_grace. */
-    /* reghad is disconnected, or it reconnected less than orphan_grace ago after a long absence. */
+    /* Reghad has been disconnected for longer than its grace period (orphan_grace). */
+    bool is_reghad_lost;
+    /*
+     * reghad is disconnected, or has only just returned from a long absence. This node does not
+     * preempt a degraded Active router during that time.
+     */
     bool was_reghad_recently_absent;
     /* An Active router has lost its link, so a heartbeat must announce its resignation. */
     bool has_pending_resignation;
@@ -45,7 +47,7 @@ struct vrrp_process_context {
     bool is_stopping; /* Shutting down; no router may start. */
     /* Messages are waiting to be sent at the end of the event loop iteration. */
     bool flush_pending;
-    /* Reads every advert that arrived before `deadline`. NULL if no adverts are received. */
+    /* Reads every advert that arrived before `deadline`. NULL if there are no receive sockets. */
     void (*drain_adverts)(void *rx, struct monotime deadline, struct monotime now);
     /* Whether the virtual router of `params` can receive adverts. NULL means that it always can. */
     bool (*can_receive)(void *rx, const struct vrrp_params *params);
@@ -80,7 +82,8 @@ struct vrrp_router_log_limits {
 
 struct vrrp_router {
     struct vrrp_process_context *shared;
-    struct vrrp_group *group;   /* Opaque here; NULL until the router is added to a group. */
+    /* The routers that fail over with this one; NULL until the router is added to a group. */
+    struct vrrp_group *group;
     const struct vrrp_fsm *fsm; /* State machine of the group's election. */
     /* Compatibility quirks of other routers, learned from their adverts. */
     struct vrrp_peer_quirks peer_quirks;
@@ -92,16 +95,20 @@ struct vrrp_router {
     struct vrrp_router_log_limits log_limits;
     struct vrrp_goal goal; /* The desired state, exactly as reghad sent it. */
     struct kernel_goal kernel_goal;
-    /* Other hosts that use this router's virtual addresses; see vrrp/conflict/conflicts. */
+    /* Other hosts that use this router's virtual addresses. */
     struct vrrp_conflict_detector conflicts;
-    /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITIONS. */
+    /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITION_HISTORY. */
     struct vrrp_transition transitions[VRRP_ROUTER_TRANSITION_HISTORY];
     uint64_t transition_count;
     uint64_t reported_transition_count;
-    bool kernel_goal_enabled; /* `kernel_goal` may be sent to regha-net. */
     /*
-     * The router was added to a running group and has not joined its election yet. Until then it
-     * cannot block the group.
+     * It is known whether to keep the addresses after startup, so `kernel_goal` may be sent to
+     * regha-net.
+     */
+    bool kernel_goal_enabled;
+    /*
+     * The router was added to a running group and has not joined its election yet. Until it joins,
+     * its link being down does not stop the group.
      */
     bool is_waiting_to_join;
     /* This router receives no adverts, although another router of its group does. */
@@ -135,7 +142,7 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
 
 /*
  * Validates and counts a received packet that has the router's VRID and has passed
- * vrrp_packet_peek(). Returns VRRP_ACCEPTED and fills in `ret_advert`, or returns the drop reason.
+ * vrrp_packet_check_header(). Returns VRRP_ACCEPTED and fills in `ret_advert`, or returns the drop reason.
  */
 enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
                                           const struct vrrp_datagram *datagram,
@@ -153,8 +160,7 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router);
 void vrrp_router_get_status(const struct vrrp_router *router, struct vrrp_status *ret_status);
 
 /*
- * Returns the router's inputs to the election, derived from its desired state and the process
- * state.
+ * Returns the router's inputs to the election, such as its priority and whether it may be Active.
  */
 struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrrp_router *router);
 

@@ -49,9 +49,11 @@ static int64_t min_orphan_grace_ns(const struct vrrp_routers *routers)
 }
 
 /*
- * Restores the normal priority when reghad sends desired state again. After a long absence of
- * reghad, this node does not preempt a degraded Active router for another orphan_grace. That router
- * may have lost its reghad for the same reason and may be about to recover too.
+ * Restores the normal priority when reghad sends desired state again.
+ *
+ * If reghad was gone for longer than its grace period, this node waits one more grace period before
+ * it preempts a degraded Active router. That node may have lost its reghad for the same reason and
+ * may be about to recover too.
  */
 static void handle_reghad_return(struct vrrp_routers *routers, struct monotime now)
 {

@@ -2,8 +2,7 @@
 /*
  * routers - all virtual routers of the process, and their interfaces.
  *
- * A new desired state (a set of goals) is applied as a difference: unchanged routers keep their
- * state and counters.
+ * A new desired state is applied as a difference: unchanged routers keep their state and counters.
  */
 #ifndef VRRP_ROUTERS_H
 #define VRRP_ROUTERS_H
@@ -20,9 +19,15 @@ struct vrrp_routers {
     struct vrrp_socket_batch batch;
     struct vrrp_transmitter transmitter;
     struct loop_timer socket_retry_timer; /* Retries sockets that could not be opened. */
-    /* Lowers the advertised priority once reghad has been disconnected for orphan_grace. */
+    /*
+     * Lowers the advertised priority once reghad has been disconnected for its grace period
+     * (orphan_grace).
+     */
     struct loop_timer reghad_lost_timer;
-    /* Clears `shared.unsupervised` some time after reghad has reconnected. */
+    /*
+     * Allows preempting a degraded Active router again, one grace period after reghad has
+     * reconnected.
+     */
     struct loop_timer reghad_recovery_timer;
     /* Reghad has sent the desired state at least once since this process started. */
     bool has_received_goals;
@@ -41,8 +46,8 @@ void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal
                             size_t count, bool is_partial_update, struct monotime now);
 
 /*
- * Handles the loss of the connection to reghad: VRRP_PRIORITY_ORPHANED is advertised after
- * orphan_grace.
+ * Handles the loss of the connection to reghad. If reghad is not back within its grace period
+ * (orphan_grace), the routers advertise priority 1.
  */
 void vrrp_routers_handle_reghad_disconnect(struct vrrp_routers *routers, struct monotime now);
 

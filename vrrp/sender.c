@@ -9,8 +9,8 @@
 
 #define FENCING_KEEPALIVE_BYTES 8
 /*
- * How long the result of a source address check is cached. One check then serves all routers in an
- * event loop iteration.
+ * How long the result of a source address check is cached, so that one check suffices for all
+ * routers in an event loop iteration.
  */
 #define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
 
@@ -208,8 +208,8 @@ void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrr
 {
     const bool is_multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
     /*
-     * Fall back to multicast after a reload to unicast, because an advert may be due before the
-     * sockets for the peers are open.
+     * A reload may have just switched the router to unicast, with the sockets for the peers not
+     * open yet. An advert that is due in the meantime is sent by multicast.
      */
     const bool use_multicast_group = is_multicast || sender->socket_count == 1;
 

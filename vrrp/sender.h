@@ -2,29 +2,29 @@
 /*
  * sender - the sockets through which a virtual router sends its adverts.
  *
- * There is one `struct vrrp_tx` per process. It contains all send sockets and the packets queued
- * until the end of the event loop iteration (vrrp/outbox). Each virtual router has a sender, which
- * references one socket per destination: the VRRP multicast group and, with unicast, every peer.
+ * There is one `struct vrrp_transmitter` per process. It contains all send sockets and the packets
+ * queued until the end of the event loop iteration (outbox.h). Each virtual router has a sender,
+ * which references one socket per destination: the VRRP multicast group and, with unicast, every
+ * peer.
  *
- * Virtual routers with the same source and destination share a socket, so that hundreds of adverts
- * need only a few system calls. Each destination has its own socket, because packets to a neighbour
- * that does not answer ARP stay in the socket's queue and would block the others.
+ * Virtual routers with the same source and destination use the same socket, so that hundreds of
+ * adverts need only a few system calls. Each destination has its own socket, because packets to a
+ * neighbour that does not answer ARP stay in the socket's queue and would block the others.
  *
- * The path of an advert:
+ * An advert passes through these files:
  *
- *     protocol/fsm  requests an advert, at its deadline or immediately after a change
- *     router        executes the action for each virtual router of the group
- *     sender        encodes it for each destination, with the virtual router's packet mark
- *     outbox        sends all adverts of the event loop iteration
- *     kernel/guard  an egress rule sees the mark and unblocks the addresses for `guard`
+ *     protocol/fsm.c  requests an advert, at its deadline or immediately after a change
+ *     router.c        executes the action for each virtual router of the group
+ *     sender.c        encodes it for each destination, with the router's packet mark
+ *     outbox.c        sends all adverts of the event loop iteration
  *
- * regha-net's self-fencing guard blocks the addresses of a router whose adverts stop
- * (vrrp/kernel/message.h). It recognises adverts by their packet mark. A resignation is unmarked,
- * because it gives up the addresses.
+ * Self-fencing: regha-net's nftables rules block the addresses of a router whose adverts stop. An
+ * egress rule recognises each advert by its packet mark and renews the timeout. A resignation is
+ * unmarked, because it gives up the addresses.
  *
  * A unicast advert is not transmitted while its destination does not answer ARP. Without a live
- * peer, the guard would therefore block the only Active node. To prevent that, a pulse is also sent
- * to the multicast group: a dummy packet that the guard counts and drops.
+ * peer, the rules would therefore block the only Active node. To prevent that, a dummy keepalive
+ * packet is also sent to the multicast group. It renews the timeout, and the rules then drop it.
  */
 #ifndef VRRP_SENDER_H
 #define VRRP_SENDER_H
@@ -70,7 +70,7 @@ struct vrrp_sender {
     unsigned ifindex;      /* Interface that the sockets are bound to. */
     struct address source; /* Address that the sockets are bound to; family 0 if none. */
     uint8_t socket_count;
-    /* The first socket is for the multicast group. */
+    /* One socket per destination; the first is for the multicast group. */
     struct vrrp_send_socket *sockets[VRRP_SENDER_SOCKETS_MAX];
 };
 

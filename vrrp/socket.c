@@ -213,8 +213,8 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
     int fd = open_on_interface(iface, &err);
 
     /*
-     * The check is impossible, so assume that the address exists. Sending the next advert will
-     * reveal a problem.
+     * Without a socket the address cannot be checked, so assume that it exists. If it does not,
+     * sending the next advert fails.
      */
     if (fd < 0)
         return true;

@@ -2,14 +2,14 @@
 /*
  * socket - the raw VRRP sockets for IPv4 and IPv6. They need CAP_NET_RAW and never block.
  *
- * There are two kinds, each bound to one interface. vrrp/dispatch owns the receive sockets, one for
- * all virtual routers of a family. vrrp/sender owns the send sockets, one for each pair of source
- * and destination.
+ * There are two kinds, each bound to one interface. dispatch.c owns the receive sockets, one for
+ * all virtual routers of a family. sender.c owns the send sockets, one for each pair of source and
+ * destination.
  *
  * A raw IPv4 socket delivers the IP header with the packet. An IPv6 socket does not; it delivers
- * the hop limit and destination as control messages (RFC 3542). vrrp/protocol/packet computes the
- * checksums for both families, because the kernel would drop IPv6 packets with bad checksums
- * without counting them.
+ * the hop limit and destination as control messages (RFC 3542). regha computes the checksums itself
+ * for both families, because the kernel would drop IPv6 packets with bad checksums without counting
+ * them.
  *
  * Source: RFC 9568 sections 5.1.1 and 5.1.2; ip(7), ipv6(7), raw(7), socket(7).
  */
@@ -33,7 +33,7 @@
 #define VRRP_SOCKET_CMSG_BYTES   128
 
 /*
- * Receive buffer size. The kernel doubles SO_RCVBUF and accounts at least VRRP_SOCKET_CHARGED_BYTES
+ * Receive buffer size. The kernel doubles SO_RCVBUF and accounts at least VRRP_SOCKET_MIN_TRUESIZE_BYTES
  * per packet, which limits the number of queued packets.
  */
 #define VRRP_SOCKET_RCVBUF_BYTES       (256 * 1024)
@@ -92,12 +92,12 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
 /* Whether SO_MARK is permitted; CAP_NET_RAW suffices since Linux 5.17. */
 bool vrrp_socket_can_set_mark(int fd);
 
-/* Reads up to VRRP_SOCKET_BATCH queued packets. Returns their count, or a negative errno. */
+/* Reads up to VRRP_SOCKET_BATCH_SIZE queued packets. Returns their count, or a negative errno. */
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch);
 
 /*
  * Extracts packet `slot` of the batch without its IP header. Returns VRRP_ACCEPTED or
- * VRRP_DROP_IP_HEADER.
+ * VRRP_DROP_BAD_IP_HEADER.
  */
 enum vrrp_drop_reason vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
                                                    uint8_t family,

@@ -108,7 +108,10 @@ void vrrp_state_file_close(struct vrrp_state_file *file, bool erase_saved_state)
         *get_advert_time_slot(file) = SLOT_UNUSED;
         file->mapping->quirks[file->vrid] = (struct stored_quirks){0};
     }
-    /* An error is ignored, because the entries of a leftover file expire. */
+    /*
+     * A failure to delete the file is ignored, because its advert times soon become too old to
+     * allow a resume.
+     */
     if (erase_saved_state && are_all_slots_unused(file->mapping))
         (void)unlink(file->path);
     munmap(file->mapping, sizeof(*file->mapping));

@@ -18,7 +18,7 @@
 
 struct vrrp_arp_socket {
     int arp_fd;
-    int icmpv6_fd; /* -1 on a host without IPv6. */
+    int icmpv6_fd; /* Socket for Neighbor Advertisements; -1 on a host without IPv6. */
 };
 
 /*

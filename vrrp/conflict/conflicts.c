@@ -129,8 +129,8 @@ static size_t count_watched_vips(const struct vrrp_router *router)
 
 /*
  * Returns the number of addresses watched for conflicts: the virtual addresses and the advert
- * source address. The source is included to detect a clone of this host, whose IPv4 adverts the
- * kernel would drop.
+ * source address. Watching the source detects a clone of this host. Its adverts cannot reveal it,
+ * because the kernel drops IPv4 packets that have a local source address.
  */
 static size_t count_watched_addresses(const struct vrrp_router *router)
 {
@@ -242,7 +242,7 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
 
 /*
  * Probes all of the router's addresses for conflicts when that is due. With thousands of addresses,
- * `probes_left` spreads the probes over several seconds.
+ * the per-second probe budget spreads the probes over several seconds.
  */
 static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                                 struct monotime now)

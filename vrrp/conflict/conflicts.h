@@ -4,14 +4,15 @@
  *
  * A claim is an ARP packet or Neighbor Advertisement in which a host names an address as its own.
  * The check runs once a second, together with the keepalive to regha-net. It has three steps:
- * - New claims for our addresses are read from arp_socket and recorded with their virtual router
- *   (struct vrrp_conflict_watch). A claim with a MAC address of this host is our own packet,
- *   reflected by a bridge or a loop.
+ * - New claims for our addresses are read and recorded with their virtual router (struct
+ *   vrrp_conflict_detector). A claim with a MAC address of this host is our own packet, reflected
+ *   by a bridge or a loop.
  * - Earlier claims are evaluated (protocol/conflict.h). A conflict is logged and sent to reghad
- *   with the virtual router's status. If this node has the address, regha-net defends it with one
- *   announcement.
- * - Probes are sent to find hosts that do not announce the address. Each watched address is probed
- *   once a minute, and again DEFEND_INTERVAL after a conflict.
+ *   with the virtual router's status. If this node has the address, regha-net announces it once
+ *   more, so that the neighbours keep using this node.
+ * - ARP probes or Neighbor Solicitations are sent to find hosts that do not announce the address.
+ *   Each watched address is probed once a minute, and again DEFEND_INTERVAL (RFC 5227) after a
+ *   conflict.
  *
  * A virtual router's addresses are not watched while another of our nodes is Active. The IPv4
  * source address of adverts is always watched passively, because a clone of this machine would

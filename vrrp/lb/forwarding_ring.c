@@ -85,9 +85,9 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
 }
 
 /*
- * Whether no node has joined or left the forwarding ring recently. During such a change, for
- * example after a partition, a segment may miss the node that owns its connection. The segment is
- * then ignored, and the client retransmits it.
+ * Whether no node has joined or left recently. During such a change, for example after a partition,
+ * a segment may miss the node that has its connection. The connection must then not be terminated;
+ * the client retransmits the segment.
  *
  * Adverts are checked too, because they reveal a returning node sooner than heartbeats, which wait
  * for ARP.
@@ -214,8 +214,11 @@ static void send_path_test(struct vrrp_forwarding_ring *ring,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,
-        .flags =
-            TCP_SEGMENT_RST, /* A host without the load-balancing rules does not reply to a RST. */
+        /*
+         * The test packet is a RST, because a host's TCP stack never answers one. Only the
+         * load-balancing rules reply.
+         */
+        .flags = TCP_SEGMENT_RST,
     };
     const bool is_path_broken =
         port->unanswered_path_tests[node_index] >= PATH_BROKEN_AFTER_UNANSWERED_TESTS;

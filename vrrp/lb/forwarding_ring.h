@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/ring - packet I/O for load-balanced ports: tests the path to each node and terminates
- * connections that no node owns (orphans).
+ * lb/forwarding_ring - packet I/O for load-balanced ports: tests the path to each node and
+ * terminates connections that no node owns (orphans).
  *
- * regha-net's rules do the load balancing (vrrp/kernel/share/share.h). A node passes a TCP segment
- * of an unknown connection to the next node of the forwarding ring. regha-net parses no network
- * input, so the rules copy two kinds of packets to the loopback interface, where this module reads
- * them:
+ * regha-net's nftables rules do the load balancing. A node passes a TCP segment of an unknown
+ * connection to the next node, in a circular order called the forwarding ring. regha-net parses no
+ * network input, so the rules copy two kinds of packets to the loopback interface, where this
+ * module reads them:
  *
  * - Replies to test packets. Ten times a second each node is sent a packet that looks
  *   load-balanced, with a source address that is not this host's. The node's rules reflect it. A
  *   reply proves that the host is up, that its rules are installed, and that no switch or firewall
  *   drops such packets. Unanswered packets are counted instead of time, so that a stalled host does
  *   not mark other nodes as failed.
- * - Segments that went around the whole forwarding ring without finding their connection.
- *   vrrp/share/orphan builds the reply.
+ * - Segments that visited every node without finding their connection. lb/orphan.c builds the
+ *   reply.
  *
  * The sockets are open only while a port is load-balanced.
  */
@@ -37,7 +37,7 @@ struct vrrp_forwarding_ring_port {
 };
 
 struct vrrp_forwarding_ring {
-    /* The caller sets `loop`, `peers`, `on_report` and `owner` before vrrp_ring_init(). */
+    /* The caller sets `loop`, `peers`, `on_report` and `owner` before vrrp_forwarding_ring_init(). */
     struct loop *loop;
     const struct vrrp_peers *peers;
     void (*on_report)(void *owner, const struct vrrp_lb_state *state);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/orphan - builds the reply to a TCP segment of a connection that no node owns (an orphan).
+ * lb/orphan - builds the reply to a TCP segment of a connection that no node owns (an orphan).
  *
  * Pure: no I/O, clock or global state. A client that was receiving gets a FIN at the sequence
  * number it expects next: containerd then requests the rest of its layer, whereas a reset fails its

@@ -15,7 +15,7 @@
  * another network path, so they carry that resignation too, and one is sent immediately. A Backup
  * then waits only for its Skew_Time instead of the Active_Down_Interval.
  *
- * This works for the first VRRP_PEER_ROUTERS virtual routers of a node, and only for a VRID that
+ * This works for the first VRRP_PEER_ROUTERS_MAX virtual routers of a node, and only for a VRID that
  * the node uses on a single interface.
  */
 
@@ -74,7 +74,7 @@ find_unique_router_entry(const struct vrrp_heartbeat *heartbeat, const struct vr
     return match;
 }
 
-/* Whether the sender of the heartbeat `frame` is Active for `router`, on any interface. */
+/* Whether the sender of `heartbeat` is Active for `router`, on any interface. */
 static bool is_sender_active(const struct vrrp_heartbeat *heartbeat,
                              const struct vrrp_peer_router *router)
 {
@@ -152,8 +152,8 @@ static struct monotime find_last_advert_before_takeover(const struct vrrp_router
 }
 
 /*
- * Called when the heartbeat `frame` shows that this machine was stalled. Notifies each local router
- * for which the sender is Active.
+ * Called when `heartbeat` shows that this machine was paused. Notifies each local router whose
+ * addresses the sender has taken over in the meantime.
  */
 static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
                                             const struct vrrp_heartbeat *heartbeat,
@@ -169,8 +169,8 @@ static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
         const struct vrrp_router *router = find_local_router(routers, router_entry);
 
         /*
-         * Do not step down for a peer with a degraded priority, because this node would preempt it
-         * again immediately.
+         * Do not step down for a peer with a degraded priority (its registry or reghad is down),
+         * because this node would preempt it again immediately.
          */
         if (router && find_unique_router_entry(heartbeat, router_entry) &&
             router_entry->state == VRRP_ACTIVE &&
@@ -180,8 +180,8 @@ static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
 }
 
 /*
- * Logs and reports a stall of this machine: its clock lost `lost_ns` relative to the clock of
- * `node`.
+ * Logs and reports that this machine was paused: its clock fell behind the clock of `node` by
+ * `stopped_ns`.
  */
 static void report_machine_stall(struct vrrp_routers *routers, const char *node, int64_t stopped_ns,
                                  struct monotime now)
@@ -525,7 +525,10 @@ static void read_heartbeats(void *owner, struct monotime now)
                                         (struct sockaddr *)&sender, &sender_bytes);
         if (length < 0 && errno == EAGAIN)
             break;
-        /* Ignore the error for an earlier heartbeat: no process listens on the peer's port. */
+        /*
+         * The error is an ICMP response to an earlier heartbeat (no process listens on the peer's
+         * port). Ignore it.
+         */
         if (length < 0)
             continue;
         const struct address source = address_from_sockaddr(&sender);

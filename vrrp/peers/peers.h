@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * peers/peers - exchanges heartbeat frames with the other nodes and tracks which of them are alive.
+ * peers/peers - exchanges heartbeats with the other nodes and tracks which of them are alive.
  *
- * reghad sends the configuration (vrrp/goals): the nodes' addresses, the keys, the heartbeat
- * interval, and up to 1 KB of status data for the other nodes. Frames are unicast UDP between the
- * nodes' addresses. They are exchanged here rather than in reghad because this process never
- * blocks: a node that is loading a file must not appear dead.
+ * reghad sends the configuration: the nodes' addresses, the keys, the heartbeat interval, and up to
+ * 1 KB of status data for the other nodes. Heartbeats are unicast UDP between the nodes' addresses.
+ * They are exchanged here rather than in reghad because this process never blocks: a node that is
+ * loading a file must not appear dead.
  *
- * Each node has a `struct vrrp_peer` (protocol/peer_frame.h: incarnation, counters, liveness) and a
- * copy of its last frame. There are two timers:
+ * Each node has a `struct vrrp_peer` (replay protection and liveness) and a copy of its last
+ * heartbeat. There are two timers:
  *
- *     frame_timer     sends a frame to all nodes; each frame announces when the next is due
- *     liveness_timer  fires when the next node becomes late or silent (protocol/liveness.h)
+ *     heartbeat_timer  sends a heartbeat to all nodes; each announces when the next is due
+ *     liveness_timer   fires when the next node becomes late or silent (protocol/liveness.h)
  *
- * A received frame is decrypted (protocol/crypto), checked for replay (protocol/peer_frame) and
- * searched for resignations of Active routers. It is reported to reghad if its content changed.
+ * A received heartbeat is decrypted, checked for replay (protocol/heartbeat.h) and searched for
+ * resignations of Active routers. It is reported to reghad if its content changed.
  *
  * Adverts also count as signs of life: vrrp/dispatch passes each one on through `struct
- * vrrp_shared`.
+ * vrrp_process_context`.
  */
 #ifndef VRRP_PEERS_PEERS_H
 #define VRRP_PEERS_PEERS_H
@@ -30,7 +30,7 @@ void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
 
 /*
  * Checks whether router entry `entry_index` of a heartbeat is a resignation. If so, returns the
- * router's Active entry in the sender's `previous_frame`; otherwise NULL.
+ * router's Active entry in the sender's `previous_heartbeat`; otherwise NULL.
  *
  * A VRID that is listed twice is ignored, because heartbeats do not name the interface that would
  * distinguish the entries.
@@ -51,7 +51,10 @@ struct vrrp_peers_node {
      */
     struct monotime next_reply_at;
     struct vrrp_stall_detector stall_detector;
-    /* How long this machine's clock was stopped, according to this node's latest heartbeats. */
+    /*
+     * How long the local clock was stopped (as in a paused VM), according to this peer's latest
+     * heartbeats.
+     */
     int64_t clock_stopped_ns;
     struct log_limit reject_log_limit;
     bool needs_report; /* The node's state must be reported to reghad. */

@@ -4,8 +4,8 @@
 #include "vrrp/params.h"
 
 /*
- * Checks without any address before the router resigns. At one check per second this is at least 3
- * s, longer than a restart of regha-net takes.
+ * The router resigns after this many consecutive checks find none of its addresses. At one check
+ * per second this is at least 3 s, longer than a restart of regha-net takes.
  */
 #define FAILED_CHECKS_MAX  4
 #define RETRY_DELAY_MIN_NS (60 * NS_PER_S)
@@ -35,8 +35,8 @@ static void record_failure(struct vrrp_address_failure *state, bool is_regha_net
 }
 
 /*
- * Checks are counted instead of time, so a stall counts as one check and the state machine can
- * react to it first. A node that has at least one of the addresses stays Active.
+ * Failed checks are counted instead of elapsed time, so that a pause of this process does not look
+ * like a long address failure. A node that has at least one of the addresses stays Active.
  */
 void vrrp_address_failure_update(struct vrrp_address_failure *state,
                                  enum vrrp_address_presence presence, bool is_regha_net_ready,

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/no_address - decides when an Active router that has none of its virtual addresses
+ * protocol/address_failure - decides when an Active router that has none of its virtual addresses
  * resigns, and when it retries.
  *
- * Pure: no I/O, clock or global state. Owned by vrrp/group. The router resigns after 3 to 4 s
- * without any address, which is longer than a restart of regha-net takes. If the kernel rejects the
- * addresses, the router retries after a minute. The delay doubles after each further failure,
- * because each attempt takes the addresses away from the node that is serving them.
+ * Pure: no I/O, clock or global state. The router resigns after 3 to 4 s without any address, which
+ * is longer than a restart of regha-net takes. If the kernel rejects the addresses, the router
+ * retries after a minute. The delay doubles after each further failure, because each attempt takes
+ * the addresses away from a working Active node.
  */
 #ifndef VRRP_PROTOCOL_ADDRESS_FAILURE_H
 #define VRRP_PROTOCOL_ADDRESS_FAILURE_H

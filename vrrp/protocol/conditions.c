@@ -34,8 +34,8 @@ struct vrrp_election_conditions vrrp_conditions_merge(const struct vrrp_election
     merged.preempt_mode = a->preempt_mode && b->preempt_mode;
     merged.is_candidate = a->is_candidate && b->is_candidate;
     /*
-     * The group hands over gracefully only if every router that gives up its candidacy has `yield`
-     * set.
+     * The group hands over gracefully only if every router that must stop being Active asks for a
+     * graceful handover.
      */
     merged.is_graceful_handover = (a->is_candidate || a->is_graceful_handover) &&
                                   (b->is_candidate || b->is_graceful_handover);
@@ -52,9 +52,9 @@ bool vrrp_conditions_may_take_over(const struct vrrp_election_conditions *condit
 }
 
 /*
- * A node without reghad must not take over, because it would not start the registry. This matters
- * if reghad fails on all nodes at once: the Active node then advertises a degraded priority
- * slightly before its peers do.
+ * A node without reghad must not preempt, because it would not start the registry. This matters if
+ * reghad fails on all nodes at once: the Active node then lowers its priority slightly before its
+ * peers do, and would be replaced needlessly.
  */
 bool vrrp_conditions_may_preempt_degraded(const struct vrrp_election_conditions *conditions)
 {

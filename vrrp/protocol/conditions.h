@@ -20,7 +20,9 @@ struct vrrp_election_conditions {
     uint8_t version;  /* VRRP version; selects the Skew_Time formula (RFC 3768 for version 2). */
     bool preempt_mode;
     bool is_candidate;
-    /* Graceful handover: if `candidate` is false, resign only after the addresses are removed. */
+    /*
+     * If this node may no longer be Active, it first removes the addresses and only then resigns.
+     */
     bool is_graceful_handover;
     /*
      * This node is the target of a handover and takes over immediately when the Active router
@@ -50,7 +52,7 @@ bool vrrp_conditions_may_take_over(const struct vrrp_election_conditions *condit
 
 /*
  * Whether this node may take over from an Active router that advertises a degraded priority (1 to
- * 8).
+ * 8), which means that its registry or reghad is down.
  */
 bool vrrp_conditions_may_preempt_degraded(const struct vrrp_election_conditions *conditions);
 

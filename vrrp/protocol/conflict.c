@@ -4,8 +4,8 @@
 #include "base/macro.h"
 
 /*
- * Minimum time for which an address must not have moved before a conflict is counted. `guard_ns`
- * applies if it is longer.
+ * Minimum time for which an address must not have moved before a conflict is counted.
+ * `fencing_timeout_ns` applies if it is longer.
  */
 #define STABLE_LOCATION_MIN_NS NS_PER_S
 

@@ -32,19 +32,25 @@
  * Whether this node has a virtual router's addresses, and whether conflicts for them are detected.
  */
 struct vrrp_conflict_address_location {
-    /* Conflicts are detected, because the addresses are on this node or on none of our nodes. */
+    /*
+     * Conflict detection is on. It is off while another of our nodes has the addresses, because
+     * that node's ARP packets are legitimate.
+     */
     bool is_detection_enabled;
     bool is_on_this_node;       /* This node has the addresses. */
-    struct monotime changed_at; /* When `is_watched` or `is_local` last changed. */
+    struct monotime changed_at; /* When `is_detection_enabled` or `is_on_this_node` last changed. */
     /* The self-fencing timeout; an election needs this long to detect a silent Active router. */
     int64_t fencing_timeout_ns;
 };
 
 /* One virtual address that another host has claimed in an ARP packet or Neighbor Advertisement. */
 struct vrrp_conflict {
-    struct vrrp_address_claim claim; /* The most recent claim. */
-    bool is_claim_pending;           /* `claim` has not been evaluated yet. */
-    struct monotime claimed_at;      /* When `claim` was read from the socket. */
+    /*
+     * The most recent ARP packet or Neighbor Advertisement in which another host used the address.
+     */
+    struct vrrp_address_claim claim;
+    bool is_claim_pending;      /* `claim` has not been evaluated yet. */
+    struct monotime claimed_at; /* When `claim` was read from the socket. */
     uint64_t count; /* Number of conflicts so far; the members below describe the last one. */
     bool was_on_this_node; /* This node had the address at the time of the conflict. */
     struct monotime detected_at;

@@ -14,7 +14,7 @@
 
 #include "vrrp/params.h"
 
-#define VRRP_CRYPTO_OVERHEAD_BYTES 40 /* Size of the nonce and the tag. */
+#define VRRP_CRYPTO_OVERHEAD_BYTES 40 /* Size of the nonce and the authentication tag. */
 
 struct vrrp_crypto_endpoints {
     struct address from;

@@ -65,7 +65,10 @@ unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      struct vrrp_election_member *member,
                                      const struct vrrp_advert *advert, struct monotime now);
 
-/* Handles a resignation that the current Active router sent in a heartbeat instead of an advert. */
+/*
+ * Handles a resignation that the Active node sent in a node-to-node heartbeat, because its link is
+ * down and it cannot send a priority 0 advert.
+ */
 unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, struct monotime now);
 
 /*

@@ -17,7 +17,8 @@
  */
 
 #define REPLY_PERIOD_MIN_NS (10 * NS_PER_MS)
-#define ADVERT_REPLY_BURST  2 /* The loser of an election sends two adverts. */
+/* Allows a reply to both adverts that a regha node sends when it loses an election. */
+#define ADVERT_REPLY_BURST 2
 /* Burst size for replies to resignations, because several routers may resign at once. */
 #define RESIGNATION_REPLY_BURST 8
 /* If another router stays Active for this long, it is assumed not to receive our adverts. */
@@ -49,8 +50,8 @@ static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_n
 /*
  * Whether to announce the addresses in reply to another Active router's advert.
  *
- * Announcements back off if that router ignores our adverts and stays Active. An advert between its
- * periodic ones shows that it is stepping down, so the hosts then get an announcement soon.
+ * Announcements back off if that router ignores our adverts and stays Active. If it sends an advert
+ * ahead of its schedule, it is probably stepping down, so the backoff drops to one second.
  */
 static bool may_announce(struct vrrp_reply_rate_limits *reply_limits, int64_t period_ns,
                          int64_t advert_gap_ns, struct monotime now)
@@ -128,7 +129,7 @@ static bool consume_final_announcement(struct vrrp_reply_rate_limits *reply_limi
  */
 #define HANDOVER_TIMEOUT_INTERVAL_DIVISOR 4
 #define ADVERT_TIME_TOLERANCE_DIVISOR                                                              \
-    4 /* Two nodes agree on the time of an advert to within a quarter of an interval. */
+    4 /* When a peer reports the time of our last advert, that time may be off by a quarter of an interval. */
 
 static const struct address NO_ADDRESS;
 
@@ -326,7 +327,8 @@ static bool is_from_current_active_router(const struct vrrp_fsm *fsm,
 }
 
 /*
- * Handles an advert with a degraded priority: this healthy Backup takes over after its Skew_Time.
+ * Handles an advert with a degraded priority, which means that the sender's registry or reghad is
+ * down. This healthy Backup takes over after its Skew_Time, even with preemption off.
  */
 static void preempt_degraded_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
@@ -382,7 +384,8 @@ static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_adve
         return;
     }
     /*
-     * The RFC discards this advert: the Active_Down_Timer keeps running, so this node will preempt.
+     * Discard the lower-priority advert as RFC 9568 requires: the Active_Down_Timer keeps running,
+     * so this node will preempt. Only the sender is recorded.
      */
     if (fsm->active_router_address.family == 0 || is_from_current_active_router(fsm, advert))
         record_active_router(fsm, advert);
@@ -438,9 +441,10 @@ static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
 }
 
 /*
- * Sends a second advert once the addresses are removed after a lost election, so that the winner
- * announces them again. It is sent only if the Active router has at least our priority, because it
- * could otherwise make other routers change state.
+ * After a lost election, sends one more advert once the addresses are removed, although this node
+ * is Backup. The winner replies with a gratuitous ARP or NA, which corrects the hosts' caches. The
+ * advert is skipped if our priority is now higher than the winner's, because the winner would step
+ * down.
  */
 static unsigned finish_stepping_down(struct vrrp_fsm *fsm)
 {
@@ -486,8 +490,9 @@ static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *ad
 }
 
 /*
- * Becomes Backup after losing the election. One more advert is sent, which makes the winner
- * announce the addresses and does not affect other routers.
+ * Becomes Backup after losing the election. Unlike in the RFC, one more advert is sent, because the
+ * winner replies to it with a gratuitous ARP or NA. Its lower rank means that no router changes
+ * state.
  */
 static unsigned step_down_for_sender(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                      struct monotime now)
@@ -599,12 +604,12 @@ static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 }
 
 /*
- * Whether this node may step down for a peer that took over during a stall. That requires that the
- * peer has received our last advert. Otherwise the advert would still make the peer step down, and
- * no node would have the addresses.
+ * Whether this node, after being paused, may step down for the peer that took over. The peer must
+ * already have received our last advert. An advert still in flight would make the peer step down
+ * too, and no node would have the addresses.
  *
- * The last advert must be a periodic one, because the time of an extra advert may be
- * indistinguishable from the previous one.
+ * That advert is identified by its time. It must therefore be a periodic one, because an extra
+ * advert may be too close to the previous one to distinguish.
  */
 static bool may_step_down_after_stall(const struct vrrp_fsm *fsm,
                                       struct monotime last_advert_delivered_at)
@@ -616,7 +621,10 @@ static bool may_step_down_after_stall(const struct vrrp_fsm *fsm,
            last_advert_delivered_at.ns >= fsm->last_sent_at.ns - tolerance_ns;
 }
 
-/* Becomes Backup after a stall, and listens for one advert interval before sending anything. */
+/*
+ * Becomes Backup after this process or machine was paused, because a peer may have taken over. It
+ * listens for one advert interval before sending anything.
+ */
 static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                    struct monotime now)
 {

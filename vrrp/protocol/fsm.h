@@ -3,24 +3,22 @@
  * protocol/fsm - the VRRP state machine of one election: RFC 9568 section 6, RFC 3768 for version
  * 2.
  *
- * Pure: no I/O, clock or global state. vrrp/protocol/election owns it and is its only caller.
- * vrrp/group supplies the time, arms the timer for `deadline` and executes the returned actions.
- * Routers have a `const` view of it.
- *
- * One function per RFC state handles every event. A timer that fires early or late has no effect,
- * so it need not be cancelled promptly. The "followed" Active router is the one whose adverts a
- * Backup currently tracks.
+ * Pure: no I/O, clock or global state. election.c is its only caller. vrrp/group supplies the time,
+ * arms the timer for `deadline` and executes the returned actions. One function per RFC state
+ * handles every event. A timer that fires early or late has no effect, so it need not be cancelled
+ * promptly.
  *
  * Extensions to the RFC:
  *
- * - Candidacy. If reghad withdraws it, an Active router resigns and a Backup does not take over.
+ * - Candidacy. reghad can forbid a node to be Active. An Active router then resigns, and a Backup
+ *   does not take over.
  * - Degraded priorities (vrrp/params.h). A node without a working registry or reghad advertises
  *   one. A healthy Backup then takes over after its Skew_Time even without preemption. If there is
  *   no such Backup the Active router stays, because a degraded service is better than none.
- * - Handover. With `yield`, the addresses are removed first. The node stays Active until the kernel
- *   has removed them, for at most a quarter of an interval, and then resigns. The successor, which
- *   reghad has named to both nodes, becomes Active immediately; other Backups wait for their
- *   Skew_Time. If reghad clears `yield` before that, the addresses are added again.
+ * - Graceful handover. The node stays Active until the kernel has removed the addresses, for at
+ *   most a quarter of an interval, and then resigns. The successor, which reghad has named to both
+ *   nodes, becomes Active immediately; other Backups wait for their Skew_Time. If reghad cancels
+ *   the handover before that, the addresses are added again.
  * - Resumption. A restarted regha-vrrp continues as Active if no peer can have taken over yet.
  * - Stalls. A process or machine that was stopped for longer than peers wait may have been
  *   replaced, so it releases the addresses and listens before it sends anything. A stalled Backup
@@ -71,7 +69,7 @@ enum vrrp_event_kind {
     VRRP_EVENT_ADVERT,
     VRRP_EVENT_CONDITIONS_CHANGED,
     VRRP_EVENT_ADDRESSES_REMOVED, /* The kernel has removed the addresses. */
-    /* This machine was stalled, and a peer has become Active in the meantime. */
+    /* This machine was paused (as a VM can be), and a peer has become Active in the meantime. */
     VRRP_EVENT_PEER_TOOK_OVER,
 };
 
@@ -84,8 +82,11 @@ struct vrrp_event {
     bool should_resume_active;
     enum vrrp_transition_reason reason;         /* Valid for VRRP_EVENT_SHUTDOWN. */
     struct vrrp_advert advert;                  /* Valid for VRRP_EVENT_ADVERT. */
-    struct vrrp_election_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS. */
-    /* For VRRP_EVENT_REPLACED: when the last of our adverts reached the peer, on our clock. */
+    struct vrrp_election_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS_CHANGED. */
+    /*
+     * For VRRP_EVENT_PEER_TOOK_OVER: when that peer last received an advert from this node,
+     * converted to our clock.
+     */
     struct monotime last_advert_delivered_at;
 };
 
@@ -101,7 +102,10 @@ enum vrrp_action {
 /* The timeout that a Backup is waiting for. */
 enum vrrp_backup_timeout {
     VRRP_WAIT_ACTIVE_DOWN_INTERVAL, /* Active_Down_Interval without an advert. */
-    /* Skew_Time, because the Active router has resigned or advertises a degraded priority. */
+    /*
+     * Skew_Time, because the Active router has resigned or advertises that it is unhealthy (a
+     * degraded priority).
+     */
     VRRP_WAIT_SKEW_TIME,
     /* One advert interval plus Skew_Time, because adverts may have been missed. */
     VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW,
@@ -120,7 +124,10 @@ struct vrrp_fsm {
     struct monotime wait_started_at;
     /* End of preempt_delay; MONOTIME_NEVER until a lower-priority Active router is seen. */
     struct monotime preempt_at;
-    bool is_handing_over; /* Handover: still Active while the kernel removes the addresses. */
+    /*
+     * During a graceful handover: this node is still Active while the kernel removes the addresses.
+     */
+    bool is_handing_over;
     /*
      * This node has lost an election and is Backup, but the kernel is still removing the addresses.
      */

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/peer_frame - the heartbeat frame that nodes exchange, and the rules for accepting one.
+ * protocol/heartbeat - the heartbeat that nodes exchange, and the rules for accepting one.
  *
- * Pure; crypto.h encrypts and authenticates frames. At startup a process picks a random ID, its
- * incarnation, and it numbers its frames. A frame is accepted only if:
+ * Pure; crypto.h encrypts and authenticates heartbeats. At startup a process picks a random ID, its
+ * incarnation, and it numbers its heartbeats. A heartbeat is accepted only if:
  * - it names the receiver's incarnation;
- * - its sender has answered a challenge from the receiver;
- * - it is newer than the last accepted frame.
+ * - its sender has echoed a random nonce from the receiver (challenge-response);
+ * - it is newer than the last accepted heartbeat.
  *
- * A recorded frame can therefore never be replayed, whichever side restarts. Neither synchronised
- * clocks nor state on disk are needed.
+ * A recorded heartbeat can therefore never be replayed, whichever side restarts. Neither
+ * synchronised clocks nor state on disk are needed.
  */
 #ifndef VRRP_PROTOCOL_HEARTBEAT_H
 #define VRRP_PROTOCOL_HEARTBEAT_H
@@ -35,8 +35,8 @@ struct vrrp_heartbeat {
      * none.
      */
     uint64_t challenge_nonce;
-    uint64_t
-        echoed_nonce; /* Echo of the nonce that the receiver sent as its challenge; 0 means none. */
+    /* Echo of the `challenge_nonce` that the receiver sent earlier; 0 means none. */
+    uint64_t echoed_nonce;
     bool is_shutting_down; /* The sender is shutting down and sends no further heartbeats. */
     bool
         unused_witness_flag; /* Unused and always false; kept because older versions expect the field. */
@@ -52,14 +52,17 @@ extern const struct wire_layout vrrp_heartbeat_layout;
 
 /*
  * Decodes a heartbeat frame, which may have extra fields from a later version. Returns
- * VRRP_FRAME_ACCEPTED, VRRP_FRAME_VERSION or VRRP_FRAME_MALFORMED.
+ * VRRP_HEARTBEAT_ACCEPTED, VRRP_HEARTBEAT_BAD_VERSION or VRRP_HEARTBEAT_MALFORMED.
  */
 enum vrrp_heartbeat_drop vrrp_heartbeat_decode(const uint8_t *bytes, size_t length_bytes,
                                                struct vrrp_heartbeat *ret_heartbeat);
 
 /* Replay protection and liveness state for one other node. */
 struct vrrp_peer {
-    /* Random ID of the node's process that answered our challenge; 0 if none has yet. */
+    /*
+     * Random ID of the node's process that echoed our nonce, proving that its heartbeats are not
+     * replayed; 0 if none has yet.
+     */
     uint64_t incarnation;
     uint64_t last_sequence;   /* Sequence number of the last accepted heartbeat. */
     uint64_t challenge_nonce; /* The nonce that the node has yet to echo; 0 means none. */
@@ -73,16 +76,17 @@ struct vrrp_peer {
 /* The local node's values that the heartbeat protocol needs. */
 struct vrrp_heartbeat_local_state {
     uint64_t incarnation; /* Random ID of this process; never 0. */
-    uint64_t
-        fresh_nonce; /* Unpredictable value for a new challenge; fresh for each call, never 0. */
+    /* Unpredictable value for a peer to echo as replay protection; fresh for each call, never 0. */
+    uint64_t fresh_nonce;
     int64_t heartbeat_interval_ns;
     int64_t next_heartbeat_in_ns; /* Time until this node's next heartbeat. */
 };
 
 /*
  * Checks an authenticated heartbeat against replay, and updates `peer` if it is accepted. A
- * rejected heartbeat changes only the counters and our own challenge. If `*ret_needs_reply` is set,
- * the caller must reply immediately, using vrrp_peer_frame_prepare_reply().
+ * rejected heartbeat changes only the counters and the nonce that the peer must echo. If
+ * `*ret_needs_reply` is set, the caller must reply immediately, using
+ * vrrp_heartbeat_prepare_reply().
  */
 enum vrrp_heartbeat_drop
 vrrp_heartbeat_validate(struct vrrp_peer *peer, const struct vrrp_heartbeat *heartbeat,
@@ -90,14 +94,14 @@ vrrp_heartbeat_validate(struct vrrp_peer *peer, const struct vrrp_heartbeat *hea
                         bool *ret_needs_reply);
 
 /*
- * Fills in the heartbeat's process IDs, challenge and time until the next heartbeat. The caller
- * fills in the other fields.
+ * Fills in the heartbeat's process IDs, replay protection nonce and time until the next heartbeat.
+ * The caller fills in the other fields.
  */
 void vrrp_heartbeat_prepare(struct vrrp_peer *peer,
                             const struct vrrp_heartbeat_local_state *local_state,
                             struct vrrp_heartbeat *heartbeat);
 
-/* Like vrrp_peer_frame_prepare(), for a reply to `request`. */
+/* Like vrrp_heartbeat_prepare(), for a reply to `request`. */
 void vrrp_heartbeat_prepare_reply(struct vrrp_peer *peer,
                                   const struct vrrp_heartbeat_local_state *local_state,
                                   const struct vrrp_heartbeat *request,

@@ -5,16 +5,13 @@
 
 #include "base/macro.h"
 
-/* A packet is late 5/4 intervals after the previous packet. */
+/* A heartbeat or advert counts as late 1.25 intervals after the previous one. */
 #define LATE_AFTER_QUARTER_INTERVALS 5
-/*
- * Three adverts count as lost after 13/4 intervals, just over an Active_Down_Interval without the
- * skew.
- */
+/* Adverts time out after 3.25 intervals, when three in a row are missing. */
 #define ADVERT_TIMEOUT_QUARTER_INTERVALS 13
 /*
- * Minimum delay before a heartbeat counts as late. An extra heartbeat may announce a very short
- * time until the periodic one, which still has the usual jitter.
+ * A heartbeat counts as late only if it is overdue by at least this much. The usual margin, a
+ * quarter of the announced interval, is too small for normal jitter if that interval is very short.
  */
 #define HEARTBEAT_LATE_MARGIN_MIN_NS (25 * NS_PER_MS / 2)
 

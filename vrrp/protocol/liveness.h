@@ -44,7 +44,7 @@ struct vrrp_liveness_result {
 };
 
 /*
- * Records an accepted heartbeat. The next heartbeat is due after `next_frame_ns`, and the node
+ * Records an accepted heartbeat. The next one is due after `next_heartbeat_in_ns`, and the node
  * counts as silent after `timeout_ns` without one.
  */
 void vrrp_liveness_record_heartbeat(struct vrrp_liveness *liveness, int64_t next_heartbeat_in_ns,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/view - cache of regha-net's latest reports on each link and on each virtual router's
- * addresses.
+ * protocol/net_cache - cache of regha-net's latest reports on each link and on each virtual
+ * router's addresses.
  *
- * vrrp/net_client writes it; routers and groups read it. Memory is allocated only for the first
- * report of each object.
+ * The regha-net client writes it; routers and groups read it. Memory is allocated only for the
+ * first report of each object.
  */
 #ifndef VRRP_PROTOCOL_NET_CACHE_H
 #define VRRP_PROTOCOL_NET_CACHE_H

@@ -22,7 +22,7 @@
 #define V2_AUTH_NONE           0
 #define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
 #define CARP_PACKET_BYTES                                                                          \
-    36 /* CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always CARP_WORDS. */
+    36 /* CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always CARP_AUTH_LENGTH_WORDS. */
 #define CARP_AUTH_LENGTH_WORDS      7
 #define RFC9568_CHECKSUM_STREAK_MIN 3
 

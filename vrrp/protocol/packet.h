@@ -4,7 +4,7 @@
  * IPv4 and IPv6.
  *
  * Pure: no I/O, clock or global state. Decoding trusts no input. Each check has its own enum
- * vrrp_drop, which is also its label in regha_vrrp_packets_discarded_total. Cheap checks run first
+ * vrrp_drop_reason, which is also its label in regha_vrrp_packets_discarded_total. Cheap checks run first
  * and address checks last. Both forms of the version 3 checksum over IPv4 are accepted. A packet
  * satisfies both if its pseudo-header sums to zero, as it does for one source address in 65,535;
  * such a peer is sent the RFC 5798 form.
@@ -35,7 +35,7 @@ struct vrrp_datagram {
 
 /*
  * A received ADVERTISEMENT that passed all checks, or an ADVERTISEMENT to be sent. Sending uses
- * only `priority`, `checksum` and `lacks_link_local`.
+ * only `priority`, `checksum` and `omits_link_local_address`.
  */
 struct vrrp_advert {
     struct address sender;
@@ -80,7 +80,7 @@ enum vrrp_drop_reason vrrp_packet_check_header(const struct vrrp_datagram *datag
 
 /*
  * Runs the receive checks that depend on the virtual router's configuration; call
- * vrrp_packet_peek() first. Returns VRRP_ACCEPTED, or the drop reason with `ret_advert` unchanged.
+ * vrrp_packet_check_header() first. Returns VRRP_ACCEPTED, or the drop reason with `ret_advert` unchanged.
  *
  * If no peers or non-regha routers are configured, a multicast advert is accepted from any source.
  */

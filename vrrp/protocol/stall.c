@@ -31,8 +31,9 @@ int64_t vrrp_stall_clock_stopped_ns(const struct vrrp_stall_timestamps *timestam
 }
 
 /*
- * Timestamps are echoed one heartbeat late. A node that sends a heartbeat right after a stall thus
- * still gets back a timestamp from before the stall.
+ * Each heartbeat echoes the peer's timestamp as it was one heartbeat ago, not the latest one. A
+ * peer that sends a heartbeat right after being paused thus still gets back a timestamp from before
+ * the pause, which it needs to detect the pause.
  */
 struct vrrp_stall_timestamps vrrp_stall_build_timestamps(struct vrrp_stall_detector *detector,
                                                          uint64_t receiver_incarnation,

@@ -19,7 +19,10 @@ struct vrrp_stall_timestamps {
     int64_t clock_ns;        /* The sender's clock. */
     int64_t echoed_clock_ns; /* Echo of an earlier `clock_ns` that the receiver sent. */
     int64_t echo_delay_ns;   /* Time since the sender received the echoed timestamp. */
-    /* When the sender last received an advert before it became Active, on the receiver's clock. */
+    /*
+     * When the sender last received an advert before it took over as Active, converted to the clock
+     * of this heartbeat's receiver.
+     */
     int64_t last_advert_received_ns;
 };
 
@@ -37,7 +40,7 @@ struct vrrp_stall_detector {
 
 /*
  * Records the sender's timestamp from an accepted heartbeat. `received_at`, here and in
- * vrrp_stall_lost_ns(), must be sampled after the heartbeat was read.
+ * vrrp_stall_clock_stopped_ns(), must be sampled after the heartbeat was read.
  */
 void vrrp_stall_record_peer_clock(struct vrrp_stall_detector *detector, uint64_t sender_incarnation,
                                   int64_t clock_ns, struct monotime received_at);
