@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vrrp/kernel_goal - builds the desired address state for regha-net (struct kernel_goal) from a
- * virtual router's parameters.
+ * vrrp/kernel_goal - builds the message that requests a virtual router's addresses from regha-net
+ * (struct kernel_goal).
  *
  * Pure: no I/O, clock or global state.
  */

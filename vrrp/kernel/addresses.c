@@ -161,7 +161,10 @@ static void send_snapshot(const struct kernel_status_reporter *report,
                        &state->desired.goals[i].last_sent_status);
 }
 
-/* Logs that an address was added repeatedly and still lacks the tag that marks it as regha's. */
+/*
+ * Logs that an address was added repeatedly, but the kernel still reports it without the route
+ * metric that identifies regha's addresses.
+ */
 static void log_untagged_address(struct kernel_status_reporter *report,
                                  const struct kernel_address_change *change, struct monotime now)
 {
@@ -293,7 +296,10 @@ static void handle_address_event(void *owner, const struct kernel_observed_addre
         kernel_observed_find(&addresses->state.observed, event->ifindex, &event->address);
     uint64_t suppressed_count;
 
-    /* Ignore another program's copy of the address, which regha's address is about to replace. */
+    /*
+     * regha has so far only a local route for this address. Ignore another program's copy of the
+     * address, because regha is about to replace it.
+     */
     if (known_entry != NULL && known_entry->is_placeholder_route && !event->has_regha_tag)
         return;
     const bool has_changed = is_removed || has_entry_changed(known_entry, event);
@@ -317,8 +323,8 @@ static void handle_address_event(void *owner, const struct kernel_observed_addre
                          &suppressed_count))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
                 addresses->state.observed.count);
-    (void)kernel_observed_upsert(&addresses->state.observed,
-                                 &entry); /* A failure was logged above. */
+    /* This fails only without memory, which was logged above. */
+    (void)kernel_observed_upsert(&addresses->state.observed, &entry);
 }
 
 static void handle_link_event(void *owner, const struct kernel_link_info *link, bool is_removed)
@@ -521,8 +527,8 @@ static struct monotime converge_addresses(struct kernel_addresses *addresses)
 }
 
 /*
- * Updates the self-fencing rules. Returns true if any address gained or lost their protection,
- * which changes the address's lifetime.
+ * Updates the self-fencing rules. Returns true if self-fencing started or stopped covering any
+ * address, because covered addresses get a longer lifetime.
  */
 static bool update_self_fencing(struct kernel_addresses *addresses)
 {
@@ -587,7 +593,7 @@ static void handle_reconcile_timer(struct loop_timer *timer, struct monotime now
     run_reconcile_pass(timer->owner, now);
 }
 
-/* Setup and public functions. */
+/* Initialization and public functions. */
 
 static int open_submodules(struct kernel_addresses *addresses, struct monotime now, struct err *err)
 {
@@ -749,7 +755,11 @@ size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monot
     addresses->now = now;
     for (size_t i = 0; i < addresses->state.desired.address_count; i++)
         addresses->state.desired.addresses[i].should_own = false;
-    addresses->state.reconciler.has_all_goals = true; /* Also remove leftover addresses. */
+    /*
+     * Treat the desired state as complete, so that addresses left by a previous regha-net are
+     * removed too.
+     */
+    addresses->state.reconciler.has_all_goals = true;
     addresses->state.reconciler.keepalive_deadline = MONOTIME_NEVER;
     do {
         count = kernel_reconcile_diff(&addresses->state.reconciler, now, changes,

@@ -2,25 +2,28 @@
 /*
  * addresses - adds, removes and announces virtual IP addresses as regha-vrrp requests.
  *
- * This is the core of regha-net. It owns struct kernel_state, which the related modules may read:
- * - links: the network interfaces, from address/observe;
- * - observed: the addresses that the kernel has, from address/observe;
- * - desired: the state that regha-vrrp requests (one kernel_goal per virtual router), with an
- *   announcement schedule and a history per address;
- * - reconcile: the difference between observed and desired.
+ * This is the core of regha-net. It owns struct kernel_state, which the related modules may read.
+ * Its members are:
+ * - `links`: the network interfaces, as reported by netlink;
+ * - `observed`: the addresses that the kernel has, as reported by netlink;
+ * - `desired`: the state that regha-vrrp requests for each virtual router, with an announcement
+ *   schedule and a history per address;
+ * - `reconcile`: the difference between the observed and the desired addresses.
  *
- * A new desired state, a kernel event, a netlink reply or a timer leads to run_pass(), which:
+ * A new desired state, a kernel event, a netlink reply or a timer leads to run_reconcile_pass(),
+ * which:
  *
  *     1. reads the queued kernel events;
  *     2. creates the devices for virtual MAC addresses (macvlan);
- *     3. requests the missing changes (reconcile, address/request), up to 1,024 per
- *        callback, and announces each batch as soon as the kernel has applied it;
- *     4. sends the announcements that are due (pace);
- *     5. replaces the self-fencing rules if addresses or interfaces changed (guard);
+ *     3. sends the missing address changes to the kernel, up to 1,024 per callback,
+ *        and announces each batch as soon as the kernel has applied it;
+ *     4. sends the gratuitous ARP and Neighbor Advertisements that are due;
+ *     5. replaces the self-fencing rules if addresses or interfaces changed;
  *     6. sends changed states to reghad and regha-vrrp.
  *
  * A failover waits for steps 1 to 4. The self-fencing rules come later because libnftables needs
- * milliseconds for them. Added and removed addresses are also passed to stale_clients.
+ * milliseconds for them. Each added or removed address is also reported to
+ * kernel_stale_clients_record_address_move().
  */
 #ifndef VRRP_KERNEL_ADDRESSES_H
 #define VRRP_KERNEL_ADDRESSES_H
@@ -71,8 +74,8 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
                                struct err *err);
 
 /*
- * Records a keepalive from regha-vrrp. After 3 s without one, addresses are no longer renewed; see
- * address/reconcile.h.
+ * Records a keepalive from regha-vrrp. After 3 s without one, the addresses' lifetimes are no
+ * longer renewed, so the kernel removes them.
  */
 void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struct monotime now);
 

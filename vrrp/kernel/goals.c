@@ -18,11 +18,13 @@
 
 #define REPORT_INTERVAL_NS NS_PER_S
 /*
- * Delay after startup before stale nftables tables are removed. By then the set elements of a
- * killed regha-net have expired, and reghad has sent its desired state.
+ * Delay after startup before the nftables tables of a previous regha-net are removed. By then their
+ * set elements have timed out, and reghad has sent its desired state.
  */
 #define STALE_RULES_CLEANUP_DELAY_NS (3 * NS_PER_S)
-/* Maximum number of messages in one commit; equal to the IPC channel's limit. */
+/*
+ * Maximum number of messages in one update of the desired state; equal to the IPC channel's limit.
+ */
 #define GOALS_MAX 1024
 
 static const struct wire_layout *const goal_layouts[] = {
@@ -127,8 +129,8 @@ static void log_rejected_goals(struct kernel_goal_server *goals, const struct ch
 }
 
 /*
- * Whether the received messages are for the circuit breaker. reghad commits the breaker's desired
- * state separately, as one message or none.
+ * Whether the received update is for the circuit breaker. reghad sends the breaker's desired state
+ * as a separate update, which has one message or is empty.
  */
 static bool is_breaker_goal(const struct kernel_goal_server *goals, const struct channel_peer *peer,
                             const struct channel_goals *received_goals)
@@ -239,8 +241,8 @@ static void handle_connection_closed(void *owner, struct channel_peer *peer, str
     struct kernel_goal_server *goals = owner;
 
     /*
-     * Connections that the circuit breaker blocks are allowed again when their nftables elements
-     * expire.
+     * The circuit breaker needs no cleanup when reghad disconnects, because its nftables set
+     * elements time out.
      */
     if (goals->reghad_connection == peer)
         goals->reghad_connection = NULL;
@@ -381,7 +383,10 @@ void kernel_goals_close(struct kernel_goal_server *goals)
         return;
     loop_timer_cancel(goals->loop, &goals->report_timer);
     loop_timer_cancel(goals->loop, &goals->cleanup_timer);
-    /* Clear this first, so that closing the server does not log that regha-vrrp is gone. */
+    /*
+     * Clear `address_client` first, so that closing the server does not log that regha-vrrp is
+     * gone.
+     */
     goals->address_client = NULL;
     channel_server_close(goals->server);
     kernel_breaker_close(goals->breaker);

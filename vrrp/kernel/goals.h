@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goals - regha-net's IPC server: receives desired state (goals) and sends status messages.
+ * goals - regha-net's IPC server: receives desired state and sends status messages.
  *
- * regha-vrrp, root and regha-net's own user may request addresses. reghad may control the circuit
- * breaker, the SYN hold and the load-balanced ports, and receives all status messages. The last
- * client that requested addresses is monitored: if it disconnects or stops sending keepalives, the
- * addresses expire at the end of their lifetime.
+ * regha-vrrp, root and regha-net's own user may request addresses. reghad receives all status
+ * messages, and may control the circuit breaker, the load-balanced ports and the delaying of new
+ * connections (SYN hold). The last client that requested addresses is monitored: if it disconnects
+ * or stops sending keepalives, the addresses expire at the end of their lifetime.
  */
 #ifndef VRRP_KERNEL_GOALS_H
 #define VRRP_KERNEL_GOALS_H

@@ -66,8 +66,8 @@ static int lookup_users(struct kernel_goals_params *params, struct err *err)
 }
 
 /*
- * Drops all capabilities except CAP_NET_ADMIN. With `may_open_raw`, CAP_NET_RAW is kept too, for
- * opening the raw sockets at startup.
+ * Drops all capabilities except CAP_NET_ADMIN. With `keep_cap_net_raw`, CAP_NET_RAW is kept too,
+ * for opening the raw sockets at startup.
  */
 static int drop_privileges(bool keep_cap_net_raw, struct err *err)
 {

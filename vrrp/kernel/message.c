@@ -29,7 +29,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_END,
 };
 
-/* `present` has as many elements as `addresses`, so both arrays use `address_count`. */
+/* `is_address_present` has as many elements as `addresses`, so both arrays use `address_count`. */
 static const struct wire_field status_fields[] = {
     WIRE_TEXT(kernel_status, name),
     WIRE_TEXT(kernel_status, interface),

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the desired state (goals) that regha-net receives and the status messages that it
- * sends.
+ * message - the desired state that regha-net receives and the status messages that it sends.
  *
  * regha-vrrp sends a kernel_goal for each virtual router and family. reghad sends a
- * kernel_breaker_goal and, during a handover, a kernel_hold_goal.
+ * kernel_breaker_goal and, to delay new connections during a handover, a kernel_syn_hold_goal.
  *
  * On connect and after each change, both clients receive a kernel_link for each interface in use, a
  * kernel_status for each virtual router, and kernel_macs. reghad also receives
@@ -19,12 +18,10 @@
 #include "base/net/address.h"
 
 /*
- * Messages for shared ports: TCP ports of a virtual IP address that are load-balanced across all
- * nodes.
+ * Messages for TCP ports of a virtual IP address that are load-balanced across all nodes.
  *
- * reghad sends one kernel_share_goal per port, all in one commit, to regha-net
- * (vrrp/kernel/share/share.h) and to regha-vrrp (vrrp/share/ring.h). A single message with port 0
- * means that no port is load-balanced.
+ * reghad sends one kernel_lb_goal per port, all in one update, to both regha-net and regha-vrrp. A
+ * single message with port 0 means that no port is load-balanced.
  */
 
 /* Maximum number of load-balanced ports; each address family counts separately. */
@@ -38,8 +35,8 @@
  */
 #define KERNEL_LB_MARK_CAPTURED 0x72000400
 /*
- * Firewall mark of packets for a virtual IP address that are delivered locally, even if another
- * node has the address.
+ * Firewall mark of load-balanced packets that this node delivers locally, even if another node has
+ * the virtual IP address.
  */
 #define KERNEL_LB_MARK_DELIVER_LOCALLY 0x72000401
 /* Firewall mark of replies from a load-balanced port. The self-fencing rules let them pass. */
@@ -58,15 +55,15 @@
 #define KERNEL_LB_TEST_REPLY_PORT   2
 
 struct kernel_lb_node {
-    uint32_t id; /* Node ID; every node computes the same value for this node. */
+    uint32_t id; /* Node ID; all nodes compute the same ID for a given node. */
     /*
      * The node's non-virtual address on the link. The family is 0 if the address is unknown or the
      * entry describes the local node.
      */
     struct address address;
     uint8_t weight;
-    bool
-        is_in_forwarding_ring; /* The node may have open connections, so it is part of the forwarding ring. */
+    /* The node may have open connections, so packets of unknown connections are passed to it. */
+    bool is_in_forwarding_ring;
     bool accepts_new_connections; /* The node receives new connections. */
 };
 
@@ -77,8 +74,8 @@ struct kernel_lb_goal {
     uint8_t address_count;
     struct address addresses[KERNEL_LB_ADDRESSES_MAX]; /* All of the same family. */
     /*
-     * Set until all nodes have been seen. regha-net then leaves its rules unchanged and only
-     * reports a status.
+     * Set until reghad has seen all nodes. While it is set, regha-net leaves its rules unchanged
+     * and only reports a status.
      */
     bool is_node_list_incomplete;
     bool is_draining; /* This node is draining; count its connections with unacknowledged data. */
@@ -89,7 +86,7 @@ struct kernel_lb_goal {
     uint8_t failover_count;
     uint8_t self_index;
     uint8_t node_count;
-    /* In the order of the forwarding ring. */
+    /* In the order in which the nodes pass on packets of unknown connections. */
     struct kernel_lb_node nodes[KERNEL_LB_NODES_MAX];
 };
 
@@ -108,7 +105,7 @@ enum kernel_lb_state {
     KERNEL_LB_STATE_COUNT,
 };
 
-/* Traffic served by this node since regha-net started. */
+/* Load-balanced traffic that this node has handled since regha-net started. */
 struct kernel_lb_counters {
     uint64_t connections;
     uint64_t sent_bytes, received_bytes; /* Including IP and TCP headers. */
@@ -117,7 +114,7 @@ struct kernel_lb_counters {
 /* Status of one load-balanced port; sent in reply to each kernel_share_goal, and once a second. */
 struct kernel_lb_status {
     uint32_t id;
-    uint8_t state;          /* enum kernel_share_state */
+    uint8_t state;          /* An enum kernel_lb_state. */
     struct address address; /* This node's non-virtual address on the link. */
     /*
      * While this node is draining: number of connections with data that the client has not
@@ -162,8 +159,8 @@ static inline bool kernel_lb_goal_has_endpoint(const struct kernel_lb_goal *goal
 #define KERNEL_ADVERT_MARK_BASE     0x72000000
 #define KERNEL_ADVERT_MARK_IPV6_BIT 0x00000100
 /*
- * An advert with this mark bit only refreshes the self-fencing timeout. The rules then drop it, so
- * that it never reaches the link.
+ * A packet with this mark bit is a dummy advert that only renews the self-fencing timeout. The
+ * rules then drop it, so that it never reaches the link.
  */
 #define KERNEL_ADVERT_MARK_KEEPALIVE_BIT 0x00000200
 
@@ -190,8 +187,8 @@ struct kernel_goal {
      */
     int64_t guard_ns;
     /*
-     * One counter per address. regha-vrrp increments it to defend the address with one
-     * announcement.
+     * One counter per address. After an address conflict, regha-vrrp increments it to have that
+     * address announced once more.
      */
     uint8_t reannounce_serials[KERNEL_ADDRESSES_MAX];
     /* Put the addresses on a macvlan device that has the virtual router's MAC address. */
@@ -217,7 +214,7 @@ struct kernel_status {
     bool has_self_fencing;      /* The self-fencing rules are installed. */
     /* Number of times that another program removed the self-fencing rules. */
     uint64_t fencing_rebuild_count;
-    int64_t converged_ns; /* CLOCK_MONOTONIC time at which `settled` last became true. */
+    int64_t converged_ns; /* CLOCK_MONOTONIC time at which `is_converged` last became true. */
     /* Device that carries the addresses: the interface, or a macvlan on it. */
     char device[IFNAMSIZ];
     uint32_t device_index; /* 0 if the device does not exist. */
@@ -236,7 +233,7 @@ struct kernel_link {
 
 /*
  * The MAC addresses of this host's interfaces, used to recognize this host's own packets. If there
- * are more than KERNEL_MACS, the newest interfaces are omitted.
+ * are more than KERNEL_MACS_MAX, the newest interfaces are omitted.
  *
  * The message is resent whenever an interface or a non-virtual address changes. reghad then checks
  * again on which interfaces the virtual addresses belong.
@@ -257,7 +254,7 @@ struct kernel_macs {
 #define KERNEL_BREAKER_BLOCK_LIFETIME_NS INT64_C(900000000)
 
 /*
- * A storage node that the circuit breaker watches. While `open` is set, local and forwarded
+ * A storage node that the circuit breaker watches. While its breaker is open, local and forwarded
  * connections to the node are reset.
  */
 struct kernel_breaker_peer {
@@ -268,8 +265,8 @@ struct kernel_breaker_peer {
 
 /*
  * Desired state of the circuit breaker: all watched storage peers. A peer stays blocked for
- * KERNEL_BREAKER_LIFETIME_NS after the last message that has its `open` flag set. reghad repeats
- * the message four times in that period.
+ * KERNEL_BREAKER_BLOCK_LIFETIME_NS after the last message in which its breaker is open. reghad
+ * repeats the message four times in that period.
  */
 struct kernel_breaker_goal {
     uint8_t peer_count;
@@ -295,7 +292,7 @@ struct kernel_breaker_status {
 };
 
 #define KERNEL_SYN_HOLD_ENDPOINTS_MAX 64
-/* New connections are delayed for this long after the last kernel_hold_goal. */
+/* New connections are delayed for this long after the last kernel_syn_hold_goal. */
 #define KERNEL_SYN_HOLD_LIFETIME_NS INT64_C(1000000000)
 
 struct kernel_syn_hold_endpoint {
@@ -314,9 +311,9 @@ struct kernel_syn_hold_goal {
     struct kernel_syn_hold_endpoint endpoints[KERNEL_SYN_HOLD_ENDPOINTS_MAX];
 };
 
-/* The reply to each kernel_hold_goal. */
+/* The reply to each kernel_syn_hold_goal. */
 struct kernel_syn_hold_status {
-    uint32_t serial;   /* Copied from the kernel_hold_goal. */
+    uint32_t serial;   /* Copied from the kernel_syn_hold_goal. */
     bool is_installed; /* The rules that drop the SYNs are installed. */
     int32_t error;     /* An errno, or 0. */
     /* Connections to the endpoints that have data the client has not acknowledged. */
@@ -333,7 +330,8 @@ enum kernel_message_type {
     KERNEL_MESSAGE_SYN_HOLD_GOAL,
     KERNEL_MESSAGE_SYN_HOLD_STATUS,
     KERNEL_MESSAGE_LB_STATUS,
-    KERNEL_MESSAGE_LB_GOAL = 64, /* This type is also used on regha-vrrp's socket. */
+    /* Also sent to regha-vrrp, so the value must differ from its message types. */
+    KERNEL_MESSAGE_LB_GOAL = 64,
 };
 
 extern const struct wire_layout kernel_message_goal;
@@ -352,8 +350,7 @@ extern const struct wire_layout kernel_message_lb_goal, kernel_message_lb_status
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES]);
 
 /*
- * Returns true if `set` contains kernel_share_goal messages, and stores the valid ones in
- * `ret_goals`.
+ * Returns true if `set` contains kernel_lb_goal messages, and stores the valid ones in `ret_goals`.
  */
 struct channel_goals;
 bool kernel_message_extract_lb_goals(const struct channel_goals *set,

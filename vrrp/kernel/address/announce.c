@@ -25,7 +25,8 @@ struct packet {
     uint8_t bytes[KERNEL_ANNOUNCE_FRAME_BYTES];
     struct sockaddr_ll destination;
     struct iovec iov;
-    uint64_t *sent_counter; /* Incremented when the frame is sent. */
+    /* The virtual router's announcement counter, incremented when the frame is sent. */
+    uint64_t *sent_counter;
 };
 
 struct batch {
@@ -85,8 +86,8 @@ void kernel_announce_restart_on_interface(struct kernel_state *state, const char
 }
 
 /*
- * Addresses adopted after a restart are included, because another node may have announced them
- * since.
+ * Addresses that a restarted regha-net finds in the kernel are announced too, because another node
+ * may have announced them in the meantime.
  */
 void kernel_announce_restart_requested(struct kernel_state *state, struct monotime now)
 {
@@ -193,8 +194,8 @@ static void announce_if_due(struct batch *batch, uint32_t desired_index)
     struct kernel_announce_rate_limits *limits =
         find_rate_limits(batch->state, desired_index, link);
     /*
-     * Look an address up in the observed table only if its announcement is due, because this runs
-     * for thousands of addresses per batch.
+     * Check that the kernel has the address only if its announcement is due, because this function
+     * runs for thousands of addresses per batch.
      */
     const bool is_due =
         monotime_reached(kernel_announce_rate_next_send_time(schedule, limits), batch->now);

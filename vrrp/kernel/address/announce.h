@@ -4,14 +4,14 @@
  *
  * These announcements make neighbours and switches update their caches when an address moves (RFC
  * 9568 section 6.4.2). After a failover, clients cannot reach the address until the first one is
- * sent. address/pace.h schedules them per address, and address/frame.h builds the Ethernet frames.
- * Up to 64 frames are sent per system call.
+ * sent. Each address has its own rate-limited schedule. Up to 64 Ethernet frames are sent per
+ * system call.
  *
  * - addresses.c starts an address's schedule once the kernel has added it. It calls
- *   kernel_announce_first() after each batch of added addresses, and kernel_announce_all() when all
- *   are present or its timer expires.
+ *   kernel_announce_send_initial() after each batch of added addresses, and
+ *   kernel_announce_send_all_due() when all are present or its timer expires.
  * - The schedules of all addresses on an interface restart when it comes up, changes its MAC
- *   address or becomes an IPv6 router (kernel_announce_link()).
+ *   address or becomes an IPv6 router.
  * - regha-vrrp requests more announcements through counters in struct kernel_goal, when it has seen
  *   another Active router or another host has claimed an address.
  *

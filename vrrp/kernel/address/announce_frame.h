@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address/frame - builds the Ethernet frames that announce an address.
+ * address/announce_frame - builds the gratuitous ARP or Neighbor Advertisement that announces an
+ * address.
  *
  * Pure: no I/O, clock or global state. Source: RFC 9568 section 6.4.2 with errata 7947 and 7949 (a
  * gratuitous ARP request whose target hardware address is the sender's); RFC 826; RFC 4861 sections

@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 
-/* Returns the time from which the bucket has a token: `frame_ns` after it was last empty. */
+/* Returns the time from which the bucket has a token: `ns_per_token` after it was last empty. */
 static struct monotime next_token_time(const struct kernel_announce_token_bucket *bucket,
                                        int64_t ns_per_token)
 {

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address/pace - schedules and rate-limits the announcements of each address.
+ * address/announce_rate - schedules and rate-limits each address's announcements (gratuitous ARP or
+ * NA).
  *
- * Pure: no I/O, clock or global state. An address is announced immediately and then `repeat` - 1
- * more times at short intervals, because frames may be lost. The same burst is repeated after 1 s
- * and 5 s, for switches and hosts that missed it, and then single announcements follow at a low
- * rate. On each interface, first announcements take precedence over repeats and each kind has its
- * own rate limit, so that with thousands of addresses a flood of repeats cannot delay a takeover.
+ * Pure: no I/O, clock or global state. An address is announced immediately with a burst of
+ * `frames_per_burst` frames, because frames may be lost. The burst is repeated after 1 s and 5 s,
+ * for switches and hosts that missed it. Single announcements then follow at a low rate.
+ *
+ * On each interface, the first announcement of an address takes precedence over repeats, and each
+ * kind has its own rate limit. Repeats for thousands of addresses thus cannot delay a takeover.
  */
 #ifndef VRRP_KERNEL_ADDRESS_ANNOUNCE_RATE_H
 #define VRRP_KERNEL_ADDRESS_ANNOUNCE_RATE_H
@@ -18,7 +20,7 @@
 #include "base/monotime.h"
 
 #define KERNEL_ANNOUNCE_BURST_SPACING_NS (20 * NS_PER_MS)
-/* Start of the second and third bursts, relative to the first. */
+/* Delay from the first burst of gratuitous ARPs or NAs to the second and third. */
 #define KERNEL_ANNOUNCE_SECOND_BURST_DELAY_NS (1 * NS_PER_S)
 #define KERNEL_ANNOUNCE_THIRD_BURST_DELAY_NS  (5 * NS_PER_S)
 
@@ -60,8 +62,8 @@ struct kernel_announce_schedule {
 };
 
 /*
- * Restarts the schedule at `now`. A `repeat` of 0 counts as 1; a `refresh_ns` of 0 means no
- * announcements after the third burst.
+ * Restarts the announcement schedule at `now`. A `frames_per_burst` of 0 counts as 1. If
+ * `refresh_interval_ns` is 0, the announcements stop after the initial three bursts.
  */
 void kernel_announce_rate_start_schedule(struct kernel_announce_schedule *schedule,
                                          uint8_t frames_per_burst, int64_t refresh_interval_ns,
@@ -75,8 +77,8 @@ bool kernel_announce_rate_is_first_pending(const struct kernel_announce_schedule
 
 /*
  * Returns true, and counts the announcement as sent, if one is allowed now. Otherwise the caller
- * must wait until kernel_pace_next_time(). The caller must process all first announcements before
- * any repeats.
+ * must wait until kernel_announce_rate_next_send_time(). The caller must send the first
+ * announcement of every address before any repeats.
  */
 bool kernel_announce_rate_try_send(struct kernel_announce_schedule *schedule,
                                    struct kernel_announce_rate_limits *limits, struct monotime now);

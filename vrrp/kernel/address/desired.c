@@ -23,7 +23,7 @@ static bool is_same_router(const struct kernel_goal *a, const struct kernel_goal
 
 /*
  * Finds the virtual router with the name and family of `key` among the first `count` entries of
- * `set`.
+ * `update`.
  */
 static const struct kernel_goal *find_goal(const struct kernel_desired_update *update, size_t count,
                                            const struct kernel_goal *key)
@@ -286,8 +286,9 @@ void kernel_desired_resolve_devices(struct kernel_desired *desired,
         desired->generation += goal->device_ifindex != ifindex;
         goal->device_ifindex = ifindex;
         /*
-         * A local route cannot stand in for an address if arp_ignore is set, as on regha's macvlan
-         * devices: the kernel then answers ARP only for real addresses.
+         * A local route can act as a placeholder until the address itself is added. That does not
+         * work if arp_ignore is set, as on regha's macvlan devices, because the kernel then answers
+         * ARP only for real addresses.
          */
         const bool allows_placeholder_route = goal->goal.family == AF_INET && link != NULL &&
                                               link->link.sysctls.arp_ignore == 0 &&

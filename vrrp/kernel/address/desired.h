@@ -65,7 +65,7 @@ struct kernel_desired_update {
 };
 
 /*
- * Replaces the desired state of all virtual routers, or only of those in `set` if it is partial.
+ * Replaces the desired state of all virtual routers, or only of those in `update` if it is partial.
  * Returns 0, or -EINVAL or -ENOMEM with nothing changed.
  */
 int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_update *update,

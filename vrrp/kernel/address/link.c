@@ -131,7 +131,7 @@ static bool is_link_local(const struct address *address)
 }
 
 /*
- * Whether `entry` is a better source address for adverts than `best`. IPv4 prefers the oldest
+ * Whether `entry` is a better source address for adverts than `best_entry`. IPv4 prefers the oldest
  * address with the widest scope; IPv6 needs a link-local address.
  */
 static bool is_better_advert_source(const struct kernel_observed_address *entry,

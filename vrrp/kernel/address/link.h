@@ -27,7 +27,10 @@ struct kernel_links {
     size_t capacity;
     /* Incremented when any link or any non-virtual address changes. */
     uint32_t change_count;
-    /* Incremented when a link with `had_ipv4` is removed or renamed, or its ARP flag changes. */
+    /*
+     * Incremented when an interface that has or had an IPv4 address is removed or renamed, or
+     * starts or stops using ARP. The self-fencing rules must then be regenerated.
+     */
     uint32_t ipv4_links_generation;
     uint32_t ipv4_link_count; /* Number of links for which `had_ipv4` was ever set. */
 };

@@ -110,7 +110,7 @@ struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_ad
 }
 
 /*
- * Removes the entry in slot `gap` by backward-shift deletion: later entries move into the gap, so
+ * Removes the entry in `gap_slot` by backward-shift deletion: later entries move into the gap, so
  * that linear probing still finds them.
  */
 static void remove_at(struct kernel_observed_addresses *observed, size_t gap_slot)

@@ -18,19 +18,30 @@
 
 struct kernel_observed_address {
     uint32_t ifindex;       /* 0 marks a free slot. */
-    struct address address; /* Has the prefix length that the kernel reports. */
+    struct address address; /* The address, with the prefix length that the kernel reports. */
     uint8_t scope;          /* RT_SCOPE_* */
-    bool has_regha_tag;     /* The address has the tag that marks it as added by regha. */
-    bool is_usable_source;  /* Usable as a source address: neither tentative nor a duplicate. */
-    /* So far only a local route stands in for the address; the address itself is added later. */
+    /*
+     * Regha added this address, as shown by the metric or protocol number that regha sets on its
+     * addresses.
+     */
+    bool has_regha_tag;
+    bool is_usable_source; /* Usable as a source address: neither tentative nor a duplicate. */
+    /*
+     * The address is not on the interface yet. A local route, which is faster to add, makes the
+     * host accept its traffic until then.
+     */
     bool is_placeholder_route;
-    struct monotime last_event_at; /* Time of the last event, including renewals. */
+    /* Time of the last netlink event for this address, including lifetime renewals. */
+    struct monotime last_event_at;
     uint32_t valid_lifetime_s; /* Valid lifetime at `last_event_at`; UINT32_MAX means forever. */
     struct monotime renew_not_before; /* After a failed renewal, the earliest time to retry. */
     uint32_t insertion_order;         /* Insertion order in the kernel; lower is older. */
     uint32_t dump_generation; /* Generation of the last netlink dump that contained this address. */
-    uint32_t
-        reconcile_mark; /* Set by kernel_reconcile_diff() if the address belongs to a virtual router. */
+    /*
+     * Set by kernel_reconcile_diff() if the address belongs to a virtual router; encodes whether
+     * this host should have it.
+     */
+    uint32_t reconcile_mark;
     uint32_t desired_index; /* Index of the matching desired address. */
 };
 
@@ -58,15 +69,15 @@ struct kernel_observed_address *kernel_observed_find(struct kernel_observed_addr
 
 /*
  * Iterates over the entries for `address` on this interface, with any prefix length. Pass NULL as
- * `after` to get the first. Returns NULL after the last.
+ * `previous` to get the first. Returns NULL after the last.
  */
 struct kernel_observed_address *
 kernel_observed_next(struct kernel_observed_addresses *observed, uint32_t ifindex,
                      const struct address *address, const struct kernel_observed_address *previous);
 
 /*
- * Inserts or replaces an entry; a replaced entry keeps its `order` value. Returns NULL if the table
- * is full.
+ * Inserts or replaces an entry; a replaced entry keeps its `insertion_order`. Returns NULL if the
+ * table is full.
  */
 struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_addresses *observed,
                                                        const struct kernel_observed_address *entry);
@@ -78,8 +89,8 @@ void kernel_observed_remove(struct kernel_observed_addresses *observed, uint32_t
 size_t kernel_observed_count_added_by_regha(const struct kernel_observed_addresses *observed);
 
 /*
- * Removes all addresses that were missing from the netlink dump with this generation. Placeholder
- * routes are kept, because address dumps never contain them.
+ * Removes all addresses that were missing from the netlink dump with this generation. Entries that
+ * so far exist only as a local route are kept, because address dumps never contain routes.
  */
 void kernel_observed_remove_missing(struct kernel_observed_addresses *observed,
                                     uint32_t dump_generation);

@@ -299,7 +299,7 @@ void kernel_observer_resync(struct kernel_observer *observer, struct monotime no
         log_warning("the kernel's addresses could not be listed, trying again",
                     "error=\"%s\" suppressed=%llu", strerror(-r),
                     (unsigned long long)suppressed_count);
-    /* On -ENOMEM, the next event triggers another attempt. */
+    /* If the timer cannot be set (-ENOMEM), the next netlink event triggers another attempt. */
     (void)loop_timer_set(observer->loop, &observer->retry_timer,
                          monotime_add(now, DUMP_RETRY_DELAY_NS));
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address/observe - reads the kernel's links and addresses at startup and whenever they change.
+ * address/observer - reads the kernel's links and addresses at startup and whenever they change.
  *
- * If events are lost, everything is dumped again. The kernel queues a request's events before its
- * reply, so a caller that has the reply and drains the events has the current state. The exception
- * is a new IPv6 address, whose event may arrive later.
+ * If netlink events are lost, everything is dumped again. The kernel queues the events that a
+ * request causes before its reply. A caller that has the reply and then reads all events therefore
+ * has the current state. The exception is a new IPv6 address, whose event may arrive later.
  */
 #ifndef VRRP_KERNEL_ADDRESS_OBSERVER_H
 #define VRRP_KERNEL_ADDRESS_OBSERVER_H
@@ -70,8 +70,8 @@ int kernel_observer_open(struct loop *loop, const struct kernel_observer_params 
 void kernel_observer_close(struct kernel_observer *observer); /* Accepts NULL. */
 
 /*
- * Reads the queued netlink events without calling the on_drained() callback. Returns whether there
- * were any.
+ * Reads the queued netlink events without calling on_all_events_read(). Returns whether there were
+ * any.
  */
 bool kernel_observer_read_events(struct kernel_observer *observer, struct monotime now);
 

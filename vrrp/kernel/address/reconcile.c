@@ -80,8 +80,8 @@ static void emit_change(struct output *output, enum kernel_address_change_kind k
 }
 
 /*
- * Returns the mark value for the current comparison. It differs in each comparison, so that old
- * marks need not be cleared.
+ * Returns the value with which this comparison marks observed addresses. Each comparison uses new
+ * values, so that old marks need not be cleared.
  */
 static uint32_t current_mark(const struct kernel_reconciler *reconciler,
                              enum address_mark address_mark)
@@ -153,8 +153,9 @@ static void request_add(struct kernel_desired_address *desired_address, uint32_t
 }
 
 /*
- * Handles an address that this host should have, and requests it if it is missing. A copy with
- * regha's tag but another prefix length stays unmarked, so it is removed as a leftover.
+ * Handles an address that this host should have, and requests it if it is missing. If regha added
+ * the same address with another prefix length, that entry is skipped here and later removed as a
+ * leftover.
  */
 static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_t desired_index,
                                    struct output *output)
@@ -180,7 +181,10 @@ static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_
     }
     if (is_present)
         desired_address->was_present = true;
-    /* regha-vrrp is silent, so the address expired and was not removed by another program. */
+    /*
+     * Without keepalives from regha-vrrp the address was not renewed, so it has expired. Do not
+     * blame another program.
+     */
     else if (output->is_keepalive_overdue)
         desired_address->was_present = false;
     else
@@ -188,8 +192,8 @@ static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_
 }
 
 /*
- * If more addresses are missing than fit in one call, turns the additions into local routes, which
- * are faster to add; see address/route.h.
+ * If more addresses are missing than fit in one batch, adds local routes for them first. A local
+ * route also makes the host accept the traffic, and is much faster to add; see address/route.h.
  */
 static void convert_adds_to_placeholder_routes(struct kernel_reconciler *reconciler,
                                                const struct output *output)
@@ -320,8 +324,9 @@ static void reconcile_observed_address(const struct kernel_reconciler *reconcile
 }
 
 /*
- * Renews or removes the tagged addresses, starting at the slot where the previous call's output was
- * full. Always starting at slot 0 could starve the last addresses on a busy machine.
+ * Renews or removes the addresses that regha added. The scan resumes where the previous call ran
+ * out of output space, because always starting at slot 0 could starve the last addresses on a busy
+ * machine.
  */
 static void reconcile_observed_addresses(struct kernel_reconciler *reconciler,
                                          struct output *output)
@@ -361,8 +366,8 @@ size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monoti
 {
     const bool is_keepalive_overdue = monotime_reached(reconciler->keepalive_deadline, now);
     /*
-     * Run the comparison even if regha-vrrp is silent, with `max` 0, because
-     * kernel_reconcile_is_virtual() needs the marks.
+     * Without keepalives from regha-vrrp no changes are allowed. The comparison still runs, because
+     * it marks the addresses for kernel_reconcile_is_virtual_address().
      */
     struct output output = {.reconciler = reconciler,
                             .changes = changes,

@@ -8,21 +8,23 @@
  * restart or another program that changes addresses therefore cannot cause lasting drift.
  *
  * Its inputs are the desired addresses (address/desired.h) and the kernel's addresses
- * (address/observed.h). regha's addresses are tagged (vrrp/kernel/message.h). They also have a
- * lifetime that is renewed, so that the kernel removes them if regha dies. Without self-fencing
- * (the guard) the lifetime is the only protection, and therefore shorter.
+ * (address/observed.h). regha recognizes its own addresses by their metric or protocol number
+ * (vrrp/kernel/message.h). They also have a lifetime that is renewed, so that the kernel removes
+ * them if regha dies. Without self-fencing the lifetime is the only protection, and therefore
+ * shorter.
  *
- * - A desired address that is absent or untagged is added, replacing the untagged one. If another
- *   program removed it, it is restored immediately, at most KERNEL_RECONCILE_ADDS_PER_S times a
+ * - A desired address is added if it is absent, or replaced if another program added it. If another
+ *   program removed it, it is restored immediately, at most KERNEL_ADDRESS_ADDS_PER_S_MAX times a
  *   second.
- * - If more addresses are absent than fit in one call, placeholder routes are added first, because
- *   they are faster (address/route.h). Each address then replaces its route.
- * - A tagged address that this host should not have is removed. Another program's address is kept
- *   and reported.
- * - A tagged address that belongs to no virtual router is left over from an earlier configuration.
- *   It is kept and renewed until regha-vrrp has sent its complete desired state, and then removed.
- * - After KERNEL_RECONCILE_ORPHAN_NS without a keepalive from regha-vrrp, nothing is changed or
- *   renewed, so the addresses expire.
+ * - If more addresses are absent than fit in one call, local routes are added as placeholders,
+ *   because they are faster to add (address/route.h). Each address then replaces its route.
+ * - An address of regha's that this host should not have is removed. Another program's address is
+ *   kept and reported.
+ * - An address of regha's that belongs to no virtual router is left over from an earlier
+ *   configuration. It is kept and renewed until regha-vrrp has sent its complete desired state, and
+ *   then removed.
+ * - After KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS without a keepalive from regha-vrrp, nothing is changed
+ *   or renewed, so the addresses expire.
  */
 #ifndef VRRP_KERNEL_ADDRESS_RECONCILE_H
 #define VRRP_KERNEL_ADDRESS_RECONCILE_H
@@ -30,8 +32,9 @@
 #include "vrrp/kernel/address/observed.h"
 
 /*
- * Address lifetimes and renewal periods, without and with self-fencing (GUARDED). The kernel
- * expires an address up to an eighth of its lifetime late, but never early.
+ * Lifetimes of virtual addresses and their renewal intervals. The GUARDED values apply if
+ * self-fencing is on. The kernel expires an address up to an eighth of its lifetime late, but never
+ * early.
  */
 #define KERNEL_ADDRESS_LIFETIME_S                3
 #define KERNEL_ADDRESS_RENEW_INTERVAL_NS         (1 * NS_PER_S)
@@ -60,13 +63,16 @@ struct kernel_desired_address {
     struct address address;
     bool should_own;
     bool has_self_fencing;
-    /* A local route may temporarily stand in for the address; see address/route.h. */
+    /*
+     * A local route, which is faster to add, may be used until the address itself is added; see
+     * address/route.h.
+     */
     bool allows_placeholder_route;
     /* The address has been present. If it is missing now, another program removed it. */
     bool was_present;
     int error;                        /* errno of the last change of this address; 0 on success. */
     struct monotime retry_not_before; /* After a failure, the earliest time to retry. */
-    /* Start of the one-second window in which `add_count` is counted. */
+    /* Start of the one-second rate limit window for adding this address. */
     struct monotime add_window_start;
     uint32_t adds_in_window;
 };
@@ -94,8 +100,8 @@ struct kernel_reconciler {
     struct kernel_observed_addresses *observed;
     bool has_all_goals;
     /*
-     * Add local routes first, because more addresses were missing than fit in one call and some are
-     * still missing.
+     * Add local routes in place of addresses, because routes are faster to add. Set while more
+     * addresses are being added than fit in one batch.
      */
     bool use_placeholder_routes;
     /* No changes are made after this time; each keepalive from regha-vrrp extends it. */
@@ -105,8 +111,9 @@ struct kernel_reconciler {
         comparison_count;   /* Incremented for each comparison of desired and observed addresses. */
     size_t scan_start_slot; /* Slot of `observed` at which the next comparison starts. */
     /*
-     * If both of the following flags are set, the scan of the desired addresses is skipped.
-     * Lifetime renewals are frequent, and thousands of addresses do not fit in the CPU cache.
+     * If both of the following flags are set, the scan of the desired addresses is skipped. This
+     * saves CPU time, because lifetime renewals are frequent and a scan of thousands of addresses
+     * is slow.
      */
     /*
      * The last comparison found nothing to add or remove. The caller clears this flag after any
@@ -119,7 +126,7 @@ struct kernel_reconciler {
     bool had_only_renewals;
 };
 
-/* The result of an address change, as derived from the kernel's reply. */
+/* The result of an address change, according to the kernel's reply. */
 enum kernel_address_change_result {
     KERNEL_ADDRESS_RESULT_FAILED,
     KERNEL_ADDRESS_RESULT_ADDED,
@@ -130,8 +137,9 @@ enum kernel_address_change_result {
 };
 
 /*
- * Returns up to `max` missing changes, most urgent first, and their count. `*ret_next` is when to
- * call again if no event occurs earlier.
+ * Computes up to `max_changes` address changes that bring the kernel to the desired state, most
+ * urgent first. Returns their count. `*ret_next_call_at` is when to call again if no event occurs
+ * earlier.
  */
 size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monotime now,
                              struct kernel_address_change *changes, size_t max_changes,
@@ -144,9 +152,9 @@ kernel_reconcile_handle_reply(struct kernel_reconciler *reconciler,
                               struct monotime now);
 
 /*
- * kernel_reconcile_is_present() returns whether the kernel has the address, from any program and
- * with any prefix length. kernel_reconcile_is_settled() returns whether the address is in its
- * desired state.
+ * kernel_reconcile_is_address_present() returns whether the kernel has the address, from any
+ * program and with any prefix length. The second function returns whether the address is present or
+ * absent as desired.
  */
 bool kernel_reconcile_is_address_present(const struct kernel_reconciler *reconciler,
                                          const struct kernel_desired_address *desired_address);
@@ -154,8 +162,8 @@ bool kernel_reconcile_is_in_desired_state(const struct kernel_reconciler *reconc
                                           const struct kernel_desired_address *desired_address);
 
 /*
- * Whether this is a virtual address: it has regha's tag, or it matched a desired address in the
- * last comparison.
+ * Whether this is a virtual address: regha added it, or it matched a desired address in the last
+ * comparison.
  */
 bool kernel_reconcile_is_virtual_address(const struct kernel_reconciler *reconciler,
                                          const struct kernel_observed_address *entry);

@@ -127,7 +127,8 @@ void kernel_address_requester_close(struct kernel_address_requester *requester)
 }
 
 /*
- * Appends the flags, the lifetime and regha's tags to an address request.
+ * Appends the flags, the lifetime, and the metric and protocol number that identify the address as
+ * regha's.
  *
  * A host address (/32, /128) adds no subnet route, but a shorter prefix does. IPv6 host addresses
  * are marked deprecated (RFC 4862 section 5.5.4), so that outgoing connections prefer a source
@@ -136,7 +137,7 @@ void kernel_address_requester_close(struct kernel_address_requester *requester)
  * Duplicate address detection (RFC 4862 section 5.4) is disabled, because the new Active router
  * must respond immediately (RFC 9568 section 6.4.2). With detection the address would be unusable
  * for a second, or permanently if the previous Active node still had it. The election keeps the
- * address unique, and regha-vrrp detects other hosts that claim it (vrrp/conflict/conflicts).
+ * address unique, and regha-vrrp detects other hosts that claim it.
  *
  * The kernel joins and leaves the solicited-node group together with the address (RFC 4291 section
  * 2.7.1).

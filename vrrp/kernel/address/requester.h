@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address/request - netlink requests that add, renew and remove our addresses.
+ * address/requester - sends the netlink requests that add, renew and remove virtual addresses.
  *
- * Each address carries our tag (vrrp/kernel/message.h) and a lifetime. Many requests are sent in
- * one system call. The kernel processes them during the call, so the replies are queued when it
- * returns. The call may block on the kernel's RTNL lock; see main.c.
+ * Each address has a lifetime, and a metric and protocol number that identify it as regha's
+ * (vrrp/kernel/message.h). Many requests are sent in one system call. The kernel processes them
+ * during the call, so the replies are queued when it returns. The call may block on the kernel's
+ * RTNL lock; see main.c.
  *
  * Source: rtnetlink(7); linux/if_addr.h.
  */
@@ -30,7 +31,7 @@ struct kernel_address_requester_params {
                      struct monotime now);
     /*
      * Called from the event loop when the last outstanding reply arrives after
-     * kernel_address_request_send() has returned.
+     * kernel_address_requester_send() has returned.
      */
     void (*on_all_replied)(void *owner, struct monotime now);
 };
@@ -41,7 +42,7 @@ int kernel_address_requester_open(struct loop *loop,
 void kernel_address_requester_close(struct kernel_address_requester *requester); /* Accepts NULL. */
 
 /*
- * Sends up to KERNEL_ADDRESS_REQUEST_BATCH changes; the replies usually arrive before it returns.
+ * Sends up to KERNEL_ADDRESS_REQUEST_BATCH_SIZE changes; the replies usually arrive before it returns.
  * Returns the number sent, or a negative errno if none was sent (-EBUSY while replies are
  * outstanding).
  */

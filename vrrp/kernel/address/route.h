@@ -25,7 +25,7 @@ struct nl_msg;
 struct nlmsghdr;
 
 /*
- * Builds the netlink request for the local route of `change->address`. KERNEL_CHANGE_ROUTE adds the
+ * Builds the netlink request for the local route of `change->address`. KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE adds the
  * route, and any other kind removes it. With `sequence` 0 the kernel replies only on failure.
  * Returns 0 or -EMSGSIZE.
  */
@@ -38,8 +38,8 @@ struct kernel_route_filter {
 };
 
 /*
- * Passes each matching local route to `handle`, as a message with a complete rtmsg. Returns 0 or a
- * negative errno.
+ * Passes each matching local route to `callback`, as a message with a complete rtmsg. Returns 0 or
+ * a negative errno.
  */
 int kernel_route_for_each(const struct kernel_route_filter *filter,
                           void (*callback)(void *owner, struct nlmsghdr *message), void *owner);

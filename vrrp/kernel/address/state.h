@@ -14,7 +14,7 @@ struct kernel_state {
     struct kernel_observed_addresses observed;
     struct kernel_desired desired;
     struct kernel_reconciler reconciler; /* Compares `observed` with `desired`. */
-    /* Load-balanced ports whose rules are installed; written by share/share.c. */
+    /* Load-balanced ports whose rules are installed; written by lb/lb.c. */
     struct kernel_lb_goals lb_ports;
 };
 

@@ -18,13 +18,11 @@
 
 #define CONNECTION_SCAN_INTERVAL_NS (10 * NS_PER_S)
 /*
- * Delay of the next socket count after a peer was cut off, so that the storage requests that were
- * stalled get the CPU first.
+ * After a peer is blocked, the next socket count waits this long, so that the storage requests that
+ * were stalled get the CPU first.
  */
 #define CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS (1 * NS_PER_S)
-/*
- * Maximum number of forwarded connections that are sent a challenge segment when a peer is cut off.
- */
+/* Maximum number of forwarded connections that are actively reset when a peer is blocked. */
 #define FORWARDED_CONNECTION_RESETS_MAX 256
 
 struct kernel_breaker {
@@ -36,7 +34,7 @@ struct kernel_breaker {
     struct kernel_breaker_goal goal;
     /* Per peer: when the nftables set element that blocks it expires. */
     struct monotime blocked_until[KERNEL_BREAKER_PEERS_MAX];
-    /* Per peer: it was just cut off, and its sockets must be destroyed. */
+    /* Per peer: it was just blocked, and the sockets to it must be destroyed. */
     bool is_newly_blocked[KERNEL_BREAKER_PEERS_MAX];
     bool is_counting_sockets[KERNEL_BREAKER_PEERS_MAX]; /* The peer's sockets are being counted. */
     bool has_table; /* The nftables table for the current peers is installed. */
@@ -102,8 +100,8 @@ static void log_peer_unblocked(const struct kernel_breaker_peer *peer)
 }
 
 /*
- * Logs each peer that was just cut off, with the time since reghad's request (typically 1 to 9 ms).
- * Storage reads are stalled during that time.
+ * Logs each peer that was just blocked, with the time that blocking took since reghad's request
+ * (typically 1 to 9 ms).
  */
 static void log_blocked_peers(const struct kernel_breaker *breaker, struct monotime started_at)
 {
@@ -139,8 +137,8 @@ static int check_destroy_support(struct kernel_breaker *breaker)
 }
 
 /*
- * Counts each peer's sockets, and destroys those of peers that were just cut off. A peer that is
- * already cut off keeps its earlier count.
+ * Counts the sockets to each peer, and destroys those to peers that were just blocked. A peer that
+ * was already blocked keeps its earlier count.
  */
 static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struct monotime now)
 {
@@ -161,8 +159,9 @@ static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struc
 }
 
 /*
- * Sends a challenge segment to each client that reaches the peer through this host. A waiting
- * client sends nothing by itself; its response to the challenge hits the reset rule.
+ * Resets the connections that other hosts have to the peer through this host. A waiting client
+ * sends nothing, so it is sent a spoofed SYN-ACK. Its reply then hits the nftables rule that resets
+ * the connection.
  */
 static void reset_forwarded_connections(struct kernel_breaker *breaker,
                                         const struct kernel_breaker_peer *peer, struct monotime now)
@@ -220,7 +219,7 @@ static void detect_forwarded_traffic(struct kernel_breaker *breaker, uint8_t fam
 
 /*
  * Updates the set of blocked peers directly over netlink, which is faster than libnftables. On
- * failure the caller falls back to install_with_nft().
+ * failure the caller falls back to install_with_libnftables().
  */
 static bool update_blocked_peer_set(struct kernel_breaker *breaker, struct monotime now)
 {
@@ -292,7 +291,7 @@ static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         if (!monotime_reached(breaker->blocked_until[i], now))
             earliest_expiry = monotime_min(earliest_expiry, breaker->blocked_until[i]);
-    /* On -ENOMEM, the status is updated later. */
+    /* If the timer cannot be set (-ENOMEM), the status is updated later. */
     (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, earliest_expiry);
 }
 
@@ -308,8 +307,8 @@ static void scan_connections(struct kernel_breaker *breaker, struct monotime now
 }
 
 /*
- * Resets the connections of peers that were just cut off. The rest of the periodic status refresh
- * is postponed, because storage reads are stalled until this is done.
+ * Resets the connections to peers that were just blocked. The rest of the periodic status refresh
+ * is postponed, because storage reads are stalled until the connections are reset.
  */
 static void reset_newly_blocked_connections(struct kernel_breaker *breaker, struct monotime now)
 {

@@ -5,16 +5,15 @@
  *
  * A MinIO node that goes silent (power loss, cable, freeze) stalls every read in the cluster for 18
  * to 38 s, because the other nodes wait for its replies. Resetting their connections ends the stall
- * immediately. reghad decides that a peer is silent (supervisord/core/breaker/breakers) and sends a
- * kernel_breaker_goal with all watched peers, repeatedly while any breaker is open. A peer whose
- * breaker is open is "cut":
- * - Local and forwarded packets to it are rejected with a TCP reset (breaker/rules). The set
- *   elements expire KERNEL_BREAKER_LIFETIME_NS after the last goal, so the kernel closes the
- *   breaker even if a process dies or stalls.
- * - Sockets between this host and the peer are destroyed once, when the cut begins, because a
+ * immediately. reghad decides that a peer is silent and sends the desired state of all watched
+ * peers, repeatedly while any breaker is open. A peer whose breaker is open is blocked:
+ * - Local and forwarded packets to it are rejected with a TCP reset (breaker/rules.h). The set
+ *   elements expire KERNEL_BREAKER_BLOCK_LIFETIME_NS after reghad's last message, so the kernel
+ *   closes the breaker even if a process dies or stalls.
+ * - Sockets between this host and the peer are destroyed once, when the breaker opens, because a
  *   program that only reads would never hit a rule.
- * - For the same reason, forwarded connections, whose sockets are on other hosts, are challenged
- *   once (challenge.h), so that their next packet hits the rule.
+ * - Forwarded connections have their sockets on other hosts. Each is sent one spoofed SYN-ACK
+ *   (clients/challenge_ack.h), so that its reply hits the rule.
  *
  * reghad's sockets are exempt, so that its probes can detect when the peer is back.
  *

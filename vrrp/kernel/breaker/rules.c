@@ -119,9 +119,9 @@ static void write_forward_rules(FILE *file, int ip_version)
 }
 
 /*
- * Writes rules that exempt challenge segments from conntrack, which would treat them as a different
- * connection and drop them. Challenges are the locally sent packets with a blocked peer's source
- * address.
+ * Writes rules that exempt the breaker's spoofed SYN-ACKs from conntrack, which would treat them as
+ * a different connection and drop them. They are recognized as locally sent packets with a blocked
+ * peer's source address.
  */
 static void write_notrack_rules(FILE *file, int ip_version)
 {

@@ -2,14 +2,16 @@
 /*
  * breaker/rules - generates the circuit breaker's nft rules and parses its set listings.
  *
- * There is one inet table, with one set of cut peers per address family; the elements expire by
- * themselves. Local and forwarded packets to a cut peer's port are rejected with a TCP reset.
+ * There is one inet table, with one set of blocked peers per address family; the elements expire by
+ * themselves. Local and forwarded packets to a blocked peer's port are rejected with a TCP reset.
  * Packets from that port are not rejected, because a peer that sends any is alive and would be left
  * waiting. The peer may also connect to storage servers behind this host: such connections are
- * reset if they began before the cut, and new ones pass. Resets and reghad's sockets always pass.
+ * reset if they began before the peer was blocked, and new ones pass. Resets and reghad's sockets
+ * always pass.
  *
  * Further sets remember for ten minutes which peers other hosts reach through this host, and for
- * two minutes over which connections. Challenges (vrrp/kernel/clients/challenge) bypass conntrack.
+ * two minutes over which connections. The spoofed SYN-ACKs that make waiting clients hit the reset
+ * rule (clients/challenge_ack.h) bypass conntrack.
  *
  * Source: nft(8). Statements are written one per line, for nft 1.0.6.
  */
@@ -39,15 +41,15 @@ bool kernel_breaker_rules_can_block(const struct kernel_breaker_peer *peer);
 char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, uid_t exempt_uid);
 
 /*
- * Returns nft commands that block each peer until its time in `cut_until[]`, and unblock the peers
- * whose time has passed. Returns NULL if out of memory.
+ * Returns nft commands that block each peer until its time in `blocked_until[]`, and unblock the
+ * peers whose time has passed. Returns NULL if out of memory.
  */
 char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal *goal,
                                                 const struct monotime *blocked_until,
                                                 struct monotime now);
 
 /*
- * Like kernel_breaker_rules_elements(), but fills in `elements`, which needs space for all peers.
+ * Like kernel_breaker_rules_format_blocked_peers(), but fills in `elements`, which needs space for all peers.
  * Returns their count.
  */
 size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_goal *goal,
@@ -64,12 +66,12 @@ extern const char *const kernel_breaker_rules_blocked_set_names[2];
 const char *kernel_breaker_rules_list_peers_command(uint8_t family);
 const char *kernel_breaker_rules_list_forwarded_command(uint8_t family);
 
-/* Whether the peer appears in the output of the kernel_breaker_rules_list_peers() command. */
+/* Whether the peer appears in the output of the kernel_breaker_rules_list_peers_command() command. */
 bool kernel_breaker_rules_is_peer_listed(const char *listing,
                                          const struct kernel_breaker_peer *peer);
 
 /*
- * Extracts the peer's connections from the output of the kernel_breaker_rules_list_forwarded()
+ * Extracts the peer's connections from the output of the kernel_breaker_rules_list_forwarded_command()
  * command. These are connections to the peer's port, and from the peer to that port number on
  * another host. Returns their count, at most `size`.
  */

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clients/challenge - provokes an ACK from one end of a TCP connection, so that a dead connection
- * is reset.
+ * clients/challenge_ack - provokes an ACK from one end of a TCP connection, so that a dead
+ * connection is reset.
  *
  * A host that is waiting for a response sends nothing, so it notices a vanished peer only at its
  * own keepalive, after 15 to 30 s in most clients. This module sends it a SYN-ACK with the peer's
  * source address. The host discards the segment and replies with a challenge ACK (RFC 5961 section
- * 4). Whatever is now at the other end resets that: a host without such a connection, or a circuit
- * breaker rule. A live connection is unaffected. A bare ACK would work too, but connection tracking
- * treats an ACK far outside the window as invalid, and many packet filters drop it.
+ * 4). That ACK is answered with a reset, by a host without such a connection or by a circuit
+ * breaker rule. A live connection is unaffected.
+ *
+ * A bare ACK would work too, but connection tracking treats an ACK far outside the window as
+ * invalid, and many packet filters drop it.
  */
 #ifndef VRRP_KERNEL_CLIENTS_CHALLENGE_ACK_H
 #define VRRP_KERNEL_CLIENTS_CHALLENGE_ACK_H
@@ -19,8 +21,8 @@
 #include "base/net/raw_sockets.h"
 
 /*
- * A TCP connection to challenge. `target` receives the challenge segment, which has `peer` as its
- * source address.
+ * A TCP connection on which to provoke an ACK. `target` is sent a SYN-ACK with `peer` as the
+ * spoofed source address.
  */
 struct kernel_challenge_ack_target {
     struct address target;
@@ -29,12 +31,18 @@ struct kernel_challenge_ack_target {
     uint16_t peer_port;
 };
 
-/* Returns the number of segments sent. `*ret_error` is the errno of the last failure, or 0. */
+/*
+ * Sends a spoofed SYN-ACK on each connection and returns the number sent. `*ret_error` is the errno
+ * of the last failure, or 0.
+ */
 size_t kernel_challenge_ack_provoke(const struct raw_sockets *raw_sockets,
                                     const struct kernel_challenge_ack_target connections[],
                                     size_t count, int *ret_error);
 
-/* Builds the challenge segment; its sequence number, acknowledgement number and window are 0. */
+/*
+ * Builds the spoofed SYN-ACK that provokes an ACK; its sequence number, acknowledgement number and
+ * window are 0.
+ */
 struct segment
 kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_target *connection);
 

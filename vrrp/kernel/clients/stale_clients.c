@@ -13,27 +13,30 @@
 
 #define ADDRESSES_MAX (255 * KERNEL_ADDRESSES_MAX)
 /*
- * Maximum number of connections challenged per address family. Further clients must wait for their
- * TCP keepalive.
+ * Maximum number of stale connections that are reset per address family. Further clients must wait
+ * for their TCP keepalive.
  */
 #define CONNECTIONS_MAX 2048
 /*
- * Delay between losing an address and challenging its clients. In a planned handover the next node
- * has the address by then.
+ * Delay between losing a virtual address and resetting its clients' connections. In a planned
+ * handover the next node has the address by then.
  */
 #define RESET_DELAY_AFTER_ADDRESS_REMOVED_NS (5 * NS_PER_MS)
 /*
- * Delay between gaining an address and challenging its local clients, because a node that takes
- * over has more urgent work.
+ * Delay between gaining a virtual address and resetting local programs' old connections to it,
+ * because a node that takes over has more urgent work.
  */
 #define RESET_DELAY_AFTER_ADDRESS_ADDED_NS (100 * NS_PER_MS)
 /*
- * Interval between rounds of challenge segments. Linux sends at most two challenge ACKs a second
- * (tcp_invalid_ratelimit).
+ * Interval between attempts to reset a connection. Each attempt needs a challenge ACK (RFC 5961)
+ * from the client, and Linux sends at most two a second (tcp_invalid_ratelimit).
  */
 #define RESET_ATTEMPT_INTERVAL_NS (600 * NS_PER_MS)
 #define RESET_ATTEMPTS_MAX        10
-/* At shutdown: the delay before the first round of challenge segments, and the number of rounds. */
+/*
+ * At shutdown: the delay before the first attempt to reset stale connections, and the number of
+ * attempts.
+ */
 #define SHUTDOWN_RESET_DELAY_NS (50 * NS_PER_MS)
 #define SHUTDOWN_RESET_ATTEMPTS 4
 
@@ -57,7 +60,8 @@ struct kernel_stale_clients {
     size_t move_count;
     uint32_t sequence;
     struct connection_list ipv4, ipv6;
-    unsigned attempt_count; /* Rounds of challenge segments sent since an address last moved. */
+    /* Attempts to reset the stale connections since an address last moved. */
+    unsigned attempt_count;
     struct loop_timer timer;
 };
 
@@ -129,8 +133,8 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 }
 
 /*
- * Sends a challenge segment on each connection of an address that moved. Returns whether there was
- * any such connection.
+ * Sends a spoofed SYN-ACK on each connection of an address that moved, so that the client's reply
+ * draws a reset. Returns whether there was any such connection.
  */
 static bool provoke_connection_resets(struct kernel_stale_clients *clients)
 {
@@ -161,7 +165,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     struct kernel_stale_clients *clients = timer->owner;
 
     if (provoke_connection_resets(clients) && clients->attempt_count < RESET_ATTEMPTS_MAX)
-        /* If the timer cannot be set (-ENOMEM), the clients are not challenged again. */
+        /* If the timer cannot be set (-ENOMEM), no further attempt is made. */
         (void)loop_timer_set(clients->loop, timer, monotime_add(now, RESET_ATTEMPT_INTERVAL_NS));
     else
         clients->move_count = 0;
@@ -199,8 +203,8 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *l
 }
 
 /*
- * Sends the remaining challenges at shutdown. It sleeps between rounds, because another node may
- * need a moment to take over the address.
+ * Resets the remaining stale connections at shutdown. It sleeps between attempts, because another
+ * node may need a moment to take over the address.
  */
 static void reset_connections_at_shutdown(struct kernel_stale_clients *clients)
 {

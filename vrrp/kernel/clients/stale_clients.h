@@ -4,9 +4,9 @@
  * promptly.
  *
  * Once a host has lost the address, it can send neither a response nor a reset from it. A client
- * that is waiting for a response, perhaps in the middle of a pull, is therefore sent a challenge
- * (challenge.h). Its reply goes to the node that now has the address, which has no such connection
- * and resets it. If the address has come back, the connection continues.
+ * that is waiting for a response, perhaps in the middle of a pull, is therefore sent a spoofed
+ * SYN-ACK (challenge_ack.h). Its reply goes to the node that now has the address, which has no such
+ * connection and resets it. If the address has come back, the connection continues.
  *
  * Clients are found through the remaining sockets: on the host that lost the address, and on the
  * host that gained it, where local programs may have been its clients.
@@ -22,15 +22,15 @@
 struct kernel_stale_clients;
 
 /*
- * Connections to the load-balanced ports in `shared_ports` are never challenged, because they
- * survive when the address moves.
+ * Connections to the load-balanced ports in `lb_ports` are never reset, because they survive when
+ * the address moves.
  */
 int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *lb_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err);
 
 /*
- * Sends the pending challenge segments, which takes up to 2 seconds, and frees `clients`. Accepts
- * NULL.
+ * Makes the last attempts to reset stale connections, which takes up to 2 seconds, and frees
+ * `clients`. Accepts NULL.
  */
 void kernel_stale_clients_close(struct kernel_stale_clients *clients);
 

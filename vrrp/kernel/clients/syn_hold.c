@@ -24,7 +24,10 @@ struct kernel_syn_hold {
     struct loop_timer expiry_timer;
 };
 
-/* The chain runs before NAT, because a published port may lead to a container. */
+/*
+ * The chain runs before NAT, because a container port mapping would rewrite the destination that
+ * the rules match.
+ */
 static const char syn_drop_rules[] =
     "add chain " TABLE " arriving { type filter hook prerouting priority -300; policy accept; }\n"
     "add rule " TABLE " arriving ip daddr . tcp dport @held_4 tcp flags & (syn | ack) == syn drop\n"

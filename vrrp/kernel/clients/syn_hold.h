@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clients/hold - the SYN hold: delays new connections to a virtual address while it moves to
- * another node.
+ * clients/syn_hold - delays new connections to a virtual address while it moves to another node.
  *
- * During a handover the local registry finishes its requests in flight. Each status reports how
- * many connections still have unacknowledged data, and reghad moves the address when there are
- * none, or at a deadline.
+ * During a handover the local registry finishes its requests in flight. This module reports how
+ * many connections still have unacknowledged data. reghad moves the address when there are none, or
+ * at a deadline.
  *
  * The SYN of a new connection is dropped, so that no connection starts only to be reset. The client
  * retransmits it after a second (RFC 6298 section 2.1), and then reaches the next node.
  *
- * reghad repeats its request every 25 ms. The kernel expires the rules KERNEL_HOLD_LIFETIME_NS
+ * reghad repeats its request every 25 ms. The kernel expires the rules KERNEL_SYN_HOLD_LIFETIME_NS
  * after the last request, even if a process dies. At other times no rules are installed.
  */
 #ifndef VRRP_KERNEL_CLIENTS_SYN_HOLD_H
@@ -28,7 +27,8 @@ int kernel_syn_hold_open(struct loop *loop, struct kernel_syn_hold **ret_syn_hol
 void kernel_syn_hold_close(struct kernel_syn_hold *syn_hold);
 
 /*
- * Starts, extends or ends the SYN hold as reghad requests, and returns the reply in `ret_status`.
+ * Starts, continues or stops dropping the SYNs of new connections, as reghad requests. `ret_status`
+ * receives the reply for reghad.
  */
 void kernel_syn_hold_set_goal(struct kernel_syn_hold *syn_hold,
                               const struct kernel_syn_hold_goal *goal, struct monotime now,

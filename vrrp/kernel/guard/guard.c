@@ -47,14 +47,20 @@ struct kernel_guard {
     bool may_have_kernel_table; /* The kernel may have a table that needs removing. */
     int64_t retry_delay_ns;
     uint64_t rebuild_count;
-    int grace_period_count; /* Grace periods granted since an advert was last seen. */
+    /*
+     * Times that the addresses were unblocked without a known advert, because the table had been
+     * lost. Reset when adverts are seen again.
+     */
+    int grace_period_count;
     struct monotime last_grace_period_at;
     bool
         was_table_rejected; /* The new table was rejected once; the previous one is still installed. */
     struct log_limit unmarked_advert_log_limit, lost_events_log_limit;
 };
 
-/* Context for computing grace periods while a new table is generated. */
+/*
+ * State for computing how long each router's addresses stay unblocked in a new self-fencing table.
+ */
 struct grace_period_context {
     struct kernel_guard *guard;
     bool was_table_lost; /* Another program removed all or part of the old table. */
@@ -63,7 +69,7 @@ struct grace_period_context {
 
 /*
  * Returns how many more milliseconds the virtual router's last advert keeps its addresses
- * unblocked; errors as for kernel_nft_query_remaining_ms(). `ret_age_ms` receives the advert's age.
+ * unblocked; errors as for kernel_nft_query_element_remaining_ms(). `ret_age_ms` receives the advert's age.
  */
 static int64_t query_ms_until_fenced(const struct kernel_guard *guard,
                                      const struct kernel_goal *goal, uint32_t ifindex,
@@ -88,7 +94,10 @@ static int64_t grace_remaining_ms(void *owner, const struct kernel_goal *goal, u
     const int64_t remaining_ms =
         query_ms_until_fenced(grace_period_context->guard, goal, ifindex, &age_ms);
 
-    /* The last advert's time is still known, even if part of the table was removed. */
+    /*
+     * The nftables set still records the last advert, so use its age, even if other parts of the
+     * table were removed.
+     */
     if (remaining_ms > 0)
         return age_ms < max_ms ? max_ms - age_ms : 0;
     if ((remaining_ms == 0 && !grace_period_context->was_table_lost) ||
@@ -123,8 +132,9 @@ static int64_t longest_fencing_timeout_ns(const struct kernel_guard *guard)
 }
 
 /*
- * Resets the count of grace periods once regha-vrrp is known to send adverts. That is the case if
- * any virtual router is still unblocked after its grace period has ended.
+ * Resets the count of grace periods (times that addresses were unblocked without an advert) once
+ * regha-vrrp is known to send adverts. A virtual router that is still unblocked after the last
+ * grace period proves that.
  */
 static void reset_grace_periods_if_advertising(struct kernel_guard *guard, struct monotime now)
 {
@@ -236,7 +246,7 @@ static void free_table_text(struct kernel_guard *guard)
 
 static void schedule_refresh(struct kernel_guard *guard, int64_t wait_ns, struct monotime now)
 {
-    /* On -ENOMEM, the rules expire and the next change restores them. */
+    /* If the timer cannot be set (-ENOMEM), the rules expire, and the next change restores them. */
     (void)loop_timer_set(guard->loop, &guard->refresh_timer, monotime_add(now, wait_ns));
 }
 
@@ -273,7 +283,7 @@ static void handle_table_rejected(struct kernel_guard *guard, bool was_table_los
 
 /*
  * Installs `table`, or removes the installed table if `table` is empty. Takes ownership of `table`.
- * `was_lost` means that another program removed the old table.
+ * `was_table_lost` means that another program removed the old table.
  */
 static void apply_table(struct kernel_guard *guard, char *table, bool was_table_lost,
                         struct monotime now)
@@ -291,7 +301,7 @@ static void apply_table(struct kernel_guard *guard, char *table, bool was_table_
         free_table_text(guard);
         guard->table_text = table;
         kernel_nft_reset_rejection_log(guard->nft);
-        /* The next integrity check then fails and rebuilds the table. */
+        /* With a fingerprint of 0, the next integrity check fails and rebuilds the table. */
         if (kernel_nft_query_table_fingerprint(guard->query_socket, KERNEL_GUARD_RULES_TABLE,
                                                &guard->table_fingerprint) < 0)
             guard->table_fingerprint = 0;
@@ -365,9 +375,9 @@ static void rebuild_table(struct kernel_guard *guard, struct monotime now)
 }
 
 /*
- * Whether the kernel still has the complete table. This check avoids a needless reinstall, which
- * could delay the fencing of a router that has just stopped advertising. The reason is that the
- * router's remaining time is read before the transaction, and the transaction can block.
+ * Whether the kernel still has the complete table. A needless reinstall must be avoided, because it
+ * can delay self-fencing: it copies each router's remaining time from the old table, and that value
+ * is too large if the transaction blocks.
  */
 static bool is_table_intact(const struct kernel_guard *guard)
 {
@@ -425,8 +435,8 @@ static void handle_refresh_timer(struct loop_timer *timer, struct monotime now)
             schedule_refresh(guard, next_refresh_delay_ns(guard), now);
     }
     /*
-     * Mark the table outdated if more interfaces have gained an IPv4 address. Checking only on this
-     * timer combines many such changes into one update.
+     * Mark the table outdated if more interfaces have gained an IPv4 address, because each needs an
+     * ARP rule. Checking only on this timer combines many such changes into one update.
      */
     guard->is_table_up_to_date &=
         guard->ipv4_link_count == guard->params.state->links.ipv4_link_count;

@@ -13,7 +13,10 @@
  * timeouts are rounded down to a tick.
  */
 #define KERNEL_TIMER_TICK_MS 4
-/* How long the kernel remembers that an advert was sent without regha's firewall mark. */
+/*
+ * How long an interface stays in the nftables set that records adverts sent without regha's
+ * firewall mark.
+ */
 #define UNMARKED_ADVERT_TIMEOUT_S 10
 
 #define REMOVE_TABLE_COMMANDS                                                                      \
@@ -391,8 +394,8 @@ kernel_guard_rules_format_grace_periods(const struct kernel_desired *desired,
         const int64_t remaining_ms = source->remaining_ms(source->owner, goal, ifindex);
         if (remaining_ms > 0)
             /*
-             * Set the full timeout as well as the expiry, so that their difference still gives the
-             * age of the last advert.
+             * Set both the element's full timeout and its remaining time, because their difference
+             * is later read as the age of the last advert.
              */
             fprintf(text.file,
                     "add element netdev " KERNEL_GUARD_RULES_TABLE

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * guard/rules - generates the nft rules of the guard's table.
+ * guard/rules - generates the nft rules for self-fencing.
  *
  * Each interface has an egress chain, and each VRID has a set of the interfaces on which it
- * recently advertised. Adverts with regha-vrrp's mark update the set. Unless the interface is in
- * the set, the rules drop this host's IPv4 and IPv6 packets with a virtual source address, and ARP
- * packets and Neighbor Advertisements that name one. This includes ARP requests, because a frozen
- * host's next request would attract the address's traffic again. Forwarded packets pass if the
- * address is not local, as on a Backup that forwards for its containers. On interfaces other than
- * the virtual router's, only ARP is checked. Replies from a shared port pass on every node
- * (share/rules).
+ * recently sent an advert. Adverts with regha-vrrp's firewall mark update the set. Unless the
+ * interface is in the set, the rules drop:
+ * - this host's IPv4 and IPv6 packets with a virtual source address;
+ * - ARP packets and Neighbor Advertisements that name a virtual address. This includes ARP
+ *   requests, because a frozen host's next request would attract the address's traffic again.
+ *
+ * Forwarded packets pass if the address is not local, as on a Backup that forwards for its
+ * containers. On interfaces other than the virtual router's, only ARP is checked. Replies from a
+ * load-balanced port pass on every node (lb/rules.h).
  *
  * Source: nft(8). Limitations of nft 1.0.6 are described at the affected rules.
  */
@@ -23,10 +25,10 @@
 #define KERNEL_GUARD_RULES_TABLE "regha"
 
 /*
- * The self-fencing rules stay in effect this long after their last renewal. They must outlast the
- * addresses of a dead regha (KERNEL_RECONCILE_GUARDED_VALID_S, plus an eighth, plus one renewal
- * period), or the host would answer for those addresses again. The value is scaled like the address
- * lifetime.
+ * The self-fencing rules stay in effect this long after their last renewal. If regha dies, they
+ * must outlast its virtual addresses, or the host would answer for those again. An address lasts
+ * for its lifetime, plus an eighth, plus one renewal period. With many addresses, both lifetimes
+ * are multiplied by the same factor.
  */
 #define KERNEL_GUARD_RULES_LIFETIME_S          14
 #define KERNEL_GUARD_RULES_REFRESH_INTERVAL_NS (3 * NS_PER_S)
@@ -39,7 +41,7 @@ char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
                                       const struct kernel_links *links);
 
 /*
- * kernel_guard_rules_alive_set() returns the name of the nftables set of interfaces on which this
+ * kernel_guard_rules_advert_set_name() returns the name of the nftables set of interfaces on which this
  * VRID recently sent an advert.
  */
 #define KERNEL_GUARD_RULES_SET_NAME_BYTES 16
@@ -78,9 +80,9 @@ char *kernel_guard_rules_format_refresh(const struct kernel_desired *desired,
                                         const struct kernel_links *links);
 
 /*
- * kernel_guard_rules_refresh_elements() builds the same refresh as kernel_guard_rules_refresh(),
- * but as elements of the nftables set named here. `elements` needs space for one entry per link.
- * Returns the number of elements.
+ * The rules apply only to interfaces in this nftables set, whose elements expire. The function
+ * below fills in `elements` to renew the set, and returns their count. `elements` needs space for
+ * one entry per link.
  */
 #define KERNEL_GUARD_RULES_ENABLED_LINK_SET "guarding"
 size_t kernel_guard_rules_build_refresh_elements(const struct kernel_desired *desired,

@@ -23,10 +23,11 @@
 /*
  * Routes that let a node accept and reply to packets for a virtual address that another node has.
  *
- * A policy rule sends packets with KERNEL_SHARE_MARK_LOCAL to a private routing table, in which the
- * address is local. For all other traffic the address stays remote: the node does not use it in ARP
- * or Neighbor Discovery, and reaches its other ports on the Active node. No sysctl needs changing.
- * Without the marks that share/rules sets, the rule and the route have no effect.
+ * A policy rule sends packets with the firewall mark KERNEL_LB_MARK_DELIVER_LOCALLY to a private
+ * routing table, in which the address is local. For all other traffic the address stays remote: the
+ * node does not use it in ARP or Neighbor Discovery, and reaches its other ports on the Active
+ * node. No sysctl needs changing. Unless the nftables rules set that mark, the policy rule and the
+ * route have no effect.
  *
  * IPv4 can send only from addresses that some interface has. The address is therefore also added to
  * lo, with host scope and a lifetime. The route that the kernel then adds to table `local` is
@@ -82,8 +83,9 @@ static int send_route_request(struct nl_sock *socket, int type, const struct add
 }
 
 /*
- * Adds or removes the virtual address on lo. It has no regha tag, because address/reconcile would
- * remove a tagged address. The label "lo:regha" identifies it for operators.
+ * Adds or removes the virtual address on lo. It lacks the metric and protocol number of regha's
+ * other addresses, because the address reconciler would then remove it. The label "lo:regha"
+ * identifies it for operators.
  */
 static int send_loopback_address_request(struct nl_sock *socket, int type,
                                          const struct address *address, uint32_t lifetime_s)
@@ -132,7 +134,7 @@ static int install_address_route(struct nl_sock *socket, const struct address *a
                                 ESRCH);
 }
 
-/* State of a sweep over the routing table. */
+/* State of a scan that removes unused routes. */
 struct route_cleanup {
     struct nl_sock *socket;
     bool (*is_address_in_use)(void *owner, const struct address *address);
@@ -184,19 +186,20 @@ static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
 }
 
 /*
- * Challenge segments for the clients of a node that has left the forwarding ring.
+ * Making the clients of a dead node reconnect.
  *
  * A client that is waiting for data sends nothing, so it would notice the dead node only at its TCP
- * keepalive. Each node's rules record the connections of the previous node in the ring
- * (share/rules). The client's reply to a challenge travels around the ring: if some node owns the
- * connection it continues, and otherwise regha-vrrp terminates it. Challenging too many clients is
- * therefore harmless.
+ * keepalive. Each node therefore records the connections of the node before it in the forwarding
+ * order. If that node dies, its clients are sent a spoofed SYN-ACK, which they answer with an ACK.
+ * The ACK is passed from node to node: if some node has the connection it continues, and otherwise
+ * regha-vrrp terminates it. A needless SYN-ACK is therefore harmless.
  *
  * Clients that were recently uploading are skipped, because their own retransmissions provoke a
  * reset.
  */
 
-#define CONNECTIONS_MAX 4096 /* Further clients must wait for their TCP keepalive. */
+/* Clients beyond this limit notice a dead node only at their TCP keepalive. */
+#define CONNECTIONS_MAX 4096
 #define KEY_PORT_FIELD_BYTES                                                                       \
     4 /* Size of a port number in an nftables set key, including padding. */
 
@@ -257,8 +260,8 @@ static struct connection_list *list_connections(const struct kernel_lb_table *ta
 }
 
 /*
- * Sends a challenge segment to each client that `table` has recorded for the port. Returns the
- * number sent.
+ * Sends a spoofed SYN-ACK to each client that `table` has recorded for the port, so that the client
+ * notices a dead connection. Returns the number sent.
  */
 static size_t provoke_acks_from_recorded_clients(const struct kernel_lb_table *table,
                                                  const struct kernel_lb_goal *goal,
@@ -285,13 +288,13 @@ static size_t provoke_acks_from_recorded_clients(const struct kernel_lb_table *t
 #define RULES_RENEW_INTERVAL_NS (3 * NS_PER_S)
 #define FAMILY_COUNT            2
 /*
- * Delay before the first challenge. It gives the other nodes one test packet interval to update
- * their forwarding rings.
+ * Delay before a dead node's clients are prompted to send an ACK. It gives the other nodes time to
+ * stop forwarding to the dead node.
  */
 #define PROVOKE_ACK_DELAY_NS (100 * NS_PER_MS)
 /*
- * Interval and number of challenge rounds. Linux sends at most two challenge ACKs a second, and a
- * new Active node may take seconds to appear.
+ * Interval and number of attempts to provoke an ACK from a dead node's clients. Linux sends at most
+ * two such ACKs a second, and a new Active node may take seconds to appear.
  */
 #define PROVOKE_ACK_INTERVAL_NS (600 * NS_PER_MS)
 #define PROVOKE_ACK_ROUNDS      10
@@ -310,8 +313,11 @@ struct port {
     /* Values of the nftables counters of received and answered SYNs at the last read. */
     uint64_t last_received_syns, last_answered_syns;
     int route_errno;
-    unsigned
-        provoke_ack_rounds_left; /* Remaining rounds of challenge segments for this port's clients. */
+    /*
+     * Remaining attempts to provoke an ACK from this port's clients, so that they notice dead
+     * connections.
+     */
+    unsigned provoke_ack_rounds_left;
 };
 
 struct kernel_load_balancer {
@@ -325,8 +331,8 @@ struct kernel_load_balancer {
     struct kernel_lb_table tables[FAMILY_COUNT][KERNEL_LB_TABLE_KIND_COUNT];
     struct monotime renew_rules_at;
     /*
-     * Earliest time for the next challenge segments, because clients rate-limit their challenge
-     * ACKs.
+     * Earliest time to provoke ACKs from clients again, because clients rate-limit such ACKs (RFC
+     * 5961).
      */
     struct monotime next_provoke_ack_at;
     struct loop_timer reconcile_timer, provoke_ack_timer;
@@ -433,8 +439,8 @@ static void install_tables(struct kernel_load_balancer *lb, bool is_provisional,
         if (!is_provisional) {
             kernel_lb_table_update(process_owned_table, now);
             /*
-             * Install the ingress table only if the main table is installed, because it must not
-             * forward packets on its own.
+             * Install the ingress table only if the main table is installed. The ingress table only
+             * distributes packets, and depends on the main table for everything else.
              */
             tables[KERNEL_LB_TABLE_INGRESS].rules.binding_count =
                 process_owned_table->installed_rules ? lb->port_count : 0;
@@ -501,7 +507,10 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
     for (size_t i = 0; i < lb->port_count; i++) {
         const struct kernel_lb_port_binding *binding = &lb->bindings[i];
 
-        /* Also count sockets on this node's own address, where local clients are served. */
+        /*
+         * Also count sockets on this node's own address, because local clients are redirected
+         * there.
+         */
         lb->ports[i].status.unacked_connections +=
             kernel_lb_goal_has_endpoint(&binding->goal, &socket->local_address,
                                         socket->local_port) ||
@@ -576,11 +585,11 @@ static void handle_table_lost(void *owner, struct monotime now)
 {
     struct kernel_load_balancer *lb = owner;
 
-    /* On -ENOMEM, the next tick restores the table. */
+    /* If the timer cannot be set (-ENOMEM), the next periodic run restores the table. */
     (void)loop_timer_set(lb->loop, &lb->reconcile_timer, now);
 }
 
-/* Challenging the clients of a node that has left. */
+/* Making the clients of a node that has left notice their dead connections. */
 
 static bool has_serving_node(const struct kernel_lb_goal *goal)
 {
@@ -591,8 +600,9 @@ static bool has_serving_node(const struct kernel_lb_goal *goal)
 }
 
 /*
- * Sends one round of challenge segments, but only once some node serves the port. containerd
- * reconnects only once and immediately, so an earlier reset would fail its request.
+ * Provokes an ACK from each recorded client, so that dead connections are terminated. It waits
+ * until some node accepts connections: containerd reconnects only once and immediately, so an
+ * earlier reset would fail its request.
  */
 static void provoke_client_acks(struct kernel_load_balancer *lb,
                                 const struct kernel_lb_port_binding *binding, struct port *port,
@@ -632,8 +642,8 @@ static bool is_in_forwarding_ring(const struct kernel_lb_goal *goal, uint32_t id
 }
 
 /*
- * Whether the previous node in the forwarding ring, whose connections this node records, has left
- * the ring.
+ * Whether the node before this one in the forwarding order has left. This node records that node's
+ * client connections.
  */
 static bool has_ring_predecessor_left(const struct kernel_lb_goal *previous,
                                       const struct kernel_lb_goal *goal)
@@ -652,9 +662,10 @@ static bool has_ring_predecessor_left(const struct kernel_lb_goal *previous,
 /* Applying a new desired state from reghad. */
 
 /*
- * Carries a port's state over to the new desired state, and schedules challenge segments if needed.
- * After a failover all clients are challenged once: their last ACKs were lost at the previous
- * Active node, so the serving nodes would otherwise wait for a long retransmission timeout.
+ * Carries a port's state over to the new desired state, and schedules the SYN-ACKs that provoke
+ * ACKs from clients. They are needed if a node has left, and once after a failover: the clients'
+ * last ACKs were lost at the previous Active node, so the other nodes would wait for a long
+ * retransmission timeout.
  */
 static struct port carry_over_port_state(struct kernel_load_balancer *lb,
                                          const struct kernel_lb_goal *goal, struct monotime now)

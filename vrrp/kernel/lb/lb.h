@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/share - the kernel side of shared ports, which are load-balanced across all nodes.
+ * lb/lb - the kernel side of load-balanced ports.
  *
  * The Active node forwards each connection to a node, which replies to the client directly (direct
  * server return). All nodes always have the same rules, so a failover changes nothing here. reghad
- * decides which nodes serve (supervisord/policy/share.h); its last decision stays in effect while
- * it is not running.
+ * decides which nodes accept connections; its last decision stays in effect while it is not
+ * running.
  *
- *     share/rules      generates the nft rules that define a packet's path
- *     share/table      keeps those rules installed, in two copies
- *     share/share      installs the routes, and challenges the clients of a node that died
- *     vrrp/share/ring  in regha-vrrp: tests the path to each node, and terminates
- *                      connections that no node owns
+ *     lb/rules.c   generates the nft rules that define a packet's path
+ *     lb/table.c   keeps those rules installed, in two copies
+ *     lb/lb.c      installs the routes, and makes the clients of a dead node reconnect
+ *     vrrp/lb/     in regha-vrrp: tests the path to each node, and terminates
+ *                  connections that no node owns
  *
- * A new desired state, a table that another program removed, and a one-second timer all lead to
- * run_pass(). It looks up each port's interface and address, installs routes and tables, reads the
+ * reconcile_ports() runs for a new desired state, when another program removes a table, and every
+ * second. It looks up each port's interface and address, installs routes and tables, reads the
  * counters and reports the status.
  */
 #ifndef VRRP_KERNEL_LB_LB_H
@@ -28,7 +28,7 @@
 struct kernel_load_balancer;
 
 struct kernel_lb_params {
-    struct kernel_state *state; /* This module writes the `shared_ports` member. */
+    struct kernel_state *state; /* This module writes the `lb_ports` member. */
     uid_t health_probe_uid;     /* reghad's user, which runs the probes. */
     void *owner;
     void (*on_status)(void *owner, const struct kernel_lb_status *status);

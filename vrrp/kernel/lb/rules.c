@@ -100,23 +100,26 @@ template_printf(FILE *file, const struct kernel_lb_port_binding *binding, const 
 }
 
 /*
- * The chains that pick the serving node for a client's packet. The TTL values below mark the
- * packet's state.
+ * The chains that pick the node that handles a client's packet. The rules store a packet's
+ * processing state in its TTL, using the values below.
  */
 
-#define TTL_MARKER_ACCEPTED 140 /* TTL of a packet that is accepted on this node. */
+#define TTL_MARKER_ACCEPTED 140 /* This TTL marks a packet that is to be delivered on this node. */
 /*
- * TTL of a packet on the last node of the forwarding ring. The TTL is one higher for each node that
- * remains to be tried.
+ * A packet of an unknown connection is passed from node to node. This TTL marks it on the last node
+ * to try; the TTL is one higher for each node that remains.
  */
 #define TTL_MARKER_LAST_NODE     150
 #define TTL_MARKER_FORWARDED_MAX (TTL_MARKER_LAST_NODE + KERNEL_LB_NODES_MAX)
-/* TTL of a packet copy, from which the next node only records the connection. */
+/*
+ * This TTL marks a copy of a packet, which is sent to the next node only so that it records the
+ * connection.
+ */
 #define TTL_MARKER_PACKET_COPY 190
 
 /*
- * Number of hash attempts over all nodes. If none of them picks a serving node, a final hash covers
- * only the serving nodes.
+ * Number of times a client is hashed over all nodes. If no attempt picks a node that accepts
+ * connections, a final hash covers only the nodes that do.
  */
 #define NODE_HASH_ATTEMPTS 4
 
@@ -137,7 +140,10 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
     const bool include_non_serving = attempt < NODE_HASH_ATTEMPTS;
     unsigned range_start = 0;
 
-    /* The weights are doubled, because the kernel rejects a hash modulo 1. */
+    /*
+     * The weights are doubled, because their sum is the hash's modulus and the kernel rejects a
+     * modulus of 1.
+     */
     template_printf(file, binding, " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
                     2 * sum_weights(goal, include_non_serving), attempt + 1);
     for (size_t i = 0; i < goal->node_count; i++) {
@@ -157,9 +163,10 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
  * of the netdev family.
  */
 /*
- * Each node has a hash range as wide as its weight. A hash that lands on a non-serving node is
- * retried with another seed. Traffic is thus split exactly by weight, and a node that joins or
- * leaves remaps only its own clients. If no node serves, the Active node accepts all connections.
+ * Each node has a hash range as wide as its weight. If the hash picks a node that accepts no
+ * connections, it is retried with another seed. Traffic is thus split exactly by weight, and a node
+ * that joins or leaves remaps only its own clients. If no node accepts connections, the Active node
+ * takes them all.
  */
 static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_binding *binding,
                                         bool is_netdev)
@@ -222,8 +229,8 @@ static void write_dup_statement(const struct writer *writer, const struct kernel
 }
 
 /*
- * Returns the next node in the forwarding ring, or NULL if there is none. With `must_serve`, nodes
- * that accept no new connections are skipped.
+ * Returns the next node in the circular order in which nodes pass on packets, or NULL if there is
+ * none. With `only_serving_nodes`, nodes that accept no new connections are skipped.
  */
 static const struct kernel_lb_node *find_next_node(const struct kernel_lb_goal *goal,
                                                    bool only_serving_nodes)
@@ -243,11 +250,11 @@ static bool is_local_node_serving(const struct writer *writer)
     return writer->binding->goal.nodes[writer->binding->goal.self_index].accepts_new_connections;
 }
 
-/* The regular chains of one load-balanced port. */
+/* The nft chains of one load-balanced port that are not attached to a hook. */
 
 /*
- * Writes the chain that answers test packets. The kernel answers them, so a node whose regha has
- * crashed stays in the forwarding ring.
+ * Writes the chain that answers the packets with which other nodes test the path to this node. The
+ * kernel answers them, so a node whose regha has crashed still counts as reachable.
  */
 static void write_path_test_reply_chain(const struct writer *writer)
 {
@@ -272,7 +279,7 @@ static void write_path_test_reply_chain(const struct writer *writer)
 
 /*
  * Writes the chain that copies ICMP errors such as "packet too big" to all nodes. They arrive at
- * the Active node but are meant for the node that serves the connection.
+ * the Active node but are meant for the node that has the connection.
  */
 static void write_icmp_error_chain(const struct writer *writer)
 {
@@ -309,9 +316,9 @@ static void write_packet_dispatch_chain(const struct writer *writer)
 }
 
 /*
- * Writes the chain that forwards a packet to the next node of the ring. A SYN that no node accepts
- * is dropped rather than refused, so that the client retransmits it instead of failing its image
- * pull.
+ * Writes the chain that passes a packet on to the next node if its connection is not on this node.
+ * A SYN that no node accepts is dropped rather than refused, so that the client retransmits it
+ * instead of failing its image pull.
  */
 static void write_forward_chain(const struct writer *writer)
 {
@@ -351,11 +358,11 @@ static void write_accept_chains(const struct writer *writer)
 
 /*
  * Writes the chains for connections that arrive on another interface, such as from containers. They
- * are served locally or routed normally, with two exceptions on the Active node:
- * - An unknown connection may have begun on the previous Active node, so it is sent along the
- *   forwarding ring.
- * - A tracked connection without a socket began while another node had the address. It is sent
- *   along the ring with the source address that the serving node saw.
+ * are accepted locally or routed normally. In two cases the Active node instead passes the packet
+ * from node to node to find its connection:
+ * - The connection is unknown, so it may have begun on the previous Active node.
+ * - The connection is tracked but has no socket, so it began while another node had the address.
+ *   The packet first gets the source address that the accepting node saw.
  */
 static void write_other_interface_chains(const struct writer *writer)
 {
@@ -479,8 +486,9 @@ static void write_restore_destination_rules(const struct writer *writer)
 }
 
 /*
- * Redirects local clients to this node's own address. Health probes are exempt and go through the
- * Active node, unless this is the only serving node of several.
+ * Redirects local clients to this node's own address. Health probes are exempt, so they take a
+ * remote client's path through the Active node. They are not exempt if there are other nodes but
+ * none of them accepts connections.
  */
 static void write_local_client_redirect_rules(const struct writer *writer)
 {
@@ -495,9 +503,9 @@ static void write_local_client_redirect_rules(const struct writer *writer)
 }
 
 /*
- * If this node is Active but does not serve, sends local clients to a serving node with DNAT.
- * Direct server return would fail, because the replies would come from an address that this node
- * has itself.
+ * If this node is Active but accepts no connections itself, sends local clients to another node
+ * with DNAT. Direct server return would fail, because the replies would come from an address that
+ * this node has itself.
  */
 static void write_dnat_to_peer_rule(const struct writer *writer)
 {
@@ -528,8 +536,9 @@ static void write_snat_to_peer_rule(const struct writer *writer)
 }
 
 /*
- * Marks replies to local clients for local delivery. A client that connected while this node was
- * Active keeps the virtual address as its source, even after a failover.
+ * Marks replies to local clients for local delivery. Such a reply may be addressed to the virtual
+ * address, if the client connected while this node was Active, and would otherwise leave the host
+ * after a failover.
  */
 static void write_mark_local_reply_rule(const struct writer *writer)
 {
@@ -552,9 +561,9 @@ static void write_local_delivery_rules(const struct writer *writer)
     " ct original $ip daddr $virtual"
 
 /*
- * Temporarily gives another node's reply a neighbour's source address while it is routed. After the
- * virtual address has moved here, the reply has a local source address, and IPv4 would refuse to
- * route it.
+ * Works around IPv4's refusal to route an incoming packet that has a local source address. Another
+ * node's reply has such a source once the virtual address has moved here. The rule substitutes a
+ * peer's address until the packet is routed.
  */
 static void write_rewrite_reply_source_rule(const struct writer *writer)
 {
@@ -632,8 +641,8 @@ static const struct base_chain {
 /* Assembling the table. */
 
 /*
- * Calls `write` for each load-balanced port of the table's family and returns their count.
- * Afterwards `writer->binding` points to the last such port, if any.
+ * Calls `write_port_rules` for each load-balanced port of the table's family and returns their
+ * count. Afterwards `writer->binding` points to the last such port, if any.
  */
 static size_t write_for_each_port(struct writer *writer,
                                   void (*write_port_rules)(const struct writer *writer))
@@ -675,7 +684,10 @@ static void write_table_header(const struct writer *writer)
     write_flow_set(writer, "begun", 5);
     write_flow_set(writer, "copied", 1);
     write_flow_set(writer, KERNEL_LB_RULES_UPLOADING_CLIENT_SET, 2);
-    /* 60 s is enough, because idle clients send TCP keepalives. */
+    /*
+     * Remember a connection for 60 s after its last packet. That is enough, because idle clients
+     * send TCP keepalives.
+     */
     write_flow_set(writer, KERNEL_LB_RULES_CLIENT_SET, 60);
     emit_rules(writer,
                "chain hear {\n"

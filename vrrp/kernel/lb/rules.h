@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/rules - generates the nft table that load-balances connections; one table per family.
+ * lb/rules - generates the nft table that load-balances connections; one table per family.
  *
- * The path of a client's packet, by nftables chain:
+ * A node is "serving" if it accepts new connections. The nodes pass on packets of unknown
+ * connections in a circular order, the forwarding ring. The path of a client's packet, by nftables
+ * chain:
  *
  *     spread   on the node that received it: a hash of the client's address and port picks a
  *              serving node, and `fwd` or `dup` sends it there with its addresses unchanged
- *     own      on that node: a SYN is accepted if the node serves and a socket listens; any
- *              other packet is accepted if its connection is on this node
+ *     own      on that node: a SYN is accepted if the node is serving and a socket listens;
+ *              any other packet is accepted if its connection is on this node
  *     next     otherwise it goes to the next node of the forwarding ring; the last node
  *              passes it to regha-vrrp, which terminates the connection
- *     keep     once a second the next node gets a copy, so that it can challenge the client
- *              if this node dies
- *     deliver  a firewall mark selects the local route (see share/share.c)
+ *     keep     once a second the next node gets a copy, so that it can make the client
+ *              reconnect if this node dies
+ *     deliver  a firewall mark selects the local route (see lb/lb.c)
  *
  * No node keeps a flow table. The hash is the same on all nodes, so the address can move. When the
  * set of serving nodes changes, only the necessary fraction of clients is remapped, and their
@@ -22,10 +24,10 @@
  * 190). It decreases with each step along the ring, so packets cannot loop even if nodes disagree.
  * It also makes the second copy of the table skip packets that the first has handled.
  *
- * Local clients are served locally, by NAT to the node's own address, so their connections do not
- * depend on which node has the virtual address. While this node does not serve, they go to the
- * Active node like any other client's. If the address then moves here, the `stray` chain sends them
- * along the ring.
+ * Local clients are redirected by NAT to the node's own address, so their connections do not depend
+ * on which node has the virtual address. While this node is not serving, they go to the Active node
+ * like any other client's. If the address then moves here, the `stray` chain sends them along the
+ * ring.
  *
  * Source: nft(8); Linux's nf_dup_ipv4.c and nft_fwd_netdev.c, which decrement the TTL.
  */
@@ -51,26 +53,27 @@ struct kernel_lb_port_binding {
 
 /*
  * Name of the nftables set of virtual addresses to which the rules apply. In a table without `flags
- * owner`, its elements expire after KERNEL_SHARE_RULES_VALID_S.
+ * owner`, its elements expire after KERNEL_LB_RULES_LIFETIME_S.
  */
 #define KERNEL_LB_RULES_ADDRESS_SET "addresses"
 #define KERNEL_LB_RULES_LIFETIME_S  20
 
 /*
- * Names of two nftables sets: all connections of the previous node in the forwarding ring, and
- * those of them on which the client is uploading.
+ * Names of two nftables sets. Each node records the client connections of one other node, to reset
+ * them if that node dies. The first set has all of them, and the second those on which the client
+ * is uploading.
  */
 #define KERNEL_LB_RULES_CLIENT_SET           "clients"
 #define KERNEL_LB_RULES_UPLOADING_CLIENT_SET "senders"
 
 /*
- * The kinds of load-balancing table, in the order in which they see a packet. A table with `flags
- * owner` disappears with this process but survives `nft flush ruleset`.
+ * The kinds of load-balancing table, in the order in which they see a packet. A process-owned table
+ * (nft's `flags owner`) disappears with this process but survives `nft flush ruleset`.
  */
 enum kernel_lb_table_kind {
     /*
-     * A netdev table with `flags owner` that only distributes packets. It runs at ingress, which
-     * saves routing and a packet copy.
+     * An optional netdev table that only distributes packets to the nodes. It runs at ingress,
+     * which saves routing and a packet copy.
      */
     KERNEL_LB_TABLE_INGRESS,
     KERNEL_LB_TABLE_PROCESS_OWNED,

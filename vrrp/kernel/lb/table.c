@@ -110,7 +110,10 @@ static void install_table(struct kernel_lb_table *table, char *text, struct mono
         return;
     }
     free(text);
-    /* Delete the ingress table, because its old rules would override the other tables. */
+    /*
+     * The update failed, so delete the ingress table. It sees packets first, and its outdated rules
+     * would override the other tables.
+     */
     if (table->rules.kind == KERNEL_LB_TABLE_INGRESS && table_exists(table))
         (void)replace_table(table, "", now);
     table->retry_at = monotime_add(now, table->retry_delay_ns);
@@ -135,7 +138,7 @@ void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
     char *text = kernel_lb_rules_format_table(&table->rules);
 
     if (text == NULL)
-        return; /* The rules stay unchanged until the next call. */
+        return; /* Out of memory; the rules stay unchanged until the next call. */
     check_for_table_loss(table);
     if (text[0] == '\0') {
         /* A failure is already logged, and the rules expire anyway. */

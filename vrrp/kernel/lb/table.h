@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/table - keeps one table of share/rules installed.
+ * lb/table - keeps one load-balancing nftables table installed.
  *
- * Each family has two tables with the same rules, because an Active node without them would
- * immediately reset the connections of all other nodes. The owned table survives `nft flush
- * ruleset`. The plain table survives this process, and its rules expire unless they are renewed. An
- * update replaces the rules in one transaction and keeps hooks, sets and counters. A third,
+ * An Active node without the rules would immediately reset the connections of all other nodes. Each
+ * address family therefore has two tables with the same rules:
+ * - The process-owned table (`flags owner`) survives `nft flush ruleset`.
+ * - The persistent table survives this process, and its rules expire unless they are renewed.
+ *
+ * An update replaces the rules in one transaction and keeps hooks, sets and counters. A third,
  * optional table only speeds up the Active node.
  */
 #ifndef VRRP_KERNEL_LB_TABLE_H
@@ -16,7 +18,7 @@
 #include "vrrp/kernel/netlink/nft_query.h"
 
 struct kernel_lb_table {
-    /* The caller sets the members from here through `owner`. */
+    /* The caller initializes `rules`, `loop`, `query_socket`, `on_table_lost` and `owner`. */
     struct kernel_lb_rules rules;
     struct loop *loop;
     struct nl_sock *query_socket;
@@ -38,7 +40,7 @@ void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now);
 
 /*
  * Extends the validity of the rules, including those of a previous regha-net. If that fails, the
- * next kernel_share_table_update() reinstalls the rules.
+ * next kernel_lb_table_update() reinstalls the rules.
  */
 void kernel_lb_table_renew(struct kernel_lb_table *table);
 
@@ -48,7 +50,7 @@ void kernel_lb_table_renew(struct kernel_lb_table *table);
  */
 void kernel_lb_table_close(struct kernel_lb_table *table);
 
-/* Returns the identifier with which nft_query reads one of the table's sets or counters. */
+/* Returns the identifier for querying one of the table's nftables sets or counters. */
 struct kernel_nft_object_id kernel_lb_table_object_id(const struct kernel_lb_table *table,
                                                       const char *name);
 

@@ -19,8 +19,8 @@ struct nlmsghdr;
 struct nl_sock;
 
 /*
- * Opens a socket for `protocol` (NETLINK_*) with a receive buffer of `receive_bytes`. Returns NULL
- * and `err` on failure.
+ * Opens a socket for `protocol` (NETLINK_*) with the given receive buffer size. Returns NULL and
+ * sets `err` on failure.
  */
 struct nl_sock *kernel_netlink_open(int protocol, int receive_buffer_bytes, struct err *err);
 void kernel_netlink_close(struct nl_sock *socket); /* Accepts NULL. */

@@ -35,11 +35,14 @@ struct kernel_nft {
     struct loop *loop;
     struct nl_sock *event_socket;
     struct loop_io io;
-    struct loop_timer
-        table_loss_timer;         /* Reports a removal that was read outside the event callback. */
+    /*
+     * Calls on_table_lost() from the event loop if kernel_nft_run() noticed that another program
+     * removed rules.
+     */
+    struct loop_timer table_loss_timer;
     struct loop_timer idle_timer; /* Frees the context when it is idle. */
-    struct nft_ctx *context;      /* NULL while freed. */
-    bool is_replacing_table;      /* Set while this process is replacing the whole table. */
+    struct nft_ctx *context; /* The libnftables context; NULL while it is freed to save memory. */
+    bool is_replacing_table; /* Set while this process is replacing the whole table. */
     /*
      * Part of the table was removed, but the end-of-transaction event, which names the responsible
      * program, has not been read yet.
@@ -107,8 +110,9 @@ static void handle_event(void *owner, struct nlmsghdr *message)
 }
 
 /*
- * Reads the queued nftables events and returns true if any were lost. A removal without an
- * end-of-transaction event also counts, because that is how rules disappear with their interface.
+ * Reads the queued nftables events and returns true if any were lost. A delete event outside a
+ * transaction also marks the table as lost, because that is how rules disappear with their
+ * interface.
  */
 static bool read_events(struct kernel_nft *nft)
 {
@@ -156,9 +160,9 @@ static void log_rejection(struct kernel_nft *nft, struct monotime now)
 }
 
 /*
- * Reads the events of the transaction that this process just ran. If events were lost, all removals
- * are attributed to this process. Otherwise a large transaction that loses its end event would look
- * like another program's removal, and be repeated forever.
+ * Reads the events of the transaction that this process just ran. If events were lost, any
+ * deletions are assumed to be our own. Otherwise a large transaction whose final event was lost
+ * would look like a deletion by another program, and the table would be reinstalled forever.
  */
 static void read_own_events(struct kernel_nft *nft)
 {
@@ -179,8 +183,8 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
     }
     read_own_events(nft);
     /*
-     * Free the libnftables context when it is idle, unless the table is owned: an owned table is
-     * deleted when the context's socket closes.
+     * Free the libnftables context when it is idle. A table with `flags owner` needs it, because
+     * the kernel deletes that table when the context's socket closes.
      */
     if (!nft->params.has_owner_flag)
         (void)loop_timer_set(nft->loop, &nft->idle_timer,

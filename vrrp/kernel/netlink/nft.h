@@ -21,8 +21,8 @@ struct kernel_nft_params {
     uint8_t family; /* NFPROTO_* */
     const char *table;
     /*
-     * The table has `flags owner`: it exists until this handle is closed, and no other program can
-     * remove it.
+     * The table has nft's `flags owner`: it exists until this handle is closed, and no other
+     * program can remove it.
      */
     bool has_owner_flag;
     const char *rejection_message; /* Log message for rejected commands. */
@@ -37,7 +37,7 @@ void kernel_nft_close(struct kernel_nft *nft); /* Accepts NULL. Leaves the table
 
 /*
  * Runs nft commands as one transaction. Returns 0, or a negative errno with nothing changed. A
- * rejection is logged once; the next one is logged only after kernel_nft_mark_accepted(), and at
+ * rejection is logged once; the next one is logged only after kernel_nft_reset_rejection_log(), and at
  * most once an hour.
  */
 int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime now);
@@ -62,7 +62,7 @@ const char *kernel_nft_output(const struct kernel_nft *nft);
 
 /*
  * Returns whether another program may have removed part of the table since the last call.
- * `*ret_certain` is true if a removal was seen. It is false if netlink events were lost, which
+ * `*ret_removal_seen` is true if a removal was seen. It is false if netlink events were lost, which
  * happens while a very large ruleset is loaded.
  */
 bool kernel_nft_consume_table_loss(struct kernel_nft *nft, bool *ret_removal_seen);

@@ -71,15 +71,16 @@ struct kernel_nft_query_counter {
 int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_object_id *counter,
                              struct kernel_nft_query_counter *ret_counter);
 
-/*
- * Allocates a message of type `kind` (NFT_MSG_*) about a table; NULL if out of memory. Also used by
- * netlink/nft_elements.
- */
+/* Allocates a message of type `kind` (NFT_MSG_*) about a table; NULL if out of memory. */
 struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family, const char *table);
 
 /* State of a query in progress. It is in the header only for the unit test. */
 struct kernel_nft_query_state {
-    uint32_t sequence; /* Messages with another number belong to an earlier query. */
+    /*
+     * Netlink sequence number of the query; messages with another number belong to an earlier
+     * query.
+     */
+    uint32_t sequence;
     uint32_t key;
     int64_t remaining_ms;
     int64_t timeout_ms;   /* The element's total timeout, as set when it was added or updated. */
@@ -87,11 +88,15 @@ struct kernel_nft_query_state {
     int error;            /* 0, or a negative errno */
     bool is_done;
     struct kernel_nft_query_counter counter;
-    kernel_nft_query_key_handler *handle; /* Receives every key; may be NULL. */
+    /* Called with the key of every set element; may be NULL. */
+    kernel_nft_query_key_handler *handle;
     void *owner;
 };
 
-/* Handles a message that may be part of the reply; `owner` is the kernel_nft_query_search. */
+/*
+ * Handles a netlink message that may be part of the reply; `owner` is the struct
+ * kernel_nft_query_state.
+ */
 void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message);
 
 #endif

@@ -82,7 +82,7 @@ static void handle_message(void *owner, struct nlmsghdr *message)
     const void *body = NLMSG_DATA(message);
 
     if (message->nlmsg_seq != diag_query->sequence)
-        return; /* Belongs to an earlier request that failed. */
+        return; /* The message belongs to an earlier request that failed. */
     if (message->nlmsg_type == NLMSG_DONE) {
         diag_query->is_done = true;
     } else if (message->nlmsg_type == NLMSG_ERROR &&

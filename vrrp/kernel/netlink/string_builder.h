@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * netlink/text - a growable string for nft commands.
+ * netlink/string_builder - a growable string for nft commands.
  */
 #ifndef VRRP_KERNEL_NETLINK_STRING_BUILDER_H
 #define VRRP_KERNEL_NETLINK_STRING_BUILDER_H

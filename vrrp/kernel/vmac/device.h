@@ -20,7 +20,10 @@
 
 /* Sysctl values for regha's macvlan devices. */
 #define KERNEL_VMAC_DEVICE_ARP_IGNORE 1 /* Do not answer ARP for addresses of other interfaces. */
-/* Loose mode, because the route to the source uses the parent interface. */
+/*
+ * Loose reverse path filtering, because the route back to a packet's source uses the parent
+ * interface, not the macvlan.
+ */
 #define KERNEL_VMAC_DEVICE_RP_FILTER 2
 
 /*

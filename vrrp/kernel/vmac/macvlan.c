@@ -39,7 +39,8 @@ struct macvlan_spec {
 };
 
 #define RECEIVE_BUFFER_BYTES (64 * 1024)
-#define ROUTE_METRIC         1024 /* The kernel's own link-local routes have metric 256. */
+/* Higher than the metric 256 of the kernel's own link-local routes, so that those are preferred. */
+#define ROUTE_METRIC 1024
 
 struct link_requester {
     struct nl_sock *socket;
@@ -423,7 +424,7 @@ static void set_ipv6_sysctls(struct kernel_macvlan_manager *macvlan, const struc
 {
     if (goal->family != AF_INET6) {
         (void)write_sysctl(macvlan, device->name, "disable_ipv6",
-                           "1"); /* write_sysctl() logs a failure. */
+                           "1"); /* The result is ignored, because write_sysctl() logs a failure. */
         return;
     }
     (void)write_sysctl(macvlan, device->name, "accept_ra", "0");
@@ -462,7 +463,7 @@ static int configure_device(struct kernel_macvlan_manager *macvlan, const struct
         set_ipv6_sysctls(macvlan, goal, device, parent);
         r = request_disable_addr_gen(macvlan->requester, device->ifindex);
         if (r < 0 && goal->family != AF_INET6)
-            r = 0; /* The kernel may have no IPv6. */
+            r = 0; /* Ignore the error for an IPv4 device, because the kernel may have no IPv6. */
     }
     if (r == 0 && is_down)
         r = request_link_up(macvlan->requester, device->ifindex);
