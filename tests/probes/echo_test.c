@@ -28,7 +28,7 @@ static void test_encodes_echo_request(void **unused)
 
 static const struct {
     const char *description;
-    /* Offset of the byte that differs from a valid reply; PROBE_ECHO_BYTES for none. */
+    /* Offset of the byte that differs from a valid reply; PROBE_ECHO_PACKET_BYTES for none. */
     size_t offset;
     uint8_t byte;
     size_t size;

@@ -15,7 +15,7 @@
 #include "base/macro.h"
 #include "supervisord/cluster/peer_status.h"
 
-#define FRAME_BYTES 1024 /* Same as VRRP_PEER_BLOB_BYTES. */
+#define FRAME_BYTES 1024 /* Same as VRRP_PEER_STATUS_BLOB_BYTES. */
 #define MS          INT64_C(1000000)
 
 /*

@@ -41,7 +41,7 @@ static void write_file(const char *path, const char *first, const char *second, 
     fclose(file);
 }
 
-/* core_check() must report the reason too. */
+/* core_check_config() must report the reason too. */
 static void expect_check_message(struct core *core, size_t row_index)
 {
     char *message = NULL;

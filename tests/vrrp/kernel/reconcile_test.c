@@ -13,7 +13,7 @@ struct row {
     bool hold;
     bool goals_known;
     bool orphaned;
-    unsigned change; /* An enum kernel_change_kind, or NOTHING. */
+    unsigned change; /* An enum kernel_address_change_kind, or NOTHING. */
 };
 
 static const struct row rows[] = {
