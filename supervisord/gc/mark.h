@@ -86,18 +86,8 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused);
  */
 int gc_mark_recheck_deleted_blobs(struct gc_mark *mark);
 
-/*
- * These functions parse, load and save the file regha/gc-untagged. It records since when each
- * manifest has been untagged, because the registry does not.
- *
- * Each line is "HEX WRITTEN SINCE", with both times as 19 digits of nanoseconds by the storage's
- * clock. Tagging a manifest rewrites its revision link, so WRITTEN no longer matches and the line
- * is ignored. A lost line only delays a deletion. Loading sets `untagged_since_ns` of the blobs;
- * saving needs the result of gc_plan_make().
- */
-void gc_mark_parse_untagged_times(const struct gc_mark *mark, const char *bytes, size_t length);
-int gc_mark_load_untagged_times(struct gc_mark *mark);
-int gc_mark_save_untagged_times(const struct gc_mark *mark);
+/* Returns the blob with this digest ("ALGORITHM:HEX"), or NULL. */
+struct gc_blob *gc_mark_find_blob(const struct gc_mark *mark, const char *digest);
 
 void gc_mark_fini(struct gc_mark *mark);
 

@@ -14,6 +14,7 @@
 #include "base/macro.h"
 #include "supervisord/gc/offender.h"
 #include "supervisord/gc/redis.h"
+#include "supervisord/gc/untagged.h"
 
 /* How long to wait for reghad, in addition to the time that reghad waits for the nodes. */
 #define REGHAD_TIMEOUT_NS  (10 * NS_PER_S)
@@ -667,7 +668,7 @@ static int collect_garbage(struct run *run)
     if (r == 0)
         r = gc_mark_all(&run->mark);
     if (r == 0)
-        r = gc_mark_load_untagged_times(&run->mark);
+        r = gc_untagged_load(&run->mark);
     if (r == 0)
         r = make_plan(run);
     if (r < 0 || run->job->dry_run)
@@ -675,7 +676,7 @@ static int collect_garbage(struct run *run)
     run->report->phase = GC_PHASE_SWEEPING;
     r = send_progress(run);
     if (r == 0)
-        r = gc_mark_save_untagged_times(&run->mark);
+        r = gc_untagged_save(&run->mark);
     return r == 0 && has_garbage_left(run) ? sweep(run) : r;
 }
 

@@ -6,6 +6,7 @@
 
 #include "supervisord/gc/mark.h"
 #include "supervisord/gc/page.h"
+#include "supervisord/gc/untagged.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 
@@ -72,7 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     (void)gc_page_parse(&(struct gc_page){raw, length, true}, check_entry, NULL, &next);
     const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
-    gc_mark_parse_untagged_times(&(struct gc_mark){.arena = arena}, raw, length);
+    gc_untagged_parse(&(struct gc_mark){.arena = arena}, raw, length);
     (void)wire_decode(&gc_message_offender_layout, bytes, length, &offender, sizeof(offender));
     (void)wire_decode(&gc_message_request_layout, bytes, length, &order, sizeof(order));
     arena_free(arena);
