@@ -226,11 +226,11 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
  * Macros for writing the rows of a field table.
  *
  *     {"priority", "PRIORITY", FIELD_MEMBER(NUMBER, world_router, status.priority),
- *      .valid_if = FIELD_IF_SET(world_router, is_reported),
+ *      .valid_if = FIELD_IF_SET(world_router, has_vrrp_status),
  *      FIELD_GAUGE("regha_vrrp_priority"),
  *      .help = "Priority that the virtual router advertises."},
  *
- * This row describes a number in each virtual router that is valid once `is_reported` is true. It
+ * This row describes a number in each virtual router that is valid once `has_vrrp_status` is true. It
  * yields a column, a JSON key and a metric. A value that is not a plain struct member comes from a
  * function in the table's file.
  */

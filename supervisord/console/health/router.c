@@ -273,11 +273,30 @@ static bool is_active_on_peer(const struct health_report *report, const struct w
     return reachable_count == 0;
 }
 
+static void check_eligibility(struct health_report *report, const struct world_router *router)
+{
+    const struct vrrp_status *status = &router->status;
+    const char *name = router->settings.params.name;
+
+    if (router->eligibility_cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
+        health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
+                          "virtual router %s stays here: %s", name, router->ineligible_reason);
+    else if (!router->is_eligible)
+        health_report_add(
+            report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
+            ineligibility_hints[router->eligibility_cause],
+            status->state == VRRP_ACTIVE
+                ? "virtual router %s should be Active on another node, but none takes over: %s"
+                : "virtual router %s may not become Active here: %s",
+            name, router->ineligible_reason);
+}
+
 void health_router_check(struct health_report *report, const struct world_router *router)
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64], reason_buffer[128];
+
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
     if (!router->has_vrrp_status) {
@@ -306,17 +325,7 @@ void health_router_check(struct health_report *report, const struct world_router
                  HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
                           "virtual router %s is Backup here, and no Active is heard", name);
-    if (router->eligibility_cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
-        health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
-                          "virtual router %s stays here: %s", name, router->ineligible_reason);
-    else if (!router->is_eligible)
-        health_report_add(
-            report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
-            ineligibility_hints[router->eligibility_cause],
-            status->state == VRRP_ACTIVE
-                ? "virtual router %s should be Active on another node, but none takes over: %s"
-                : "virtual router %s may not become Active here: %s",
-            name, router->ineligible_reason);
+    check_eligibility(report, router);
     if (status->is_reghad_lost)
         health_report_add(
             report, HEALTH_DEGRADED, "journalctl -u reghad",
