@@ -58,7 +58,8 @@ static int parse_duration_argument(const char *text, int64_t *ret_ns)
     if (duration_parse(text, &duration_ns) != 0) {
         errno = 0;
         seconds = strtol(text, &end, 10);
-        if (end == text || *end != '\0' || errno != 0 || seconds > DURATION_MAX_NS / NS_PER_S)
+        if (end == text || *end != '\0' || errno != 0 || seconds < 0 ||
+            seconds > DURATION_MAX_NS / NS_PER_S)
             return -EINVAL;
         duration_ns = seconds * NS_PER_S;
     }

@@ -173,6 +173,8 @@ static void test_reports_errors_and_usage(void **state)
     assert_result(2, "", "see reghactl --help");
     CTL("-w", "soon", "nagios");
     assert_result(2, "", "no time \"soon\"");
+    CTL("-t", "-18446744073", "nagios"); /* In nanoseconds this wraps around to 0.7 s. */
+    assert_result(2, "", "no time \"-18446744073\"");
     CTL("help\nreload");
     assert_result(2, "", "line break");
     CTL("prompt");
