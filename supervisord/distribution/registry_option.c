@@ -203,12 +203,13 @@ static bool is_in_range(const struct option *option, const struct yaml_tree_node
 static bool is_allowed_value(const char *choices, const char *text)
 {
     const size_t length = strlen(text);
-    const char *found = strcasestr(choices, text);
+    /* An empty string would match at every position, even beyond the end of `choices`. */
+    const char *found = length > 0 ? strcasestr(choices, text) : NULL;
 
     while (found && ((found > choices && found[-1] != ' ') ||
                      (found[length] != ' ' && found[length] != '\0')))
         found = strcasestr(found + 1, text);
-    return found && length > 0;
+    return found;
 }
 
 /* Returns NULL if the value is valid, otherwise a description of what it must be. */
