@@ -29,7 +29,7 @@ static size_t length_without_trailing_slashes(const char *string)
  */
 static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
 {
-    const char *const scheme = config->plain_http ? "http://" : "https://";
+    const char *const scheme = config->use_plain_http ? "http://" : "https://";
     const size_t length = length_without_trailing_slashes(params->url);
     char endpoint[S3_URL_BYTES + sizeof("https://")];
 
@@ -62,7 +62,7 @@ static void use_probe_endpoint(struct s3_config *config, const struct probe_para
     (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
     (void)snprintf(config->region, sizeof(config->region), "%s", params->bucket.region);
     (void)snprintf(config->bucket, sizeof(config->bucket), "%s", params->bucket.name);
-    config->use_virtual_hosted_style = config->use_acceleration = false;
+    config->use_virtual_hosted_style = config->use_transfer_acceleration = false;
     config->http_proxy[0] = config->https_proxy[0] = '\0';
     config->ca_file[0] = config->ca_directory[0] = '\0';
 }
@@ -116,12 +116,12 @@ struct s3_request probe_bucket_build_request(const struct probe_bucket_state *st
 
     if (step == PROBE_STEP_S3_WRITE)
         return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY_CONTENT,
-                                   .is_dry_run = version != NULL};
+                                   .is_dry_run_write = version != NULL};
     if (step == PROBE_STEP_S3_DELETE)
         return (struct s3_request){"DELETE", params->bucket.write_key,
                                    .query = {{"versionId", version}}};
     return (struct s3_request){params->method == PROBE_METHOD_HEAD ? "HEAD" : "GET",
-                               .key = params->bucket.read_key};
+                               .object_key = params->bucket.read_key};
 }
 
 void probe_bucket_record_write(struct probe_bucket_state *state, const struct probe_reply *reply)

@@ -131,7 +131,7 @@ static bool is_in_grace_period(const struct probe_state *state, const struct pro
                                struct monotime started)
 {
     return state->health == PROBE_UNKNOWN && verdict->outcome == PROBE_OUTCOME_FAILURE &&
-           !monotime_reached(state->grace_until, started);
+           !monotime_is_deadline_reached(state->grace_until, started);
 }
 
 bool probe_health_record(struct probe_state *state, const struct probe_verdict *verdict,

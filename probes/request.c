@@ -33,7 +33,8 @@ static const char *validate_host(const struct probe_params *params)
         return "its url has a port that is not 1 to 65535";
     if (is_connect_only(params) && url.port.start == NULL)
         return "its url has no port";
-    if (is_connect_only(params) && url.rest[0] != '\0' && strcmp(url.rest, "/") != 0)
+    if (is_connect_only(params) && url.path_and_query[0] != '\0' &&
+        strcmp(url.path_and_query, "/") != 0)
         return "its url has a path, for which its type has no use";
     return NULL;
 }
@@ -187,7 +188,7 @@ bool probe_request_reads_blob(const struct probe_params *params)
 }
 
 /* Appends `name`, or `host` if `name` is "". */
-static void append_host(struct strbuf *out, struct url_span host, const char *name)
+static void append_host(struct strbuf *out, struct url_substring host, const char *name)
 {
     if (name[0] != '\0')
         strbuf_add(out, name);
@@ -199,13 +200,13 @@ void probe_request_get_host(const struct probe_params *params, char host[PROBE_H
 {
     struct strbuf out = strbuf_from_buffer(host, PROBE_HOST_BYTES);
 
-    append_host(&out, url_split(params->url).name, params->server_name);
+    append_host(&out, url_split(params->url).unbracketed_host, params->server_name);
 }
 
 /* Appends the probe's URL, with the host replaced by server_name if that is set. */
 static void append_url(struct strbuf *out, const struct probe_params *params)
 {
-    const struct url_span host = url_split(params->url).host;
+    const struct url_substring host = url_split(params->url).host;
 
     strbuf_add_bytes(out, params->url, (size_t)(host.start - params->url));
     append_host(out, host, params->server_name);
@@ -282,7 +283,7 @@ bool probe_request_build_token_url(const struct probe_params *params,
     strbuf_add_percent_encoded(&out, reference,
                                (size_t)(find_reference_separator(reference) - reference), "");
     strbuf_add(&out, "%3Apull");
-    return !out.truncated;
+    return !out.is_truncated;
 }
 
 static void append_reference_path(struct strbuf *out, const struct probe_params *params)

@@ -180,7 +180,7 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
 /* Kills the draining process at its deadline, and repeats SIGKILL until it exits. */
 static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime now)
 {
-    if (!fsm->has_draining_process || !monotime_reached(fsm->drain_deadline, now))
+    if (!fsm->has_draining_process || !monotime_is_deadline_reached(fsm->drain_deadline, now))
         return 0;
     fsm->draining_sigkill_sent = true;
     fsm->drain_deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
@@ -189,7 +189,7 @@ static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime n
 
 static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
 {
-    if (!monotime_reached(fsm->deadline, now))
+    if (!monotime_is_deadline_reached(fsm->deadline, now))
         return 0;
     if (fsm->waits_for_port)
         return begin_attempt(fsm, now);

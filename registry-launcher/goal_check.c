@@ -30,11 +30,11 @@ bool registry_goal_check_is_valid_name(const char *name)
 }
 
 size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
-                                      const char *strings[REGISTRY_STRING_LIST_MAX + 1])
+                                      const char *strings[REGISTRY_STRING_LIST_ITEMS_MAX + 1])
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < list_bytes && count < REGISTRY_STRING_LIST_MAX;
+    for (size_t i = 0; i < list_bytes && count < REGISTRY_STRING_LIST_ITEMS_MAX;
          i += strlen(list + i) + 1)
         strings[count++] = list + i;
     strings[count] = NULL;
@@ -73,7 +73,7 @@ bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, siz
 
 static bool is_valid_environment(const char *list, size_t list_bytes)
 {
-    if (!registry_goal_check_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_MAX))
+    if (!registry_goal_check_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
         return false;
     for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
         if (!registry_environment_is_valid_variable(list + i))
@@ -116,8 +116,9 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (params->config_path[0] != '/')
         return "the path of its configuration is not absolute";
-    if (params->argv_bytes == 0 || !registry_goal_check_is_string_list(
-                                       params->argv, params->argv_bytes, REGISTRY_STRING_LIST_MAX))
+    if (params->argv_bytes == 0 ||
+        !registry_goal_check_is_string_list(params->argv, params->argv_bytes,
+                                            REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its command is no list of texts";
     if (params->argv[0] != '/')
         return "its command does not begin with an absolute path";
@@ -126,7 +127,7 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
     if (params->environment_file[0] != '\0' && params->environment_file[0] != '/')
         return "the path of its environment is not absolute";
     if (!registry_goal_check_is_path_list(params->files, params->files_bytes,
-                                          REGISTRY_STRING_LIST_MAX))
+                                          REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its files are no list of absolute paths";
     if (goal->bundle_digest[0] != '\0' && !is_digest(goal->bundle_digest))
         return "its bundle is no digest";
@@ -187,8 +188,8 @@ const char *registry_goal_check_exec_probe(const struct registry_exec_probe_goal
 {
     if (!registry_goal_check_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (goal->argv[0] != '/' ||
-        !registry_goal_check_is_string_list(goal->argv, goal->argv_bytes, REGISTRY_STRING_LIST_MAX))
+    if (goal->argv[0] != '/' || !registry_goal_check_is_string_list(goal->argv, goal->argv_bytes,
+                                                                    REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its command is no list that begins with an absolute path";
     if (!is_valid_timeout(goal->timeout_ns))
         return "its time limit is not within an hour";

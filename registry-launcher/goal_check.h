@@ -35,7 +35,7 @@ bool registry_goal_check_is_valid_name(const char *name);
  * entries.
  */
 size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
-                                      const char *strings[REGISTRY_STRING_LIST_MAX + 1]);
+                                      const char *strings[REGISTRY_STRING_LIST_ITEMS_MAX + 1]);
 
 /*
  * Returns true if `program` is a container engine (podman, docker, nerdctl). If the engine is

@@ -65,7 +65,7 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 }
 
 /* Collects the payloads of all received messages of the type `layout`. Returns their number. */
-static size_t filter_messages(const struct channel_goals *received,
+static size_t filter_messages(const struct channel_desired_state *received,
                               const struct wire_layout *layout, const void **values,
                               size_t capacity)
 {
@@ -110,7 +110,8 @@ static void handle_one_shot_request(struct registry_goal_server *goal_server,
 }
 
 static void apply_hook_and_probe_goals(struct registry_goal_server *goal_server,
-                                       const struct channel_goals *received, struct monotime now)
+                                       const struct channel_desired_state *received,
+                                       struct monotime now)
 {
     const struct registry_hook_goal *hooks[REGISTRY_HOOKS_MAX];
     const struct registry_exec_probe_goal *probes[REGISTRY_EXEC_PROBES_MAX];
@@ -125,7 +126,7 @@ static void apply_hook_and_probe_goals(struct registry_goal_server *goal_server,
 }
 
 static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_goals *received, struct monotime now)
+                         const struct channel_desired_state *received, struct monotime now)
 {
     struct registry_goal_server *goal_server = owner;
     struct peer *slot = find_peer(goal_server, peer);
@@ -189,10 +190,10 @@ int registry_goal_server_open(struct loop *loop, const struct registry_goal_serv
         .allowed_uids = {params->user},
         .allowed_uid_count = 1,
         .group = params->group,
-        .goal_layouts = layouts,
+        .desired_state_layouts = layouts,
         .owner = goal_server,
         .on_connected = handle_connected,
-        .on_goals_received = handle_goals,
+        .on_desired_state_received = handle_goals,
         .on_disconnected = handle_closed,
     };
     const int r = channel_server_open(loop, &server, &goal_server->server, err);

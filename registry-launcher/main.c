@@ -20,8 +20,8 @@
 #include "base/cleanup.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/os/confine.h"
 #include "base/os/options.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
 #include "registry-launcher/goal_check.h"
@@ -148,14 +148,14 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
 
 static int drop_privileges(struct err *err)
 {
-    const struct confine_params params = {
+    const struct privileges_params params = {
         .user = PROCESS_LAUNCHER_USER,
         .capabilities = {CAP_SETUID, CAP_SETGID, CAP_KILL},
         .capability_count = 3,
         .group = PROCESS_SOCKET_GROUP,
     };
 
-    return confine_self(&params, err);
+    return privileges_drop(&params, err);
 }
 
 static int open_goal_server(struct launcher *launcher, struct err *err)
@@ -165,7 +165,7 @@ static int open_goal_server(struct launcher *launcher, struct err *err)
                                                  .hooks = launcher->hooks,
                                                  .exec_probes = launcher->exec_probes};
     gid_t gid;
-    int r = confine_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
+    int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
     const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_SOCKET_GROUP);
 
     params.group = group != NULL ? group->gr_gid : gid;
@@ -187,14 +187,14 @@ static int start_launcher(struct launcher *launcher, struct err *err)
         r = registry_dbus_open(context->loop, &context->bus, err);
     if (r < 0)
         return r;
-    if (!process_has_pidfd())
+    if (!process_is_pidfd_supported())
         log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
                     "missing=\"Linux 5.3, or a container engine that allows the call\"");
     systemd_notify_init(&launcher->service, context->loop);
     loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_query_timeout,
                     launcher);
     context->state_dir = STATE_DIR;
-    context->bundle_dir = PROCESS_BUNDLE_DIR;
+    context->bundle_dir = PROCESS_CONFIG_BUNDLE_DIR;
     context->allowlist_path = REGISTRY_ALLOWLIST_PATH;
     context->default_backend =
         registry_dbus_in_launcher_unit() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
@@ -230,7 +230,7 @@ static int run(void)
         return status;
     }
     /* Each running hook needs two file descriptors, and a failover runs many hooks at once. */
-    process_raise_file_limit();
+    process_raise_open_file_limit();
     if (drop_privileges(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
@@ -273,7 +273,7 @@ static int exec_registry(const char *instance)
         const struct registry_backend_start_params start = {
             .params = &goal.params,
             .allowlist_entry = &allowlist_entry,
-            .bundle_dir = PROCESS_BUNDLE_DIR,
+            .bundle_dir = PROCESS_CONFIG_BUNDLE_DIR,
             .digest = state.bundle_dir_digest,
             .readonly = goal.readonly,
             .no_upload_purging = goal.no_upload_purging,

@@ -11,36 +11,37 @@
     }
 
 /* Shorthands that describe how members of registry_goal.params are serialized. */
-#define PARAMS_INT_FIELD(name)  WIRE_INT(registry_goal, params.name)
-#define PARAMS_LIST_FIELD(name) WIRE_VARIABLE_BYTES(registry_goal, params.name, params.name##_bytes)
+#define PARAMS_INT_FIELD(name) WIRE_INT_FIELD(registry_goal, params.name)
+#define PARAMS_LIST_FIELD(name)                                                                    \
+    WIRE_VARIABLE_BYTES_FIELD(registry_goal, params.name, params.name##_bytes)
 
 static const struct wire_field goal_fields[] = {
-    WIRE_TEXT(registry_goal, params.name),
-    WIRE_TEXT(registry_goal, params.config_path),
+    WIRE_TEXT_FIELD(registry_goal, params.name),
+    WIRE_TEXT_FIELD(registry_goal, params.config_path),
     PARAMS_LIST_FIELD(files),
     PARAMS_LIST_FIELD(argv),
     PARAMS_LIST_FIELD(environment),
-    WIRE_TEXT(registry_goal, params.environment_file),
-    WIRE_BOUNDED_INT(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
-    WIRE_BOUNDED_INT(registry_goal, params.drain_timeout_ns, INT64_MAX),
-    WIRE_BOOL(registry_goal, params.supports_handover),
+    WIRE_TEXT_FIELD(registry_goal, params.environment_file),
+    WIRE_BOUNDED_INT_FIELD(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOUNDED_INT_FIELD(registry_goal, params.drain_timeout_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(registry_goal, params.supports_handover),
     PARAMS_INT_FIELD(restart_policy.max_restarts),
-    WIRE_BOUNDED_INT(registry_goal, params.restart_policy.window_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_goal, params.restart_policy.first_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_goal, params.restart_policy.max_delay_ns, INT64_MAX),
-    WIRE_TEXT(registry_goal, params.listen_address),
-    WIRE_BOOL(registry_goal, should_run),
-    WIRE_INT(registry_goal, restart_serial),
-    WIRE_BOOL(registry_goal, readonly),
-    WIRE_BOOL(registry_goal, no_upload_purging),
-    WIRE_TEXT(registry_goal, bundle_digest),
+    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.window_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.first_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.max_delay_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_goal, params.listen_address),
+    WIRE_BOOL_FIELD(registry_goal, should_run),
+    WIRE_INT_FIELD(registry_goal, restart_serial),
+    WIRE_BOOL_FIELD(registry_goal, readonly),
+    WIRE_BOOL_FIELD(registry_goal, no_upload_purging),
+    WIRE_TEXT_FIELD(registry_goal, bundle_digest),
     /*
      * The remaining fields were added later, so state files written by older launchers lack them.
      */
-    WIRE_TEXT(registry_goal, params.debug_address),
-    WIRE_TEXT(registry_goal, params.certificate_path),
-    WIRE_BOOL(registry_goal, no_descriptor_cache),
-    WIRE_END_EXTENSIBLE,
+    WIRE_TEXT_FIELD(registry_goal, params.debug_address),
+    WIRE_TEXT_FIELD(registry_goal, params.certificate_path),
+    WIRE_BOOL_FIELD(registry_goal, no_descriptor_cache),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 const struct wire_layout registry_message_goal_layout =
@@ -50,20 +51,20 @@ const struct wire_layout registry_message_goal_layout =
  * Each exit counter is serialized as a field of its own, because the serializer supports arrays of
  * structs but not of integers.
  */
-#define EXIT_COUNT_FIELD(cause) WIRE_INT(registry_status, exit_counts[cause])
+#define EXIT_COUNT_FIELD(cause) WIRE_INT_FIELD(registry_status, exit_counts[cause])
 
 static const struct wire_field status_fields[] = {
-    WIRE_TEXT(registry_status, name),
-    WIRE_BOUNDED_INT(registry_status, state, REGISTRY_STATE_COUNT - 1),
-    WIRE_BOUNDED_INT(registry_status, backend, REGISTRY_BACKEND_SYSTEMD),
-    WIRE_BOOL(registry_status, should_run),
-    WIRE_BOOL(registry_status, readonly),
-    WIRE_BOOL(registry_status, no_upload_purging),
-    WIRE_BOOL(registry_status, no_descriptor_cache),
-    WIRE_BOUNDED_INT(registry_status, pid, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_status, draining_pid, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_status, started_ns, INT64_MAX),
-    WIRE_INT(registry_status, start_count),
+    WIRE_TEXT_FIELD(registry_status, name),
+    WIRE_BOUNDED_INT_FIELD(registry_status, state, REGISTRY_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(registry_status, backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOOL_FIELD(registry_status, should_run),
+    WIRE_BOOL_FIELD(registry_status, readonly),
+    WIRE_BOOL_FIELD(registry_status, no_upload_purging),
+    WIRE_BOOL_FIELD(registry_status, no_descriptor_cache),
+    WIRE_BOUNDED_INT_FIELD(registry_status, pid, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_status, draining_pid, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_status, started_ns, INT64_MAX),
+    WIRE_INT_FIELD(registry_status, start_count),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_CAUSE_NONE),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_STOP_REQUESTED),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_KILLED_BY_LAUNCHER),
@@ -74,17 +75,17 @@ static const struct wire_field status_fields[] = {
     EXIT_COUNT_FIELD(REGISTRY_EXIT_PORT_TAKEN),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_START_REFUSED),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_CAUSE_UNKNOWN),
-    WIRE_BOUNDED_INT(registry_status, cause, REGISTRY_EXIT_CAUSE_COUNT - 1),
-    WIRE_INT(registry_status, code),
-    WIRE_TEXT(registry_status, detail),
-    WIRE_TEXT(registry_status, digest),
-    WIRE_TEXT(registry_status, local_config_digest),
-    WIRE_TEXT(registry_status, binary_digest),
-    WIRE_TEXT(registry_status, config_read_error),
-    WIRE_TEXT(registry_status, bundle_write_error),
-    WIRE_INT(registry_status, config_read_serial),
-    WIRE_BOUNDED_INT(registry_status, certificate_expiry_s, INT64_MAX),
-    WIRE_END,
+    WIRE_BOUNDED_INT_FIELD(registry_status, cause, REGISTRY_EXIT_CAUSE_COUNT - 1),
+    WIRE_INT_FIELD(registry_status, code),
+    WIRE_TEXT_FIELD(registry_status, detail),
+    WIRE_TEXT_FIELD(registry_status, digest),
+    WIRE_TEXT_FIELD(registry_status, local_config_digest),
+    WIRE_TEXT_FIELD(registry_status, binary_digest),
+    WIRE_TEXT_FIELD(registry_status, config_read_error),
+    WIRE_TEXT_FIELD(registry_status, bundle_write_error),
+    WIRE_INT_FIELD(registry_status, config_read_serial),
+    WIRE_BOUNDED_INT_FIELD(registry_status, certificate_expiry_s, INT64_MAX),
+    WIRE_END_OF_FIELDS,
 };
 _Static_assert(REGISTRY_EXIT_CAUSE_COUNT == 10, "a cause without its field in the layout");
 
@@ -92,87 +93,87 @@ const struct wire_layout registry_message_status_layout =
     LAYOUT(registry_status, REGISTRY_MESSAGE_STATUS, 6, status_fields, "registry status");
 
 static const struct wire_field bundle_fields[] = {
-    WIRE_TEXT(registry_bundle, name),
-    WIRE_TEXT(registry_bundle, path),
-    WIRE_TEXT(registry_bundle, digest),
-    WIRE_BOUNDED_INT(registry_bundle, bundle_bytes, BUNDLE_BYTES_MAX),
-    WIRE_END,
+    WIRE_TEXT_FIELD(registry_bundle, name),
+    WIRE_TEXT_FIELD(registry_bundle, path),
+    WIRE_TEXT_FIELD(registry_bundle, digest),
+    WIRE_BOUNDED_INT_FIELD(registry_bundle, bundle_bytes, BUNDLE_BYTES_MAX),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_bundle_layout =
     LAYOUT(registry_bundle, REGISTRY_MESSAGE_BUNDLE, 2, bundle_fields, "registry bundle");
 
 static const struct wire_field read_config_request_fields[] = {
-    WIRE_TEXT(registry_read_config_request, name),
-    WIRE_INT(registry_read_config_request, serial),
-    WIRE_END,
+    WIRE_TEXT_FIELD(registry_read_config_request, name),
+    WIRE_INT_FIELD(registry_read_config_request, serial),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_read_config_layout =
     LAYOUT(registry_read_config_request, REGISTRY_MESSAGE_READ_CONFIG, 1,
            read_config_request_fields, "registry read goal");
 
-static const struct wire_field run_gc_request_fields[] = {WIRE_TEXT(registry_run_gc_request, name),
-                                                          WIRE_END};
+static const struct wire_field run_gc_request_fields[] = {
+    WIRE_TEXT_FIELD(registry_run_gc_request, name), WIRE_END_OF_FIELDS};
 
 const struct wire_layout registry_message_run_gc_layout =
     LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_RUN_GC, 1, run_gc_request_fields,
            "registry collect goal");
 
 static const struct wire_field hook_goal_fields[] = {
-    WIRE_TEXT(registry_hook_goal, name),
-    WIRE_INT(registry_hook_goal, vrid),
-    WIRE_BOOL(registry_hook_goal, is_registry),
-    WIRE_BOUNDED_INT(registry_hook_goal, state, REGISTRY_HOOK_STATE_COUNT - 1),
-    WIRE_BOUNDED_INT(registry_hook_goal, previous_state, REGISTRY_HOOK_STATE_COUNT - 1),
-    WIRE_INT(registry_hook_goal, priority),
-    WIRE_BOUNDED_INT(registry_hook_goal, state_changed_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_hook_goal, timeout_ns, INT64_MAX),
-    WIRE_TEXT(registry_hook_goal, node),
-    WIRE_TEXT(registry_hook_goal, interface),
-    WIRE_TEXT(registry_hook_goal, reason),
-    WIRE_TEXT(registry_hook_goal, addresses),
-    WIRE_VARIABLE_BYTES(registry_hook_goal, programs, programs_bytes),
-    WIRE_END,
+    WIRE_TEXT_FIELD(registry_hook_goal, name),
+    WIRE_INT_FIELD(registry_hook_goal, vrid),
+    WIRE_BOOL_FIELD(registry_hook_goal, is_registry),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, state, REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, previous_state, REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_INT_FIELD(registry_hook_goal, priority),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, state_changed_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, timeout_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_hook_goal, node),
+    WIRE_TEXT_FIELD(registry_hook_goal, interface),
+    WIRE_TEXT_FIELD(registry_hook_goal, reason),
+    WIRE_TEXT_FIELD(registry_hook_goal, addresses),
+    WIRE_VARIABLE_BYTES_FIELD(registry_hook_goal, programs, programs_bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_hook_goal_layout =
     LAYOUT(registry_hook_goal, REGISTRY_MESSAGE_HOOK_GOAL, 2, hook_goal_fields, "hook goal");
 
 static const struct wire_field hook_status_fields[] = {
-    WIRE_TEXT(registry_hook_status, name),
-    WIRE_BOOL(registry_hook_status, is_registry),
-    WIRE_BOUNDED_INT(registry_hook_status, state, REGISTRY_HOOK_STATE_COUNT - 1),
-    WIRE_BOUNDED_INT(registry_hook_status, state_changed_ns, INT64_MAX),
-    WIRE_BOOL(registry_hook_status, running),
-    WIRE_INT(registry_hook_status, run_count),
-    WIRE_INT(registry_hook_status, failures),
-    WIRE_INT(registry_hook_status, skipped_change_count),
-    WIRE_TEXT(registry_hook_status, last_error),
-    WIRE_END,
+    WIRE_TEXT_FIELD(registry_hook_status, name),
+    WIRE_BOOL_FIELD(registry_hook_status, is_registry),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_status, state, REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_status, state_changed_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(registry_hook_status, running),
+    WIRE_INT_FIELD(registry_hook_status, run_count),
+    WIRE_INT_FIELD(registry_hook_status, failures),
+    WIRE_INT_FIELD(registry_hook_status, skipped_change_count),
+    WIRE_TEXT_FIELD(registry_hook_status, last_error),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_hook_status_layout = LAYOUT(
     registry_hook_status, REGISTRY_MESSAGE_HOOK_STATUS, 2, hook_status_fields, "hook status");
 
 static const struct wire_field exec_goal_fields[] = {
-    WIRE_TEXT(registry_exec_probe_goal, name),
-    WIRE_INT(registry_exec_probe_goal, serial),
-    WIRE_BOUNDED_INT(registry_exec_probe_goal, timeout_ns, INT64_MAX),
-    WIRE_VARIABLE_BYTES(registry_exec_probe_goal, argv, argv_bytes),
-    WIRE_END,
+    WIRE_TEXT_FIELD(registry_exec_probe_goal, name),
+    WIRE_INT_FIELD(registry_exec_probe_goal, serial),
+    WIRE_BOUNDED_INT_FIELD(registry_exec_probe_goal, timeout_ns, INT64_MAX),
+    WIRE_VARIABLE_BYTES_FIELD(registry_exec_probe_goal, argv, argv_bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_exec_probe_goal_layout = LAYOUT(
     registry_exec_probe_goal, REGISTRY_MESSAGE_EXEC_PROBE_GOAL, 1, exec_goal_fields, "exec goal");
 
 static const struct wire_field exec_status_fields[] = {
-    WIRE_TEXT(registry_exec_probe_status, name),
-    WIRE_INT(registry_exec_probe_status, serial),
-    WIRE_BOUNDED_INT(registry_exec_probe_status, outcome, REGISTRY_EXEC_OUTCOME_COUNT - 1),
-    WIRE_INT(registry_exec_probe_status, code),
-    WIRE_TEXT(registry_exec_probe_status, output),
-    WIRE_END,
+    WIRE_TEXT_FIELD(registry_exec_probe_status, name),
+    WIRE_INT_FIELD(registry_exec_probe_status, serial),
+    WIRE_BOUNDED_INT_FIELD(registry_exec_probe_status, outcome, REGISTRY_EXEC_OUTCOME_COUNT - 1),
+    WIRE_INT_FIELD(registry_exec_probe_status, code),
+    WIRE_TEXT_FIELD(registry_exec_probe_status, output),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_exec_probe_status_layout =

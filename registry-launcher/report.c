@@ -185,7 +185,7 @@ void registry_report_start_problems(struct registry_instance *instance, struct m
     enum registry_exit_cause cause;
 
     if (!registry_fsm_is_fully_stopped(&instance->fsm) ||
-        !monotime_reached(instance->next_precondition_check, now))
+        !monotime_is_deadline_reached(instance->next_precondition_check, now))
         return;
     instance->next_precondition_check = monotime_add(now, PRECONDITION_CHECK_INTERVAL_NS);
     const char *const problem = find_start_problem(instance, now, &cause);

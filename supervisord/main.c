@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/remote_executor.h"
@@ -241,21 +241,21 @@ static int open_listeners(struct daemon *daemon, struct err *err)
 
 static int run_daemon(const struct options *options)
 {
-    const struct confine_params confinement = {.user = PROCESS_REGHAD_USER,
-                                               .group = PROCESS_SOCKET_GROUP};
+    const struct privileges_params confinement = {.user = PROCESS_REGHAD_USER,
+                                                  .group = PROCESS_SOCKET_GROUP};
     struct daemon *daemon = calloc(1, sizeof(*daemon));
     struct err err = {{0}};
     int status = EXIT_FAILURE;
 
     if (!daemon)
         return EXIT_FAILURE;
-    if (confine_self(&confinement, &err) < 0 ||
+    if (privileges_drop(&confinement, &err) < 0 ||
         loop_new(LOOP_STALL_THRESHOLD_NS, &daemon->loop, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
         free(daemon);
         return EXIT_FAILURE;
     }
-    process_raise_file_limit(); /* Raise the limit because each probe keeps a connection open. */
+    process_raise_open_file_limit(); /* Raise the limit because each probe keeps a connection open. */
     /*
      * Metrics pages and configuration texts are large and short-lived, so return their memory to
      * the kernel at once.

@@ -22,7 +22,7 @@
 static bool is_slot_free(const struct vrrp_discard_log_slot *slot, struct monotime now)
 {
     return slot->drop_reason == VRRP_ACCEPTED ||
-           monotime_reached(slot->log_limit.next_allowed_at, now);
+           monotime_is_deadline_reached(slot->log_limit.next_allowed_at, now);
 }
 
 /*
@@ -341,7 +341,7 @@ void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadlin
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++) {
         struct vrrp_receiver *rx = &dispatch->receivers[i];
 
-        if (rx->io.fd >= 0 && !monotime_reached(deadline, rx->last_drained_at))
+        if (rx->io.fd >= 0 && !monotime_is_deadline_reached(deadline, rx->last_drained_at))
             (void)read_queued_packets(rx, now);
     }
 }

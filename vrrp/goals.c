@@ -130,7 +130,7 @@ static void apply_cluster_goal(struct vrrp_goal_server *goals,
 }
 
 static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_goals *goal_set, struct monotime now)
+                         const struct channel_desired_state *goal_set, struct monotime now)
 {
     struct vrrp_goal_server *goals = owner;
     const struct vrrp_goal *router_goals[ROUTER_GOALS_MAX] = {NULL};
@@ -179,7 +179,7 @@ static void handle_report_timer(struct loop_timer *timer, struct monotime now)
 
     (void)loop_timer_set(goals->routers->shared.loop, timer, monotime_add(now, REPORT_INTERVAL_NS));
     vrrp_routers_check_addresses(goals->routers, now);
-    if (channel_server_peer_count(goals->channel) == 0)
+    if (channel_server_count_clients(goals->channel) == 0)
         return;
     send_process_state(goals, NULL);
     send_counters(goals, NULL);
@@ -197,10 +197,10 @@ int vrrp_goals_open(struct vrrp_goal_server *goals,
         .allowed_uids = {socket_params->allowed_uid},
         .allowed_uid_count = 1,
         .group = socket_params->group,
-        .goal_layouts = layouts,
+        .desired_state_layouts = layouts,
         .owner = goals,
         .on_connected = handle_connected,
-        .on_goals_received = handle_goals,
+        .on_desired_state_received = handle_goals,
         .on_disconnected = handle_connection_closed,
     };
 

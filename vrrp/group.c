@@ -143,7 +143,7 @@ static void log_missing_adverts(struct vrrp_router *router, struct monotime now)
 static void check_for_missing_adverts(struct vrrp_group *group, struct monotime now)
 {
     if (!group->election.first_member->next ||
-        !monotime_reached(group->next_missing_adverts_check, now))
+        !monotime_is_deadline_reached(group->next_missing_adverts_check, now))
         return;
     group->next_missing_adverts_check =
         monotime_add(now, vrrp_fsm_active_down_interval_ns(&group->election.fsm));

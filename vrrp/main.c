@@ -29,8 +29,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/os/confine.h"
 #include "base/os/options.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
 #include "vrrp/goals.h"
@@ -145,15 +145,17 @@ static int lookup_ipc_users(struct ipc_users *ipc_users, struct err *err)
 {
     gid_t group;
     const int r =
-        confine_lookup_user(PROCESS_REGHAD_USER, &ipc_users->reghad_uid, &ipc_users->group, err);
+        privileges_lookup_user(PROCESS_REGHAD_USER, &ipc_users->reghad_uid, &ipc_users->group, err);
 
-    return r < 0 ? r : confine_lookup_user(PROCESS_NET_USER, &ipc_users->net_uid, &group, err);
+    return r < 0
+               ? r
+               : privileges_lookup_user(PROCESS_NET_DAEMON_USER, &ipc_users->net_uid, &group, err);
 }
 
 static int drop_privileges(struct err *err)
 {
-    static const struct confine_params params = {
-        .user = PROCESS_VRRP_USER,
+    static const struct privileges_params params = {
+        .user = PROCESS_VRRP_DAEMON_USER,
         .capabilities = {CAP_NET_RAW},
         .capability_count = 1,
         /*
@@ -165,22 +167,22 @@ static int drop_privileges(struct err *err)
         .group = PROCESS_SOCKET_GROUP,
     };
 
-    return confine_self(&params, err);
+    return privileges_drop(&params, err);
 }
 
 static int open_ipc_channels(struct program *program, const struct ipc_users *ipc_users,
                              struct err *err)
 {
     const struct vrrp_goal_socket_params socket_params = {
-        .path = PROCESS_VRRP_SOCKET,
+        .path = PROCESS_VRRP_DAEMON_SOCKET,
         .allowed_uid = ipc_users->reghad_uid,
         .group = ipc_users->group,
     };
     const int r = vrrp_goals_open(&program->goal_server, &socket_params, err);
 
     return r < 0 ? r
-                 : vrrp_net_client_open(&program->net_client, &program->routers, PROCESS_NET_SOCKET,
-                                        ipc_users->net_uid, err);
+                 : vrrp_net_client_open(&program->net_client, &program->routers,
+                                        PROCESS_NET_DAEMON_SOCKET, ipc_users->net_uid, err);
 }
 
 static int start_program(struct program *program, struct err *err)

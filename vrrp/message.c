@@ -17,199 +17,203 @@
     DEFINE_LAYOUT_FOR_STRUCT(message, vrrp_##message, type_, version_, fields_)
 
 #define ADDRESS_FIELDS(struct_tag, name)                                                           \
-    WIRE_BOUNDED_INT(struct_tag, name.family, AF_INET6),                                           \
-        WIRE_BOUNDED_INT(struct_tag, name.prefix_bits, 128), WIRE_BYTES(struct_tag, name.bytes)
+    WIRE_BOUNDED_INT_FIELD(struct_tag, name.family, AF_INET6),                                     \
+        WIRE_BOUNDED_INT_FIELD(struct_tag, name.prefix_bits, 128),                                 \
+        WIRE_BYTES_FIELD(struct_tag, name.bytes)
 
 /*
  * Wire fields for four consecutive elements of an integer array. A fixed-size array is encoded
  * element by element.
  */
 #define FOUR_ARRAY_INT_FIELDS(struct_tag, array, first)                                            \
-    WIRE_INT(struct_tag, array[first]), WIRE_INT(struct_tag, array[first + 1]),                    \
-        WIRE_INT(struct_tag, array[first + 2]), WIRE_INT(struct_tag, array[first + 3])
+    WIRE_INT_FIELD(struct_tag, array[first]), WIRE_INT_FIELD(struct_tag, array[first + 1]),        \
+        WIRE_INT_FIELD(struct_tag, array[first + 2]), WIRE_INT_FIELD(struct_tag, array[first + 3])
 #define DISCARD_COUNTER_FIELDS(struct_tag)                                                         \
     FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 0),                                               \
         FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 4),                                           \
         FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 8),                                           \
         FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 12),                                          \
-        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 16), WIRE_INT(struct_tag, discarded[20])
+        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 16),                                          \
+        WIRE_INT_FIELD(struct_tag, discarded[20])
 static_assert(VRRP_DROP_REASON_COUNT == 21, "DISCARDED() lists each reason");
 
 static const struct wire_field goal_fields[] = {
-    WIRE_TEXT(vrrp_goal, params.name),
-    WIRE_TEXT(vrrp_goal, params.group),
-    WIRE_TEXT(vrrp_goal, params.interface),
-    WIRE_INT(vrrp_goal, params.vrid),
-    WIRE_BOUNDED_INT(vrrp_goal, params.family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_goal, params.version, 3),
-    WIRE_INT(vrrp_goal, params.priority),
-    WIRE_BOUNDED_INT(vrrp_goal, params.transport, VRRP_TRANSPORT_UNICAST),
-    WIRE_BOUNDED_INT(vrrp_goal, params.checksum_mode, VRRP_CHECKSUM_RFC9568),
-    WIRE_BOOL(vrrp_goal, params.preempt),
-    WIRE_BOOL(vrrp_goal, params.virtual_mac),
-    WIRE_ARRAY(vrrp_goal, params.addresses, params.address_count, wire_address_fields),
+    WIRE_TEXT_FIELD(vrrp_goal, params.name),
+    WIRE_TEXT_FIELD(vrrp_goal, params.group),
+    WIRE_TEXT_FIELD(vrrp_goal, params.interface),
+    WIRE_INT_FIELD(vrrp_goal, params.vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.version, 3),
+    WIRE_INT_FIELD(vrrp_goal, params.priority),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.transport, VRRP_TRANSPORT_UNICAST),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.checksum_mode, VRRP_CHECKSUM_RFC9568),
+    WIRE_BOOL_FIELD(vrrp_goal, params.preempt),
+    WIRE_BOOL_FIELD(vrrp_goal, params.virtual_mac),
+    WIRE_ARRAY_FIELD(vrrp_goal, params.addresses, params.address_count, wire_address_fields),
     ADDRESS_FIELDS(vrrp_goal, params.source),
-    WIRE_BOOL(vrrp_goal, params.accept_any_source),
-    WIRE_ARRAY(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
-    WIRE_ARRAY(vrrp_goal, params.foreign_routers, params.foreign_router_count, wire_address_fields),
-    WIRE_BOUNDED_INT(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
-    WIRE_BYTES(vrrp_goal, params.password),
-    WIRE_BOUNDED_INT(vrrp_goal, params.advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
-    WIRE_BOUNDED_INT(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(vrrp_goal, params.link_up_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(vrrp_goal, params.guard_ns, INT64_MAX),
-    WIRE_INT(vrrp_goal, params.announce_repeat_count),
-    WIRE_BOUNDED_INT(vrrp_goal, params.announce_refresh_ns, INT64_MAX),
-    WIRE_INT(vrrp_goal, priority),
-    WIRE_BOOL(vrrp_goal, may_be_active),
-    WIRE_BOOL(vrrp_goal, is_handing_over),
-    WIRE_BOOL(vrrp_goal, is_handover_target),
-    WIRE_BOUNDED_INT(vrrp_goal, orphan_grace_ns, INT64_MAX),
-    WIRE_END,
+    WIRE_BOOL_FIELD(vrrp_goal, params.accept_any_source),
+    WIRE_ARRAY_FIELD(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
+    WIRE_ARRAY_FIELD(vrrp_goal, params.foreign_routers, params.foreign_router_count,
+                     wire_address_fields),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
+    WIRE_BYTES_FIELD(vrrp_goal, params.password),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.advert_interval_ns,
+                           VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.link_up_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.guard_ns, INT64_MAX),
+    WIRE_INT_FIELD(vrrp_goal, params.announce_repeat_count),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.announce_refresh_ns, INT64_MAX),
+    WIRE_INT_FIELD(vrrp_goal, priority),
+    WIRE_BOOL_FIELD(vrrp_goal, may_be_active),
+    WIRE_BOOL_FIELD(vrrp_goal, is_handing_over),
+    WIRE_BOOL_FIELD(vrrp_goal, is_handover_target),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, orphan_grace_ns, INT64_MAX),
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(goal, VRRP_MESSAGE_GOAL, 5, goal_fields);
 
 static const struct wire_field status_fields[] = {
-    WIRE_TEXT(vrrp_status, name),
-    WIRE_TEXT(vrrp_status, interface),
-    WIRE_INT(vrrp_status, vrid),
-    WIRE_BOUNDED_INT(vrrp_status, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_status, state, VRRP_STATE_COUNT - 1),
-    WIRE_INT(vrrp_status, priority),
-    WIRE_BOOL(vrrp_status, may_be_active),
-    WIRE_BOOL(vrrp_status, is_reghad_lost),
-    WIRE_BOOL(vrrp_status, is_regha_net_connected),
-    WIRE_INT(vrrp_status, state_changed_ns),
+    WIRE_TEXT_FIELD(vrrp_status, name),
+    WIRE_TEXT_FIELD(vrrp_status, interface),
+    WIRE_INT_FIELD(vrrp_status, vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_status, family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(vrrp_status, state, VRRP_STATE_COUNT - 1),
+    WIRE_INT_FIELD(vrrp_status, priority),
+    WIRE_BOOL_FIELD(vrrp_status, may_be_active),
+    WIRE_BOOL_FIELD(vrrp_status, is_reghad_lost),
+    WIRE_BOOL_FIELD(vrrp_status, is_regha_net_connected),
+    WIRE_INT_FIELD(vrrp_status, state_changed_ns),
     ADDRESS_FIELDS(vrrp_status, active_address),
-    WIRE_INT(vrrp_status, active_priority),
-    WIRE_INT(vrrp_status, advert_interval_ns),
-    WIRE_INT(vrrp_status, active_down_interval_ns),
-    WIRE_BOOL(vrrp_status, is_missing_adverts),
+    WIRE_INT_FIELD(vrrp_status, active_priority),
+    WIRE_INT_FIELD(vrrp_status, advert_interval_ns),
+    WIRE_INT_FIELD(vrrp_status, active_down_interval_ns),
+    WIRE_BOOL_FIELD(vrrp_status, is_missing_adverts),
     ADDRESS_FIELDS(vrrp_status, source),
-    WIRE_INT(vrrp_status, last_stall_ns),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_status, last_stall_ns),
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
 
 static const struct wire_field transition_fields[] = {
-    WIRE_TEXT(vrrp_transition, name),
-    WIRE_INT(vrrp_transition, vrid),
-    WIRE_BOUNDED_INT(vrrp_transition, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_transition, from_state, VRRP_STATE_COUNT - 1),
-    WIRE_BOUNDED_INT(vrrp_transition, to_state, VRRP_STATE_COUNT - 1),
-    WIRE_BOUNDED_INT(vrrp_transition, reason, VRRP_REASON_COUNT - 1),
-    WIRE_INT(vrrp_transition, at_ns),
-    WIRE_INT(vrrp_transition, last_advert_ns),
-    WIRE_END,
+    WIRE_TEXT_FIELD(vrrp_transition, name),
+    WIRE_INT_FIELD(vrrp_transition, vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_transition, family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(vrrp_transition, from_state, VRRP_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(vrrp_transition, to_state, VRRP_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(vrrp_transition, reason, VRRP_REASON_COUNT - 1),
+    WIRE_INT_FIELD(vrrp_transition, at_ns),
+    WIRE_INT_FIELD(vrrp_transition, last_advert_ns),
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(transition, VRRP_MESSAGE_TRANSITION, 1, transition_fields);
 
 static const struct wire_field counters_fields[] = {
-    WIRE_TEXT(vrrp_counters, name),
-    WIRE_INT(vrrp_counters, vrid),
-    WIRE_BOUNDED_INT(vrrp_counters, family, AF_INET6),
-    WIRE_INT(vrrp_counters, adverts_sent),
-    WIRE_INT(vrrp_counters, adverts_received),
-    WIRE_INT(vrrp_counters, adverts_late),
-    WIRE_INT(vrrp_counters, resignations_sent),
-    WIRE_INT(vrrp_counters, resignations_received),
-    WIRE_INT(vrrp_counters, resignations_ignored),
-    WIRE_INT(vrrp_counters, reply_adverts_sent),
-    WIRE_INT(vrrp_counters, rfc9568_checksum_count),
-    WIRE_INT(vrrp_counters, interval_mismatches),
-    WIRE_INT(vrrp_counters, address_mismatches),
-    WIRE_INT(vrrp_counters, send_errors),
+    WIRE_TEXT_FIELD(vrrp_counters, name),
+    WIRE_INT_FIELD(vrrp_counters, vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_counters, family, AF_INET6),
+    WIRE_INT_FIELD(vrrp_counters, adverts_sent),
+    WIRE_INT_FIELD(vrrp_counters, adverts_received),
+    WIRE_INT_FIELD(vrrp_counters, adverts_late),
+    WIRE_INT_FIELD(vrrp_counters, resignations_sent),
+    WIRE_INT_FIELD(vrrp_counters, resignations_received),
+    WIRE_INT_FIELD(vrrp_counters, resignations_ignored),
+    WIRE_INT_FIELD(vrrp_counters, reply_adverts_sent),
+    WIRE_INT_FIELD(vrrp_counters, rfc9568_checksum_count),
+    WIRE_INT_FIELD(vrrp_counters, interval_mismatches),
+    WIRE_INT_FIELD(vrrp_counters, address_mismatches),
+    WIRE_INT_FIELD(vrrp_counters, send_errors),
     DISCARD_COUNTER_FIELDS(vrrp_counters),
-    WIRE_END,
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(counters, VRRP_MESSAGE_COUNTERS, 2, counters_fields);
 
 static const struct wire_field unmatched_counters_fields[] = {
-    WIRE_TEXT(vrrp_unmatched_counters, interface),
+    WIRE_TEXT_FIELD(vrrp_unmatched_counters, interface),
     DISCARD_COUNTER_FIELDS(vrrp_unmatched_counters),
-    WIRE_END,
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(unmatched_counters, VRRP_MESSAGE_UNMATCHED_COUNTERS, 2, unmatched_counters_fields);
 
 static const struct wire_field key_fields[] = {
-    WIRE_BYTES(vrrp_cluster_key, bytes),
-    WIRE_END,
+    WIRE_BYTES_FIELD(vrrp_cluster_key, bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field node_fields[] = {
-    WIRE_TEXT(vrrp_cluster_node, name),
+    WIRE_TEXT_FIELD(vrrp_cluster_node, name),
     ADDRESS_FIELDS(vrrp_cluster_node, address),
     ADDRESS_FIELDS(vrrp_cluster_node, link_local),
-    WIRE_END,
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field cluster_fields[] = {
-    WIRE_BOUNDED_INT(vrrp_cluster_goal, self_index, VRRP_CLUSTER_NODES_MAX - 1),
-    WIRE_INT(vrrp_cluster_goal, port),
-    WIRE_BOUNDED_INT(vrrp_cluster_goal, heartbeat_interval_ns, INT64_MAX),
-    WIRE_ARRAY(vrrp_cluster_goal, keys, key_count, key_fields),
-    WIRE_ARRAY(vrrp_cluster_goal, nodes, node_count, node_fields),
-    WIRE_VARIABLE_BYTES(vrrp_cluster_goal, status_blob, status_blob_bytes),
-    WIRE_END,
+    WIRE_BOUNDED_INT_FIELD(vrrp_cluster_goal, self_index, VRRP_CLUSTER_NODES_MAX - 1),
+    WIRE_INT_FIELD(vrrp_cluster_goal, port),
+    WIRE_BOUNDED_INT_FIELD(vrrp_cluster_goal, heartbeat_interval_ns, INT64_MAX),
+    WIRE_ARRAY_FIELD(vrrp_cluster_goal, keys, key_count, key_fields),
+    WIRE_ARRAY_FIELD(vrrp_cluster_goal, nodes, node_count, node_fields),
+    WIRE_VARIABLE_BYTES_FIELD(vrrp_cluster_goal, status_blob, status_blob_bytes),
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT_FOR_STRUCT(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER, 2, cluster_fields);
 
 static const struct wire_field router_fields[] = {
-    WIRE_INT(vrrp_peer_router, vrid),
-    WIRE_BOUNDED_INT(vrrp_peer_router, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_peer_router, state, VRRP_STATE_COUNT - 1),
-    WIRE_INT(vrrp_peer_router, priority),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_peer_router, vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_peer_router, family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(vrrp_peer_router, state, VRRP_STATE_COUNT - 1),
+    WIRE_INT_FIELD(vrrp_peer_router, priority),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field peer_fields[] = {
-    WIRE_TEXT(vrrp_peer_state, name),
-    WIRE_BOUNDED_INT(vrrp_peer_state, node_index, VRRP_CLUSTER_NODES_MAX - 1),
-    WIRE_BOOL(vrrp_peer_state, is_reachable),
-    WIRE_BOOL(vrrp_peer_state, is_shutting_down),
-    WIRE_INT(vrrp_peer_state, last_heartbeat_ns),
-    WIRE_INT(vrrp_peer_state, reachable_changed_ns),
-    WIRE_INT(vrrp_peer_state, overdue_since_ns),
-    WIRE_BOOL(vrrp_peer_state, is_presumed_down),
-    WIRE_INT(vrrp_peer_state, process_instance_id),
-    WIRE_INT(vrrp_peer_state, accepted_heartbeats),
+    WIRE_TEXT_FIELD(vrrp_peer_state, name),
+    WIRE_BOUNDED_INT_FIELD(vrrp_peer_state, node_index, VRRP_CLUSTER_NODES_MAX - 1),
+    WIRE_BOOL_FIELD(vrrp_peer_state, is_reachable),
+    WIRE_BOOL_FIELD(vrrp_peer_state, is_shutting_down),
+    WIRE_INT_FIELD(vrrp_peer_state, last_heartbeat_ns),
+    WIRE_INT_FIELD(vrrp_peer_state, reachable_changed_ns),
+    WIRE_INT_FIELD(vrrp_peer_state, overdue_since_ns),
+    WIRE_BOOL_FIELD(vrrp_peer_state, is_presumed_down),
+    WIRE_INT_FIELD(vrrp_peer_state, process_instance_id),
+    WIRE_INT_FIELD(vrrp_peer_state, accepted_heartbeats),
     FOUR_ARRAY_INT_FIELDS(vrrp_peer_state, rejected_heartbeats, 0),
     FOUR_ARRAY_INT_FIELDS(vrrp_peer_state, rejected_heartbeats, 4),
-    WIRE_INT(vrrp_peer_state, rejected_heartbeats[8]),
+    WIRE_INT_FIELD(vrrp_peer_state, rejected_heartbeats[8]),
     ADDRESS_FIELDS(vrrp_peer_state, unlisted_node),
-    WIRE_INT(vrrp_peer_state, unlisted_node_seen_ns),
-    WIRE_ARRAY(vrrp_peer_state, routers, router_count, router_fields),
-    WIRE_VARIABLE_BYTES(vrrp_peer_state, status_blob, status_blob_bytes),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_peer_state, unlisted_node_seen_ns),
+    WIRE_ARRAY_FIELD(vrrp_peer_state, routers, router_count, router_fields),
+    WIRE_VARIABLE_BYTES_FIELD(vrrp_peer_state, status_blob, status_blob_bytes),
+    WIRE_END_OF_FIELDS,
 };
 static_assert(VRRP_HEARTBEAT_DROP_COUNT == 9, "peer_fields lists each reason");
 DEFINE_LAYOUT_FOR_STRUCT(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
 
 static const struct wire_field conflict_fields[] = {
-    WIRE_TEXT(vrrp_address_conflict, name),
-    WIRE_TEXT(vrrp_address_conflict, interface),
-    WIRE_BOUNDED_INT(vrrp_address_conflict, family, AF_INET6),
-    WIRE_BOOL(vrrp_address_conflict, was_local_address),
+    WIRE_TEXT_FIELD(vrrp_address_conflict, name),
+    WIRE_TEXT_FIELD(vrrp_address_conflict, interface),
+    WIRE_BOUNDED_INT_FIELD(vrrp_address_conflict, family, AF_INET6),
+    WIRE_BOOL_FIELD(vrrp_address_conflict, was_local_address),
     ADDRESS_FIELDS(vrrp_address_conflict, address),
-    WIRE_BYTES(vrrp_address_conflict, mac),
+    WIRE_BYTES_FIELD(vrrp_address_conflict, mac),
     ADDRESS_FIELDS(vrrp_address_conflict, source),
-    WIRE_INT(vrrp_address_conflict, count),
-    WIRE_BOUNDED_INT(vrrp_address_conflict, detected_ns, INT64_MAX),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_address_conflict, count),
+    WIRE_BOUNDED_INT_FIELD(vrrp_address_conflict, detected_ns, INT64_MAX),
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(address_conflict, VRRP_MESSAGE_CONFLICT, 1, conflict_fields);
 
 static const struct wire_field lb_node_path_fields[] = {
-    WIRE_INT(vrrp_lb_node_path, id),
-    WIRE_BOUNDED_INT(vrrp_lb_node_path, path_state, VRRP_LB_PATH_BROKEN),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_lb_node_path, id),
+    WIRE_BOUNDED_INT_FIELD(vrrp_lb_node_path, path_state, VRRP_LB_PATH_BROKEN),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field lb_state_fields[] = {
-    WIRE_INT(vrrp_lb_state, id),
-    WIRE_INT(vrrp_lb_state, orphan_reset_count),
-    WIRE_ARRAY(vrrp_lb_state, nodes, node_count, lb_node_path_fields),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_lb_state, id),
+    WIRE_INT_FIELD(vrrp_lb_state, orphan_reset_count),
+    WIRE_ARRAY_FIELD(vrrp_lb_state, nodes, node_count, lb_node_path_fields),
+    WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(lb_state, VRRP_MESSAGE_LB_STATE, 1, lb_state_fields);
 

@@ -74,7 +74,7 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
      */
     if (!has_stalled && client->routers->has_received_goals &&
         channel_client_is_ready(client->channel))
-        (void)channel_client_commit(client->channel, true);
+        (void)channel_client_commit_goals(client->channel, true);
     vrrp_conflicts_check(&client->conflicts, now);
     /*
      * A failure to set the timer (-ENOMEM) is ignored, because regha-net also counts each address
@@ -94,9 +94,9 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
     const struct channel_client_params params = {
         .path = path,
         .server_uid = server_uid,
-        .state_layouts = message_layouts,
+        .actual_state_layouts = message_layouts,
         .owner = client,
-        .on_state_received = handle_net_message,
+        .on_actual_state_received = handle_net_message,
         .on_ready = handle_connected,
         .on_disconnected = handle_disconnected,
     };
@@ -143,6 +143,6 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     }
     if (count == 0 && !send_all)
         return;
-    if (channel_client_commit(client->channel, !send_all) == 0)
+    if (channel_client_commit_goals(client->channel, !send_all) == 0)
         routers->needs_full_kernel_update = false;
 }

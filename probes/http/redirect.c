@@ -19,7 +19,7 @@ static bool is_http(const char *url)
 static bool is_loopback(const char *url)
 {
     static const char *const hosts[] = {"localhost", "localhost.", "[::1]", "[::]", "0.0.0.0"};
-    const struct url_span host = url_split(url).host;
+    const struct url_substring host = url_split(url).host;
 
     for (size_t i = 0; i < ARRAY_SIZE(hosts); i++)
         if (host.length == strlen(hosts[i]) && string_has_prefix(host.start, hosts[i]))
@@ -30,7 +30,7 @@ static bool is_loopback(const char *url)
 
 struct probe_redirect probe_redirect_classify(const struct probe_params *params, const char *url)
 {
-    const struct url_span server = url_split(url).authority;
+    const struct url_substring server = url_split(url).authority;
     struct probe_redirect target = {.kind = PROBE_REDIRECT_INVALID};
 
     if (!is_http(url) || server.length == 0 ||

@@ -60,10 +60,11 @@ static void wipe_token(struct token *token)
 
 static enum probe_web_token_state get_token_state(const struct token *token, struct monotime now)
 {
-    if (token == NULL || token->text[0] == '\0' || monotime_reached(token->expires_at, now))
+    if (token == NULL || token->text[0] == '\0' ||
+        monotime_is_deadline_reached(token->expires_at, now))
         return PROBE_WEB_TOKEN_NONE;
-    return monotime_reached(token->renew_at, now) ? PROBE_WEB_TOKEN_EXPIRING
-                                                  : PROBE_WEB_TOKEN_VALID;
+    return monotime_is_deadline_reached(token->renew_at, now) ? PROBE_WEB_TOKEN_EXPIRING
+                                                              : PROBE_WEB_TOKEN_VALID;
 }
 
 static void parse_token(struct web *web, const struct probe_reply *reply)
@@ -366,7 +367,7 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
         request.url = prober->params->url;
         request.s3_config = &web->bucket->config;
         request.s3_request = probe_bucket_build_request(web->bucket, prober->params, step);
-        web->observation.is_dry_run_write |= request.s3_request.is_dry_run;
+        web->observation.is_dry_run_write |= request.s3_request.is_dry_run_write;
     } else {
         probe_request_build_url(prober->params, step, web->url);
     }

@@ -120,14 +120,14 @@ static bool build_argv_and_environment(const struct registry_backend_start_param
                                        struct registry_bundle_dir_command *program, struct err *err)
 {
     /* Static is safe: a process calls this only once. */
-    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
     if (start->digest[0] == '\0')
         return build_argv_without_bundle(start->params, program, err) &&
-               registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(start->params),
-                                                 environment_file_text, &program->environment,
-                                                 err) == 0;
+               registry_environment_file_load_and_merge(REGISTRY_PARAMS_ENVIRONMENT(start->params),
+                                                        environment_file_text,
+                                                        &program->environment, err) == 0;
     return registry_bundle_dir_path(start->bundle_dir, start->params->name, start->digest, path) ==
                0 &&
            registry_bundle_dir_command(path, start->digest, program, err) == 0;
@@ -155,7 +155,8 @@ static bool add_start_option_variables(const struct registry_backend_start_param
      * Disable OpenTelemetry tracing unless it is configured. Failure is ignored; the environment
      * may be full.
      */
-    else if (!registry_environment_has_prefix(environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX))
+    else if (!registry_environment_has_name_with_prefix(environment,
+                                                        REGISTRY_ENVIRONMENT_OTEL_PREFIX))
         (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACING);
     return result == REGISTRY_ENVIRONMENT_OK;
 }
@@ -164,11 +165,11 @@ void registry_program_exec_tool(const struct registry_backend_start_params *star
                                 struct err *err)
 {
     struct registry_bundle_dir_command program;
-    char variable[sizeof(REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=") + REGISTRY_PATH_BYTES];
+    char variable[sizeof(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE "=") + REGISTRY_PATH_BYTES];
 
     if (!build_argv_and_environment(start, &program, err))
         return;
-    snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=%s",
+    snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE "=%s",
              program.argv[0]);
     /*
      * A failure is ignored: without this variable the executed tool merely cannot determine the

@@ -81,7 +81,7 @@ static int add_file_to_bundle(const struct registry_config_capture *capture, str
 static int add_files_to_bundle(const struct registry_config_capture *capture, struct bundle *bundle,
                                struct err *err)
 {
-    const char *paths[REGISTRY_STRING_LIST_MAX + 1];
+    const char *paths[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     const size_t count =
         registry_goal_check_split_list(capture->params->files, capture->params->files_bytes, paths);
 
@@ -96,7 +96,7 @@ static int add_files_to_bundle(const struct registry_config_capture *capture, st
 static int add_arguments_to_bundle(const struct registry_config_capture *capture,
                                    struct bundle *bundle, struct err *err)
 {
-    const char *args[REGISTRY_STRING_LIST_MAX + 1];
+    const char *args[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     const size_t count =
         registry_goal_check_split_list(capture->params->argv, capture->params->argv_bytes, args);
     int r = 0;
@@ -126,10 +126,10 @@ static int add_variable_to_bundle(struct bundle *bundle, const char *text, struc
 static int add_environment_to_bundle(const struct registry_config_capture *capture,
                                      struct bundle *bundle, struct err *err)
 {
-    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     struct registry_environment environment;
-    int r = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(capture->params),
-                                              environment_file_text, &environment, err);
+    int r = registry_environment_file_load_and_merge(REGISTRY_PARAMS_ENVIRONMENT(capture->params),
+                                                     environment_file_text, &environment, err);
 
     for (size_t i = 0; r == 0 && i < environment.count; i++)
         r = add_variable_to_bundle(bundle, environment.variables[i], err);
@@ -155,7 +155,7 @@ static int build_bundle(const struct registry_config_capture *capture,
     if (r < 0)
         return r;
     bundle_sort(&bundle);
-    const size_t size_bytes = bundle_encoded_bytes(&bundle);
+    const size_t size_bytes = bundle_get_encoded_size(&bundle);
     if (size_bytes > BUNDLE_BYTES_MAX)
         return err_set(err, EFBIG, "the files of the registry are larger than %d KiB together",
                        BUNDLE_BYTES_MAX / 1024);

@@ -313,7 +313,7 @@ static bool write_argv_and_environment(struct string_writer *string_writer,
             return false;
         if (item->kind != BUNDLE_ITEM_ARGUMENT)
             continue;
-        if (command->argc == REGISTRY_STRING_LIST_MAX)
+        if (command->argc == REGISTRY_STRING_LIST_ITEMS_MAX)
             return false;
         command->argv[command->argc] = write_text(string_writer, item->data, item->data_bytes);
         if (command->argv[command->argc++] == NULL)

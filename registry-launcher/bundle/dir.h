@@ -54,7 +54,7 @@ int registry_bundle_dir_path(const char *base_dir, const char *name, const char 
 /* A command line and an environment, with the buffer that holds their strings. */
 struct registry_bundle_dir_command {
     char *strings;
-    const char *argv[REGISTRY_STRING_LIST_MAX + 1]; /* NULL-terminated. */
+    const char *argv[REGISTRY_STRING_LIST_ITEMS_MAX + 1]; /* NULL-terminated. */
     size_t argc;
     struct registry_environment environment;
 };

@@ -103,7 +103,7 @@ int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths,
             strbuf_add_bytes(&output, text + offset, 1);
         offset += consumed_bytes == 0 ? 1 : consumed_bytes;
     }
-    if (output.truncated)
+    if (output.is_truncated)
         return -EMSGSIZE;
     return (int64_t)output.length;
 }

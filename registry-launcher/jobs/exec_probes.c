@@ -73,7 +73,7 @@ static void handle_command_exit(void *owner, const struct registry_runner_exit *
 static void start_command(struct command *command, struct monotime now)
 {
     static const char *const environment[] = {REGISTRY_RUNNER_PATH_VARIABLE, NULL};
-    const char *argv[REGISTRY_STRING_LIST_MAX + 1];
+    const char *argv[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     const struct registry_exec_probe_goal *goal = &command->goal;
     struct registry_allowlist_entry allowlist_entry;
     struct err err;

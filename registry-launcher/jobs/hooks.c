@@ -256,7 +256,7 @@ static int start_program(struct hook *hook, struct monotime now, struct err *err
 }
 
 static const char *const *split_programs(const struct registry_hook_goal *goal,
-                                         const char *programs[REGISTRY_STRING_LIST_MAX + 1],
+                                         const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1],
                                          size_t *ret_count)
 {
     *ret_count = registry_goal_check_split_list(goal->programs, goal->programs_bytes, programs);
@@ -267,7 +267,7 @@ static void run_next_program(struct hook *hook, struct monotime now)
 {
     const struct registry_hook_state_change previous_change = hook->queue.current_change;
     const bool was_done = hook->queue.is_done;
-    const char *programs[REGISTRY_STRING_LIST_MAX + 1];
+    const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     struct err err;
     size_t count, i;
 

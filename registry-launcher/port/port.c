@@ -434,7 +434,8 @@ const char *registry_port_describe_owner(struct registry_port_checker *port, str
     if (port->owner_description[0] == '\0')
         snprintf(port->owner_description, sizeof(port->owner_description), "port %u is taken",
                  port->busy_address.port);
-    if (!monotime_reached(port->next_search_time, now) || registry_helper_is_busy(&port->helper))
+    if (!monotime_is_deadline_reached(port->next_search_time, now) ||
+        registry_helper_is_busy(&port->helper))
         return port->owner_description;
     port->next_search_time = monotime_add(now, OWNER_SEARCH_INTERVAL_NS);
     if (registry_allowlist_lookup(port->context->allowlist_path, port->name, NULL, &allowlist_entry,

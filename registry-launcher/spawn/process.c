@@ -32,7 +32,7 @@ _Static_assert(sizeof(struct pidfd_exit_info) == 64,
 /* Returns 0, which is never a valid start time, if the process is gone. */
 static uint64_t read_start_ticks(pid_t pid)
 {
-    const int64_t ticks = process_read_start_ticks(pid);
+    const int64_t ticks = process_read_start_time_ticks(pid);
 
     return ticks < 0 ? 0 : (uint64_t)ticks;
 }
@@ -49,7 +49,7 @@ int registry_process_start(int (*work)(void *argument), void *argument,
 
     struct registry_process process = {
         .pid = pid, .is_child = true, .start_ticks = read_start_ticks(pid)};
-    process.pidfd = process_watch_open(pid);
+    process.pidfd = process_open_exit_fd(pid);
     if (process.pidfd < 0) {
         const int r =
             err_set(err, -process.pidfd, "cannot watch a process: %s", strerror(-process.pidfd));
@@ -75,7 +75,7 @@ int registry_process_open_by_pid(pid_t pid, struct registry_process *ret_process
     if (pid <= 0)
         return -ESRCH;
     CLEANUP(cleanup_close)
-    int pidfd = process_watch_open(pid);
+    int pidfd = process_open_exit_fd(pid);
     if (pidfd < 0)
         return pidfd;
     /*
@@ -109,8 +109,7 @@ int registry_process_signal(const struct registry_process *process, int signal)
 {
     if (process->pid <= 0)
         return -ESRCH;
-    return process_watch_send_signal(process->pidfd, process->pid, (int64_t)process->start_ticks,
-                                     signal);
+    return process_send_signal(process->pidfd, process->pid, (int64_t)process->start_ticks, signal);
 }
 
 void registry_process_signal_group(const struct registry_process *process, int signal)

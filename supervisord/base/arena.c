@@ -8,17 +8,17 @@
 
 #include "base/macro.h"
 
-#define BLOCK_BYTES ((size_t)16 * 1024)
+#define ARENA_BLOCK_BYTES_MIN ((size_t)16 * 1024)
 
-struct block {
-    struct block *next;
+struct arena_block {
+    struct arena_block *next;
     size_t used_bytes;
     size_t size_bytes;
     alignas(max_align_t) unsigned char bytes[];
 };
 
 struct arena {
-    struct block *blocks; /* Newest first; only the newest block is allocated from. */
+    struct arena_block *blocks; /* Newest first; only the newest block is allocated from. */
 };
 
 struct arena *arena_new(void)
@@ -31,24 +31,24 @@ void arena_free(struct arena *arena)
     if (!arena)
         return;
     while (arena->blocks) {
-        struct block *block = arena->blocks;
-        arena->blocks = block->next;
-        free(block);
+        struct arena_block *arena_block = arena->blocks;
+        arena->blocks = arena_block->next;
+        free(arena_block);
     }
     free(arena);
 }
 
-static struct block *add_block(struct arena *arena, size_t min_bytes)
+static struct arena_block *add_block(struct arena *arena, size_t min_bytes)
 {
-    const size_t size_bytes = MAX(min_bytes, BLOCK_BYTES);
-    struct block *block = calloc(1, sizeof(*block) + size_bytes);
+    const size_t size_bytes = MAX(min_bytes, ARENA_BLOCK_BYTES_MIN);
+    struct arena_block *arena_block = calloc(1, sizeof(*arena_block) + size_bytes);
 
-    if (!block)
+    if (!arena_block)
         return NULL;
-    block->size_bytes = size_bytes;
-    block->next = arena->blocks;
-    arena->blocks = block;
-    return block;
+    arena_block->size_bytes = size_bytes;
+    arena_block->next = arena->blocks;
+    arena->blocks = arena_block;
+    return arena_block;
 }
 
 void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes)
@@ -61,13 +61,13 @@ void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes)
         return NULL;
     needed_bytes = (needed_bytes + alignment - 1) / alignment * alignment;
 
-    struct block *block = arena->blocks;
-    if (!block || block->size_bytes - block->used_bytes < needed_bytes)
-        block = add_block(arena, needed_bytes);
-    if (!block)
+    struct arena_block *arena_block = arena->blocks;
+    if (!arena_block || arena_block->size_bytes - arena_block->used_bytes < needed_bytes)
+        arena_block = add_block(arena, needed_bytes);
+    if (!arena_block)
         return NULL;
-    void *memory = block->bytes + block->used_bytes;
-    block->used_bytes += needed_bytes;
+    void *memory = arena_block->bytes + arena_block->used_bytes;
+    arena_block->used_bytes += needed_bytes;
     return memory;
 }
 

@@ -10,10 +10,10 @@
  * Format, little endian: "RGHA", the version and a 16-bit item count. Each item has its kind, a
  * 16-bit name length, a 32-bit data length, the name with a NUL and the data with a NUL.
  */
-#define FORMAT_VERSION     1
-#define HEADER_BYTES       7
-#define ITEM_HEADER_BYTES  7
-#define DATA_LENGTH_OFFSET 3
+#define FORMAT_VERSION          1
+#define BUNDLE_HEADER_BYTES     7
+#define ITEM_HEADER_BYTES       7
+#define ITEM_DATA_LENGTH_OFFSET 3
 
 static const uint8_t magic[] = {'R', 'G', 'H', 'A', FORMAT_VERSION};
 
@@ -118,9 +118,9 @@ bool bundle_is_canonical(const struct bundle *bundle)
     return argument_count > 0;
 }
 
-size_t bundle_encoded_bytes(const struct bundle *bundle)
+size_t bundle_get_encoded_size(const struct bundle *bundle)
 {
-    size_t bytes = HEADER_BYTES;
+    size_t bytes = BUNDLE_HEADER_BYTES;
 
     for (size_t i = 0; i < bundle->count; i++)
         bytes +=
@@ -134,7 +134,7 @@ static uint8_t *encode_item(uint8_t *bytes, const struct bundle_item *item)
 
     bytes[0] = (uint8_t)item->kind;
     integer_put_le(bytes + 1, 2, name_bytes);
-    integer_put_le(bytes + DATA_LENGTH_OFFSET, 4, item->data_bytes);
+    integer_put_le(bytes + ITEM_DATA_LENGTH_OFFSET, 4, item->data_bytes);
     bytes += ITEM_HEADER_BYTES;
     memcpy(bytes, item->name, name_bytes + 1);
     bytes += name_bytes + 1;
@@ -146,17 +146,17 @@ static uint8_t *encode_item(uint8_t *bytes, const struct bundle_item *item)
 
 int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_bytes)
 {
-    uint8_t *out = bytes + HEADER_BYTES;
+    uint8_t *write_pos = bytes + BUNDLE_HEADER_BYTES;
 
     if (!bundle_is_canonical(bundle))
         return -EINVAL;
-    const size_t length_bytes = bundle_encoded_bytes(bundle);
+    const size_t length_bytes = bundle_get_encoded_size(bundle);
     if (length_bytes > size_bytes || length_bytes > BUNDLE_BYTES_MAX)
         return -EMSGSIZE;
     memcpy(bytes, magic, sizeof(magic));
     integer_put_le(bytes + sizeof(magic), 2, bundle->count);
     for (size_t i = 0; i < bundle->count; i++)
-        out = encode_item(out, &bundle->items[i]);
+        write_pos = encode_item(write_pos, &bundle->items[i]);
     return (int64_t)length_bytes;
 }
 
@@ -167,7 +167,7 @@ static size_t decode_item(const uint8_t *bytes, size_t remaining_bytes,
     if (remaining_bytes < ITEM_HEADER_BYTES + 2)
         return 0;
     const size_t name_bytes = (size_t)integer_get_le(bytes + 1, 2);
-    const size_t data_bytes = (size_t)integer_get_le(bytes + DATA_LENGTH_OFFSET, 4);
+    const size_t data_bytes = (size_t)integer_get_le(bytes + ITEM_DATA_LENGTH_OFFSET, 4);
     if (name_bytes > remaining_bytes || data_bytes > remaining_bytes ||
         ITEM_HEADER_BYTES + name_bytes + 1 + data_bytes + 1 > remaining_bytes)
         return 0;
@@ -181,9 +181,9 @@ static size_t decode_item(const uint8_t *bytes, size_t remaining_bytes,
 
 static bool decode_items(const uint8_t *bytes, size_t length_bytes, struct bundle *bundle)
 {
-    size_t offset = HEADER_BYTES;
+    size_t offset = BUNDLE_HEADER_BYTES;
 
-    if (length_bytes < HEADER_BYTES || length_bytes > BUNDLE_BYTES_MAX ||
+    if (length_bytes < BUNDLE_HEADER_BYTES || length_bytes > BUNDLE_BYTES_MAX ||
         memcmp(bytes, magic, sizeof(magic)) != 0)
         return false;
     const size_t count = (size_t)integer_get_le(bytes + sizeof(magic), 2);

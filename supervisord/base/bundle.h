@@ -73,7 +73,7 @@ void bundle_sort(struct bundle *bundle);
 bool bundle_is_canonical(const struct bundle *bundle);
 
 /* The length that bundle_encode() will return. */
-size_t bundle_encoded_bytes(const struct bundle *bundle);
+size_t bundle_get_encoded_size(const struct bundle *bundle);
 
 /*
  * Encodes the bundle into `bytes`. Returns the length, -EINVAL if its items are invalid or

@@ -14,7 +14,7 @@
  */
 static const struct unit {
     const char *name;
-    int64_t ns;
+    int64_t length_ns;
 } units[] = {
     {"h", INT64_C(3600000000000)}, {"m", INT64_C(60000000000)}, {"s", INT64_C(1000000000)},
     {"ms", INT64_C(1000000)},      {"us", INT64_C(1000)},       {"ns", INT64_C(1)},
@@ -48,7 +48,7 @@ int duration_parse(const char *text, int64_t *ret_ns)
     const struct unit *unit = find_unit(cursor);
     if (cursor == text || !unit)
         return -EINVAL;
-    if (__builtin_mul_overflow(duration_ns, unit->ns, &duration_ns))
+    if (__builtin_mul_overflow(duration_ns, unit->length_ns, &duration_ns))
         return -ERANGE;
     *ret_ns = duration_ns;
     return 0;
@@ -58,7 +58,7 @@ struct duration duration_from_ns(int64_t duration_ns)
 {
     size_t i = 0;
 
-    while (duration_ns % units[i].ns != 0)
+    while (duration_ns % units[i].length_ns != 0)
         i++;
-    return (struct duration){duration_ns / units[i].ns, units[i].name};
+    return (struct duration){duration_ns / units[i].length_ns, units[i].name};
 }

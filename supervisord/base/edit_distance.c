@@ -29,9 +29,10 @@ size_t edit_distance_compute(const char *from, const char *to)
     return costs[to_bytes];
 }
 
-const char *edit_distance_pick_closer(const char *input, const char *best_match, const char *name)
+const char *edit_distance_pick_closer(const char *input, const char *best_match,
+                                      const char *candidate)
 {
-    const size_t limit = best_match ? edit_distance_compute(input, best_match) : 4;
+    const size_t distance_to_beat = best_match ? edit_distance_compute(input, best_match) : 4;
 
-    return edit_distance_compute(input, name) < limit ? name : best_match;
+    return edit_distance_compute(input, candidate) < distance_to_beat ? candidate : best_match;
 }

@@ -94,65 +94,66 @@ void file_free(struct file *file)
 static int write_all(int fd, const char *bytes, size_t length)
 {
     while (length > 0) {
-        const ssize_t written = write(fd, bytes, length);
+        const ssize_t written_bytes = write(fd, bytes, length);
 
-        if (written < 0 && errno == EINTR)
+        if (written_bytes < 0 && errno == EINTR)
             continue;
-        if (written <= 0)
-            return written < 0 ? -errno : -ENOSPC;
-        bytes += written;
-        length -= (size_t)written;
+        if (written_bytes <= 0)
+            return written_bytes < 0 ? -errno : -ENOSPC;
+        bytes += written_bytes;
+        length -= (size_t)written_bytes;
     }
     return 0;
 }
 
-static int write_contents(int fd, const struct file_replace_params *target, const void *bytes,
+static int write_contents(int fd, const struct file_replace_params *params, const void *bytes,
                           size_t length)
 {
-    if ((target->flags & FILE_SET_OWNER) && fchown(fd, target->owner, target->group) < 0)
+    if ((params->flags & FILE_REPLACE_SET_OWNER) && fchown(fd, params->owner, params->group) < 0)
         return -errno;
-    if ((target->flags & FILE_IGNORE_UMASK) && fchmod(fd, target->mode) < 0)
+    if ((params->flags & FILE_REPLACE_IGNORE_UMASK) && fchmod(fd, params->mode) < 0)
         return -errno;
     const int r = write_all(fd, bytes, length);
-    return r == 0 && (target->flags & FILE_SYNC) && fsync(fd) < 0 ? -errno : r;
+    return r == 0 && (params->flags & FILE_REPLACE_FSYNC_FILE) && fsync(fd) < 0 ? -errno : r;
 }
 
-static int sync_parent_dir(int directory, const char *path)
+static int sync_parent_dir(int dir_fd, const char *path)
 {
-    char copy[PATH_MAX];
+    char path_copy[PATH_MAX];
 
-    snprintf(copy, sizeof(copy), "%s", path);
+    snprintf(path_copy, sizeof(path_copy), "%s", path);
     CLEANUP(cleanup_close)
-    int fd = openat(directory, dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = openat(dir_fd, dirname(path_copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return fd < 0 || fsync(fd) < 0 ? -errno : 0;
 }
 
-int file_replace(int directory, const struct file_replace_params *target, const void *bytes,
+int file_replace(int dir_fd, const struct file_replace_params *params, const void *bytes,
                  size_t length)
 {
     /*
      * If the owner will be changed, create the file accessible only to its owner. Until fchown()
      * the group bits would grant access to the wrong group.
      */
-    const mode_t mode = target->flags & FILE_SET_OWNER ? target->mode & S_IRWXU : target->mode;
+    const mode_t mode =
+        params->flags & FILE_REPLACE_SET_OWNER ? params->mode & S_IRWXU : params->mode;
     char name[PATH_MAX];
-    const char *const temporary_path = target->temporary_path ? target->temporary_path : name;
+    const char *const temporary_path = params->temporary_path ? params->temporary_path : name;
 
-    if ((size_t)snprintf(name, sizeof(name), "%s.new", target->path) >= sizeof(name))
+    if ((size_t)snprintf(name, sizeof(name), "%s.new", params->path) >= sizeof(name))
         return -ENAMETOOLONG;
-    if (unlinkat(directory, temporary_path, 0) < 0 && errno != ENOENT)
+    if (unlinkat(dir_fd, temporary_path, 0) < 0 && errno != ENOENT)
         return -errno;
     CLEANUP(cleanup_close)
-    int fd = openat(directory, temporary_path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
-                    mode);
+    int fd =
+        openat(dir_fd, temporary_path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
     if (fd < 0)
         return -errno;
-    int r = write_contents(fd, target, bytes, length);
-    if (r == 0 && renameat(directory, temporary_path, directory, target->path) < 0)
+    int r = write_contents(fd, params, bytes, length);
+    if (r == 0 && renameat(dir_fd, temporary_path, dir_fd, params->path) < 0)
         r = -errno;
     if (r < 0) {
-        (void)unlinkat(directory, temporary_path, 0);
+        (void)unlinkat(dir_fd, temporary_path, 0);
         return r;
     }
-    return target->flags & FILE_SYNC_DIRECTORY ? sync_parent_dir(directory, target->path) : 0;
+    return params->flags & FILE_REPLACE_FSYNC_DIRECTORY ? sync_parent_dir(dir_fd, params->path) : 0;
 }

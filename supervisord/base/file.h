@@ -27,16 +27,16 @@ struct file {
 int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct err *err);
 void file_free(struct file *file);
 
-enum file_flag {
-    FILE_SYNC = 1 << 0, /* Call fsync() on the new file before renaming it. */
+enum file_replace_flag {
+    FILE_REPLACE_FSYNC_FILE = 1 << 0, /* Call fsync() on the new file before renaming it. */
     /* Call fsync() on the directory after the rename, so that the rename is durable. */
-    FILE_SYNC_DIRECTORY = 1 << 1,
-    FILE_IGNORE_UMASK = 1 << 2,
+    FILE_REPLACE_FSYNC_DIRECTORY = 1 << 1,
+    FILE_REPLACE_IGNORE_UMASK = 1 << 2,
     /*
      * Set the file's owner and group. Unless FILE_IGNORE_UMASK is also set, the file gets only the
      * owner's permission bits of `mode`.
      */
-    FILE_SET_OWNER = 1 << 3,
+    FILE_REPLACE_SET_OWNER = 1 << 3,
 };
 
 struct file_replace_params {
@@ -57,7 +57,7 @@ struct file_replace_params {
  * Returns 0 or a negative errno. After a failure before the rename, the old file is unchanged and
  * the temporary file is removed.
  */
-int file_replace(int directory, const struct file_replace_params *target, const void *bytes,
+int file_replace(int dir_fd, const struct file_replace_params *params, const void *bytes,
                  size_t length);
 
 #endif

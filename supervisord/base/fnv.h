@@ -22,7 +22,7 @@ static inline uint32_t fnv32_add(uint32_t hash, const void *bytes, size_t length
 }
 
 /* Mixes `value` into `hash` with one FNV-1a step. `value` may be wider than a byte. */
-static inline uint64_t fnv64_round(uint64_t hash, uint64_t value)
+static inline uint64_t fnv64_add_value(uint64_t hash, uint64_t value)
 {
     return (hash ^ value) * UINT64_C(1099511628211);
 }
@@ -30,7 +30,7 @@ static inline uint64_t fnv64_round(uint64_t hash, uint64_t value)
 static inline uint64_t fnv64_add(uint64_t hash, const void *bytes, size_t length)
 {
     for (size_t i = 0; i < length; i++)
-        hash = fnv64_round(hash, ((const uint8_t *)bytes)[i]);
+        hash = fnv64_add_value(hash, ((const uint8_t *)bytes)[i]);
     return hash;
 }
 

@@ -25,7 +25,7 @@ struct loop_timer {
     size_t heap_index;        /* Index in the timer heap; private to the event loop. */
 };
 
-#define HEAP_NO_SLOT ((size_t)-1)
+#define HEAP_INDEX_NONE ((size_t)-1)
 
 struct heap_entry {
     struct monotime deadline; /* Copy of the timer's deadline. */
@@ -48,6 +48,6 @@ void heap_insert_or_update(struct heap *heap, struct loop_timer *timer);
 void heap_remove(struct heap *heap, struct loop_timer *timer);
 
 /* Returns the earliest timer, or NULL. */
-struct loop_timer *heap_first(const struct heap *heap);
+struct loop_timer *heap_peek_earliest(const struct heap *heap);
 
 #endif

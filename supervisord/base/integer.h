@@ -15,7 +15,7 @@ static inline size_t integer_low_bytes_offset(size_t size_bytes)
     return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? sizeof(uint64_t) - size_bytes : 0;
 }
 
-static inline uint64_t integer_load(const void *field, size_t size_bytes)
+static inline uint64_t integer_load_native(const void *field, size_t size_bytes)
 {
     uint64_t number = 0;
 
@@ -23,7 +23,7 @@ static inline uint64_t integer_load(const void *field, size_t size_bytes)
     return number;
 }
 
-static inline void integer_store(void *field, size_t size_bytes, uint64_t number)
+static inline void integer_store_native(void *field, size_t size_bytes, uint64_t number)
 {
     memcpy(field, (const uint8_t *)&number + integer_low_bytes_offset(size_bytes), size_bytes);
 }

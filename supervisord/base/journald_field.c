@@ -7,24 +7,24 @@
 #define FIELD_PREFIX       "REGHA_"
 #define FIELD_PREFIX_BYTES (sizeof(FIELD_PREFIX) - 1)
 /* Journald drops fields whose name is longer than 64 bytes. */
-#define FIELD_NAME_MAX (64 - FIELD_PREFIX_BYTES)
+#define FIELD_NAME_BYTES_MAX (64 - FIELD_PREFIX_BYTES)
 
-static bool is_name_byte(char byte)
+static bool is_field_name_char(char byte)
 {
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
            (byte >= '0' && byte <= '9') || byte == '_';
 }
 
-static char ascii_upper(char byte)
+static char ascii_to_upper(char byte)
 {
     return byte >= 'a' && byte <= 'z' ? (char)(byte - 'a' + 'A') : byte;
 }
 
-static size_t name_length(const char *name)
+static size_t get_name_length(const char *name)
 {
     size_t length = 0;
 
-    while (is_name_byte(name[length]))
+    while (is_field_name_char(name[length]))
         length++;
     return length;
 }
@@ -33,7 +33,7 @@ static size_t name_length(const char *name)
  * Returns the length of `value` up to the first `terminator` character that is not escaped with a
  * backslash.
  */
-static size_t value_length(const char *value, char terminator)
+static size_t get_value_length(const char *value, char terminator)
 {
     size_t length = 0;
 
@@ -46,34 +46,35 @@ static size_t value_length(const char *value, char terminator)
 static void format_field(const char *name, size_t name_bytes, const char *value, size_t value_bytes,
                          char text[JOURNALD_FIELD_BYTES])
 {
-    const size_t value_max = JOURNALD_FIELD_BYTES - FIELD_PREFIX_BYTES - name_bytes - sizeof("=\n");
+    const size_t max_value_bytes =
+        JOURNALD_FIELD_BYTES - FIELD_PREFIX_BYTES - name_bytes - sizeof("=\n");
     char *out = text;
 
     memcpy(out, FIELD_PREFIX, FIELD_PREFIX_BYTES);
     out += FIELD_PREFIX_BYTES;
     for (size_t i = 0; i < name_bytes; i++)
-        *out++ = ascii_upper(name[i]);
+        *out++ = ascii_to_upper(name[i]);
     *out++ = '=';
-    if (value_bytes > value_max)
-        value_bytes = value_max;
+    if (value_bytes > max_value_bytes)
+        value_bytes = max_value_bytes;
     memcpy(out, value, value_bytes);
     memcpy(out + value_bytes, "\n", sizeof("\n"));
 }
 
-bool journald_field_next(const char **pairs, char text[JOURNALD_FIELD_BYTES])
+bool journald_field_convert_next_pair(const char **pairs, char text[JOURNALD_FIELD_BYTES])
 {
     const char *name = *pairs;
 
     while (*name == ' ')
         name++;
-    const size_t name_bytes = name_length(name);
-    if (name_bytes == 0 || name_bytes > FIELD_NAME_MAX || name[name_bytes] != '=')
+    const size_t name_bytes = get_name_length(name);
+    if (name_bytes == 0 || name_bytes > FIELD_NAME_BYTES_MAX || name[name_bytes] != '=')
         return false;
 
     const char *value = name + name_bytes + 1;
     const bool is_quoted = *value == '"';
     value += is_quoted;
-    const size_t value_bytes = value_length(value, is_quoted ? '"' : ' ');
+    const size_t value_bytes = get_value_length(value, is_quoted ? '"' : ' ');
     format_field(name, name_bytes, value, value_bytes, text);
     *pairs = value + value_bytes;
     if (is_quoted && **pairs == '"')

@@ -16,6 +16,6 @@
  * Consumes the next pair from `*pairs` and writes it as "REGHA_NAME=value\n", truncated if
  * necessary. Returns false, with `text` unchanged, if no pair follows.
  */
-bool journald_field_next(const char **pairs, char text[JOURNALD_FIELD_BYTES]);
+bool journald_field_convert_next_pair(const char **pairs, char text[JOURNALD_FIELD_BYTES]);
 
 #endif

@@ -25,9 +25,9 @@
  */
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
-#define FIELDS_MAX    24
-#define LINE_BYTES    PIPE_BUF /* Writes up to this size are atomic. */
-#define MESSAGE_BYTES 1024
+#define JOURNAL_FIELDS_MAX 24
+#define LINE_BYTES         PIPE_BUF /* Writes up to this size are atomic. */
+#define MESSAGE_BYTES      1024
 
 enum sink {
     SINK_STDERR_SOCKET,   /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
@@ -64,15 +64,16 @@ struct line {
  */
 static bool is_journal_stream(const struct stat *stderr_stat)
 {
-    const char *stream = getenv("JOURNAL_STREAM");
+    const char *journal_stream_env = getenv("JOURNAL_STREAM");
     unsigned long long device;
     unsigned long long inode;
 
-    return stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
+    return journal_stream_env != NULL &&
+           sscanf(journal_stream_env, "%llu:%llu", &device, &inode) == 2 &&
            device == stderr_stat->st_dev && inode == stderr_stat->st_ino;
 }
 
-static int open_journal(void)
+static int open_journal_socket(void)
 {
     return socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
@@ -100,7 +101,7 @@ static void choose_sink(void)
     set_sink(SINK_STDERR_INHERITED, STDERR_FILENO);
     if (fstat(STDERR_FILENO, &stat) < 0)
         return;
-    if (is_journal_stream(&stat) && (fd = open_journal()) >= 0)
+    if (is_journal_stream(&stat) && (fd = open_journal_socket()) >= 0)
         set_sink(SINK_JOURNAL, fd);
     else if (S_ISSOCK(stat.st_mode))
         set_sink(SINK_STDERR_SOCKET, STDERR_FILENO);
@@ -134,7 +135,7 @@ void log_set_node(const char *name)
     log_quote(name, log_state.node, sizeof(log_state.node));
 }
 
-static const char *program_name(void)
+static const char *get_program_name(void)
 {
     return log_state.program != NULL ? log_state.program : program_invocation_short_name;
 }
@@ -150,16 +151,16 @@ static const char *const level_names[LOG_LEVEL_DEBUG + 1] = {
 __attribute__((format(printf, 2, 3))) static void append_to_line(struct line *line,
                                                                  const char *format, ...)
 {
-    const size_t left_bytes = sizeof(line->text) - line->length_bytes;
+    const size_t free_bytes = sizeof(line->text) - line->length_bytes;
     va_list args;
 
     va_start(args, format);
-    int formatted_bytes = vsnprintf(line->text + line->length_bytes, left_bytes, format, args);
+    int formatted_bytes = vsnprintf(line->text + line->length_bytes, free_bytes, format, args);
     va_end(args);
     /* If the text was truncated, do not count the terminating NUL. */
     if (formatted_bytes > 0)
         line->length_bytes +=
-            (size_t)formatted_bytes < left_bytes ? (size_t)formatted_bytes : left_bytes - 1;
+            (size_t)formatted_bytes < free_bytes ? (size_t)formatted_bytes : free_bytes - 1;
 }
 
 /* A line break in a field would let a peer inject log lines. */
@@ -178,21 +179,22 @@ static struct iovec string_to_iovec(char *text)
 static bool send_to_journal(enum log_level level, const char *message, const char *pairs)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = JOURNAL_SOCKET};
-    struct line head = {.length_bytes = 0};
-    char fields[FIELDS_MAX][JOURNALD_FIELD_BYTES];
-    struct iovec parts[FIELDS_MAX + 1];
-    char id[EVENT_ID_BYTES];
+    struct line standard_fields = {.length_bytes = 0};
+    char fields[JOURNAL_FIELDS_MAX][JOURNALD_FIELD_BYTES];
+    struct iovec parts[JOURNAL_FIELDS_MAX + 1];
+    char message_id[EVENT_ID_BYTES];
     size_t count = 0;
 
     if (log_state.node[0] != '\0')
-        append_to_line(&head, "REGHA_NODE=%s\n", log_state.node);
-    append_to_line(&head, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
-                   (int)level, program_name(), event_id_format(message, id),
-                   event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ",
-                   pairs);
-    head.text[head.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
-    parts[0] = (struct iovec){head.text, head.length_bytes};
-    while (count < FIELDS_MAX && journald_field_next(&pairs, fields[count])) {
+        append_to_line(&standard_fields, "REGHA_NODE=%s\n", log_state.node);
+    append_to_line(
+        &standard_fields, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
+        (int)level, get_program_name(), event_id_format(message, message_id),
+        event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ", pairs);
+    standard_fields.text[standard_fields.length_bytes - 1] =
+        '\n'; /* Terminate the line even if it was truncated. */
+    parts[0] = (struct iovec){standard_fields.text, standard_fields.length_bytes};
+    while (count < JOURNAL_FIELDS_MAX && journald_field_convert_next_pair(&pairs, fields[count])) {
         parts[count + 1] = string_to_iovec(fields[count]);
         count++;
     }
@@ -213,11 +215,11 @@ static bool is_writable(int fd)
     return poll(&poll_fd, 1, 0) == 1 && (poll_fd.revents & POLLOUT) != 0;
 }
 
-static bool write_line(enum log_level level, const char *message, const char *pairs)
+static bool write_line_to_stderr(enum log_level level, const char *message, const char *pairs)
 {
     struct line line = {.length_bytes = 0};
 
-    append_to_line(&line, "%s %s: %.*s%s%s\n", level_names[level], program_name(),
+    append_to_line(&line, "%s %s: %.*s%s%s\n", level_names[level], get_program_name(),
                    event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ",
                    pairs);
     if (line.length_bytes > LINE_BYTES)
@@ -244,7 +246,7 @@ static bool write_to_sink(enum log_level level, const char *message, const char 
      */
     if (log_state.sink == SINK_JOURNAL && errno == EAGAIN)
         return false;
-    return write_line(level, message, pairs);
+    return write_line_to_stderr(level, message, pairs);
 }
 
 static void report_dropped_lines(void)
@@ -281,13 +283,13 @@ void log_write(enum log_level level, const char *message, const char *fields, ..
 }
 
 /* Escapes `byte` so that it is readable and cannot control a terminal or parser. */
-static size_t escape_byte(unsigned char byte, char escaped[5])
+static size_t escape_byte(unsigned char byte, char escape_sequence[5])
 {
     if (byte == '"' || byte == '\\')
-        return (size_t)snprintf(escaped, 5, "\\%c", byte);
+        return (size_t)snprintf(escape_sequence, 5, "\\%c", byte);
     if (byte < ' ' || byte > '~')
-        return (size_t)snprintf(escaped, 5, "\\x%02x", byte);
-    escaped[0] = (char)byte;
+        return (size_t)snprintf(escape_sequence, 5, "\\x%02x", byte);
+    escape_sequence[0] = (char)byte;
     return 1;
 }
 
@@ -306,11 +308,11 @@ const char *log_quote(const char *text, char *quoted, size_t size_bytes)
     size_t used_bytes = 0;
 
     for (; *text != '\0' && size_bytes > 0; text++) {
-        char escaped[5];
-        const size_t length = escape_byte((unsigned char)*text, escaped);
+        char escape_sequence[5];
+        const size_t length = escape_byte((unsigned char)*text, escape_sequence);
         if (used_bytes + length >= size_bytes)
             break;
-        memcpy(quoted + used_bytes, escaped, length);
+        memcpy(quoted + used_bytes, escape_sequence, length);
         used_bytes += length;
     }
     if (size_bytes > 0)
@@ -326,7 +328,7 @@ uint64_t log_dropped_count(void)
 bool log_limit_allows(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                       uint64_t *ret_suppressed)
 {
-    if (!monotime_reached(limit->next_allowed_at, now)) {
+    if (!monotime_is_deadline_reached(limit->next_allowed_at, now)) {
         limit->suppressed_count++;
         return false;
     }

@@ -21,31 +21,31 @@
 
 #include "base/heap.h"
 
-struct loop_watch {
+struct loop_io_watcher {
     ev_io watcher; /* Must be first, because libev's pointer is cast back to this struct. */
     struct loop *loop;
     struct loop_io *io;
 };
 
 /* A time earlier than every deadline, so that no timer counts as expired. */
-#define BEFORE_ALL_DEADLINES ((struct monotime){INT64_MIN})
+#define EARLIEST_POSSIBLE_TIME ((struct monotime){INT64_MIN})
 
 struct loop {
     struct ev_loop *libev_loop;
-    ev_prepare prepare;
+    ev_prepare prepare_watcher;
     struct heap timer_heap;
     int timer_fd;
     struct loop_io timer_io;
     struct monotime armed_deadline;
     /* Timers with a deadline up to this time had expired when the descriptors were last polled. */
-    struct monotime timers_expired_until;
+    struct monotime timers_expired_up_to;
     /*
      * Set while timer handlers are running: only timers with a deadline up to this time run in this
      * iteration.
      */
-    struct monotime iteration_cutoff;
-    int status;
-    struct histogram timer_lag;
+    struct monotime timer_run_cutoff;
+    int exit_status;
+    struct histogram timer_lateness;
     struct loop_stalls stalls;
     int64_t stall_threshold_ns;
     void (*on_iteration_end)(void *owner, struct monotime now);
@@ -59,13 +59,13 @@ static void count_stall_by_name(struct loop_stalls *stalls, const char *name)
 {
     uint8_t i = 0;
 
-    while (i < stalls->handler_count && strcmp(stalls->by_handler[i].name, name) != 0)
+    while (i < stalls->handler_count && strcmp(stalls->per_handler_counts[i].name, name) != 0)
         i++;
     if (i == LOOP_STALLED_HANDLERS_MAX)
         return;
     if (i == stalls->handler_count)
-        stalls->by_handler[stalls->handler_count++].name = name;
-    stalls->by_handler[i].count++;
+        stalls->per_handler_counts[stalls->handler_count++].name = name;
+    stalls->per_handler_counts[i].count++;
 }
 
 static void count_stall_if_slow(struct loop *loop, const char *name, struct monotime started_at)
@@ -76,9 +76,9 @@ static void count_stall_if_slow(struct loop *loop, const char *name, struct mono
         return;
     loop->stalls.count++;
     count_stall_by_name(&loop->stalls, name);
-    if (elapsed_ns > loop->stalls.longest_ns) {
-        loop->stalls.longest_ns = elapsed_ns;
-        loop->stalls.longest_handler_name = name;
+    if (elapsed_ns > loop->stalls.longest_stall_ns) {
+        loop->stalls.longest_stall_ns = elapsed_ns;
+        loop->stalls.slowest_handler_name = name;
     }
 }
 
@@ -88,12 +88,12 @@ static void count_stall_if_slow(struct loop *loop, const char *name, struct mono
  */
 static void arm_timerfd(struct loop *loop)
 {
-    const struct loop_timer *first = heap_first(&loop->timer_heap);
-    struct monotime deadline = first ? first->deadline : MONOTIME_NEVER;
+    const struct loop_timer *earliest_timer = heap_peek_earliest(&loop->timer_heap);
+    struct monotime deadline = earliest_timer ? earliest_timer->deadline : MONOTIME_NEVER;
     const struct monotime now = monotime_now();
     struct itimerspec timer_spec = {0};
 
-    if (monotime_reached(deadline, now))
+    if (monotime_is_deadline_reached(deadline, now))
         deadline = now;
     /*
      * Leave the timerfd alone if it already fires early enough. Deadlines are postponed far more
@@ -101,7 +101,7 @@ static void arm_timerfd(struct loop *loop)
      */
     if (loop->armed_deadline.ns <= deadline.ns)
         return;
-    if (first) {
+    if (earliest_timer) {
         /* Zero would disarm the timerfd. */
         const int64_t ns = deadline.ns > 0 ? deadline.ns : 1;
         timer_spec.it_value.tv_sec = ns / NS_PER_S;
@@ -125,27 +125,27 @@ static void run_expired_timers(struct loop *loop)
 {
     struct loop_timer *timer;
 
-    loop->iteration_cutoff = loop->timers_expired_until;
-    loop->timers_expired_until = BEFORE_ALL_DEADLINES;
-    while ((timer = heap_first(&loop->timer_heap)) &&
-           monotime_reached(timer->deadline, loop->iteration_cutoff)) {
+    loop->timer_run_cutoff = loop->timers_expired_up_to;
+    loop->timers_expired_up_to = EARLIEST_POSSIBLE_TIME;
+    while ((timer = heap_peek_earliest(&loop->timer_heap)) &&
+           monotime_is_deadline_reached(timer->deadline, loop->timer_run_cutoff)) {
         const struct monotime now = monotime_now();
         const char *name = timer->name;
 
-        histogram_add(&loop->timer_lag, monotime_since(timer->deadline, now));
+        histogram_add(&loop->timer_lateness, monotime_since(timer->deadline, now));
         heap_remove(&loop->timer_heap, timer);
         timer->deadline = MONOTIME_NEVER;
         timer->handler(timer, now);
         count_stall_if_slow(loop, name, now);
     }
-    loop->iteration_cutoff = BEFORE_ALL_DEADLINES;
+    loop->timer_run_cutoff = EARLIEST_POSSIBLE_TIME;
 }
 
 /*
  * libev calls this at the end of each iteration, after all ready descriptors were handled and
  * before it blocks again.
  */
-static void handle_iteration_end(struct ev_loop *ev, ev_prepare *prepare, int events)
+static void handle_iteration_end(struct ev_loop *libev_loop, ev_prepare *prepare, int events)
 {
     struct loop *loop = prepare->data;
 
@@ -157,8 +157,8 @@ static void handle_iteration_end(struct ev_loop *ev, ev_prepare *prepare, int ev
         count_stall_if_slow(loop, "pass end", now);
     }
     arm_timerfd(loop);
-    if (loop->status >= 0)
-        ev_break(ev, EVBREAK_ALL);
+    if (loop->exit_status >= 0)
+        ev_break(libev_loop, EVBREAK_ALL);
 }
 
 /*
@@ -173,13 +173,13 @@ static void handle_timer_fd(struct loop_io *io, unsigned events, struct monotime
     (void)now;
     if (read(io->fd, &expirations, sizeof(expirations)) <= 0)
         return;
-    loop->timers_expired_until = loop->armed_deadline;
+    loop->timers_expired_up_to = loop->armed_deadline;
     loop->armed_deadline = MONOTIME_NEVER;
 }
 
-static void handle_io_event(struct ev_loop *ev, ev_io *watcher, int revents)
+static void handle_io_event(struct ev_loop *libev_loop, ev_io *watcher, int revents)
 {
-    struct loop_watch *watch = (struct loop_watch *)watcher;
+    struct loop_io_watcher *watch = (struct loop_io_watcher *)watcher;
     struct loop *loop = watch->loop;
     struct loop_io *io = watch->io;
     const char *name = io->name;
@@ -187,7 +187,7 @@ static void handle_io_event(struct ev_loop *ev, ev_io *watcher, int revents)
                             (revents & EV_WRITE ? (unsigned)LOOP_WRITE : 0);
     const struct monotime now = monotime_now();
 
-    (void)ev;
+    (void)libev_loop;
     io->handler(io, events, now);
     count_stall_if_slow(loop, name, now);
 }
@@ -201,9 +201,9 @@ int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err
     *loop = (struct loop){
         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
         .armed_deadline = MONOTIME_NEVER,
-        .timers_expired_until = BEFORE_ALL_DEADLINES,
-        .iteration_cutoff = BEFORE_ALL_DEADLINES,
-        .status = -1,
+        .timers_expired_up_to = EARLIEST_POSSIBLE_TIME,
+        .timer_run_cutoff = EARLIEST_POSSIBLE_TIME,
+        .exit_status = -1,
         .stall_threshold_ns = stall_threshold_ns,
         .signal_io.fd = -1,
     };
@@ -218,9 +218,9 @@ int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err
         free(loop);
         return err_set(err, EMFILE, "cannot make the event loop: epoll is not to be had");
     }
-    ev_prepare_init(&loop->prepare, handle_iteration_end);
-    loop->prepare.data = loop;
-    ev_prepare_start(loop->libev_loop, &loop->prepare);
+    ev_prepare_init(&loop->prepare_watcher, handle_iteration_end);
+    loop->prepare_watcher.data = loop;
+    ev_prepare_start(loop->libev_loop, &loop->prepare_watcher);
     loop->timer_io = (struct loop_io){
         .name = "deadlines", .fd = loop->timer_fd, .handler = handle_timer_fd, .owner = loop};
     const int r = loop_io_start(loop, &loop->timer_io, LOOP_READ);
@@ -241,7 +241,7 @@ void loop_free(struct loop *loop)
         loop_io_stop(loop, &loop->signal_io);
         close(loop->signal_io.fd);
     }
-    ev_prepare_stop(loop->libev_loop, &loop->prepare);
+    ev_prepare_stop(loop->libev_loop, &loop->prepare_watcher);
     ev_loop_destroy(loop->libev_loop);
     close(loop->timer_fd);
     free(loop->timer_heap.entries);
@@ -252,19 +252,20 @@ int loop_run(struct loop *loop)
 {
     ev_run(loop->libev_loop, 0);
 
-    const int status = loop->status;
-    loop->status = -1; /* Reset the status so that loop_run() can be called again. */
+    const int status = loop->exit_status;
+    loop->exit_status = -1; /* Reset the status so that loop_run() can be called again. */
     return status;
 }
 
 void loop_stop(struct loop *loop, int status)
 {
-    loop->status = status; /* The loop checks this at the end of the current iteration. */
+    loop->exit_status = status; /* The loop checks this at the end of the current iteration. */
 }
 
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
 {
-    const int ev_events = (events & LOOP_READ ? EV_READ : 0) | (events & LOOP_WRITE ? EV_WRITE : 0);
+    const int libev_events =
+        (events & LOOP_READ ? EV_READ : 0) | (events & LOOP_WRITE ? EV_WRITE : 0);
 
     if (!io->watch) {
         io->watch = calloc(1, sizeof(*io->watch));
@@ -276,8 +277,8 @@ int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
     } else {
         ev_io_stop(loop->libev_loop, &io->watch->watcher);
     }
-    ev_io_set(&io->watch->watcher, io->fd, ev_events);
-    if (ev_events != 0)
+    ev_io_set(&io->watch->watcher, io->fd, libev_events);
+    if (libev_events != 0)
         ev_io_start(loop->libev_loop, &io->watch->watcher);
     return 0;
 }
@@ -292,14 +293,14 @@ void loop_io_stop(struct loop *loop, struct loop_io *io)
 }
 
 void loop_timer_init(struct loop_timer *timer, const char *name,
-                     void (*handle)(struct loop_timer *timer, struct monotime now), void *owner)
+                     void (*handler)(struct loop_timer *timer, struct monotime now), void *owner)
 {
     *timer = (struct loop_timer){
         .name = name,
-        .handler = handle,
+        .handler = handler,
         .owner = owner,
         .deadline = MONOTIME_NEVER,
-        .heap_index = HEAP_NO_SLOT,
+        .heap_index = HEAP_INDEX_NONE,
     };
 }
 
@@ -322,26 +323,26 @@ int loop_timer_set(struct loop *loop, struct loop_timer *timer, struct monotime 
         loop_timer_cancel(loop, timer);
         return 0;
     }
-    if (timer->heap_index == HEAP_NO_SLOT && grow_heap(&loop->timer_heap) < 0)
+    if (timer->heap_index == HEAP_INDEX_NONE && grow_heap(&loop->timer_heap) < 0)
         return -ENOMEM;
-    timer->deadline = deadline.ns > loop->iteration_cutoff.ns
+    timer->deadline = deadline.ns > loop->timer_run_cutoff.ns
                           ? deadline
-                          : monotime_add(loop->iteration_cutoff, 1);
+                          : monotime_add(loop->timer_run_cutoff, 1);
     heap_insert_or_update(&loop->timer_heap, timer);
     return 0;
 }
 
 void loop_timer_cancel(struct loop *loop, struct loop_timer *timer)
 {
-    if (timer->heap_index != HEAP_NO_SLOT)
+    if (timer->heap_index != HEAP_INDEX_NONE)
         heap_remove(&loop->timer_heap, timer);
     timer->deadline = MONOTIME_NEVER;
 }
 
 void loop_set_iteration_end_callback(struct loop *loop,
-                                     void (*handle)(void *owner, struct monotime now), void *owner)
+                                     void (*handler)(void *owner, struct monotime now), void *owner)
 {
-    loop->on_iteration_end = handle;
+    loop->on_iteration_end = handler;
     loop->iteration_end_owner = owner;
 }
 
@@ -355,24 +356,24 @@ static void handle_signal_fd(struct loop_io *io, unsigned events, struct monotim
         loop->handle_signal(loop->signal_owner, (int)info.ssi_signo, now);
 }
 
-int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handle,
+int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handler,
                        void *owner)
 {
-    sigset_t set;
+    sigset_t signal_set;
 
     assert(loop->signal_io.fd < 0);
-    sigemptyset(&set);
+    sigemptyset(&signal_set);
     for (; *signals != 0; signals++)
-        sigaddset(&set, *signals);
-    if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
+        sigaddset(&signal_set, *signals);
+    if (sigprocmask(SIG_BLOCK, &signal_set, NULL) < 0)
         return -errno;
 
-    const int fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+    const int fd = signalfd(-1, &signal_set, SFD_CLOEXEC | SFD_NONBLOCK);
     if (fd < 0)
         return -errno;
     loop->signal_io =
         (struct loop_io){.name = "signals", .fd = fd, .handler = handle_signal_fd, .owner = loop};
-    loop->handle_signal = handle;
+    loop->handle_signal = handler;
     loop->signal_owner = owner;
     return loop_io_start(loop, &loop->signal_io, LOOP_READ);
 }
@@ -383,15 +384,15 @@ void loop_reset_signals(void)
     sigset_t empty_set;
 
     /* sigaction() fails for signals such as SIGKILL, which is harmless. */
-    for (int signo = 1; signo < SIGRTMAX; signo++)
-        (void)sigaction(signo, &default_action, NULL);
+    for (int signal_number = 1; signal_number < SIGRTMAX; signal_number++)
+        (void)sigaction(signal_number, &default_action, NULL);
     sigemptyset(&empty_set);
     (void)sigprocmask(SIG_SETMASK, &empty_set, NULL);
 }
 
-const struct histogram *loop_get_timer_lag(const struct loop *loop)
+const struct histogram *loop_get_timer_lateness(const struct loop *loop)
 {
-    return &loop->timer_lag;
+    return &loop->timer_lateness;
 }
 
 const struct loop_stalls *loop_stalls(const struct loop *loop)

@@ -41,7 +41,7 @@ struct loop_io {
     int fd;
     void (*handler)(struct loop_io *io, unsigned events, struct monotime now);
     void *owner;
-    struct loop_watch *watch; /* Private to the loop; NULL while stopped. */
+    struct loop_io_watcher *watch; /* Private to the loop; NULL while stopped. */
 };
 
 #define LOOP_STALLED_HANDLERS_MAX 8
@@ -49,18 +49,18 @@ struct loop_io {
 /* Statistics on handlers that ran longer than the loop's stall limit. */
 struct loop_stalls {
     uint64_t count;
-    int64_t longest_ns;
+    int64_t longest_stall_ns;
     /* Name of the slowest of these handlers; NULL if there was none. */
-    const char *longest_handler_name;
+    const char *slowest_handler_name;
     uint8_t handler_count;
-    struct loop_stall {
+    struct loop_handler_stall_count {
         const char *name;
         uint64_t count;
         /*
          * Stall counts for the first LOOP_STALLED_HANDLERS_MAX handlers that stalled. Further handlers are
          * counted only in the total.
          */
-    } by_handler[LOOP_STALLED_HANDLERS_MAX];
+    } per_handler_counts[LOOP_STALLED_HANDLERS_MAX];
 };
 
 /*
@@ -85,7 +85,7 @@ int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events);
 void loop_io_stop(struct loop *loop, struct loop_io *io);
 
 void loop_timer_init(struct loop_timer *timer, const char *name,
-                     void (*handle)(struct loop_timer *timer, struct monotime now), void *owner);
+                     void (*handler)(struct loop_timer *timer, struct monotime now), void *owner);
 /*
  * Arms the timer. Returns 0 or -ENOMEM. If the deadline has already passed, the loop first polls
  * the descriptors without blocking and then runs the timer.
@@ -98,22 +98,23 @@ void loop_timer_cancel(struct loop *loop, struct loop_timer *timer);
  * handlers.
  */
 void loop_set_iteration_end_callback(struct loop *loop,
-                                     void (*handle)(void *owner, struct monotime now), void *owner);
+                                     void (*handler)(void *owner, struct monotime now),
+                                     void *owner);
 
-typedef void loop_signal_handler(void *owner, int signo, struct monotime now);
+typedef void loop_signal_handler(void *owner, int signal_number, struct monotime now);
 
 /*
  * Blocks these signals (a 0-terminated list) and handles them through a signalfd. There is one
  * handler per loop. Children must call loop_reset_signals(). Returns 0 or a negative errno.
  */
-int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handle,
+int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handler,
                        void *owner);
 
 /* Restores default signal dispositions and an empty mask; for a child between fork and exec. */
 void loop_reset_signals(void);
 
 /* Returns the histogram of timer lateness since the loop was created. */
-const struct histogram *loop_get_timer_lag(const struct loop *loop);
+const struct histogram *loop_get_timer_lateness(const struct loop *loop);
 const struct loop_stalls *loop_stalls(const struct loop *loop);
 
 #endif

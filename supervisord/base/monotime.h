@@ -42,7 +42,7 @@ static inline int64_t monotime_since(struct monotime earlier, struct monotime no
     return now.ns - earlier.ns;
 }
 
-static inline bool monotime_reached(struct monotime deadline, struct monotime now)
+static inline bool monotime_is_deadline_reached(struct monotime deadline, struct monotime now)
 {
     return now.ns >= deadline.ns;
 }

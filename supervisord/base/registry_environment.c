@@ -8,7 +8,7 @@ static bool is_letter_or_underscore(char byte)
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
 }
 
-static size_t name_length(const char *text)
+static size_t get_name_length(const char *text)
 {
     size_t length = 0;
 
@@ -20,16 +20,16 @@ static size_t name_length(const char *text)
 
 bool registry_environment_is_valid_variable(const char *text)
 {
-    const size_t length = name_length(text);
+    const size_t length = get_name_length(text);
 
     return length > 0 && text[length] == '=' && !(length >= 3 && memcmp(text, "LD_", 3) == 0);
 }
 
 static bool is_same_name(const char *a, const char *b)
 {
-    const size_t length = name_length(a);
+    const size_t length = get_name_length(a);
 
-    return length == name_length(b) && memcmp(a, b, length) == 0;
+    return length == get_name_length(b) && memcmp(a, b, length) == 0;
 }
 
 static size_t find_variable(const struct registry_environment *environment, const char *text)
@@ -41,8 +41,8 @@ static size_t find_variable(const struct registry_environment *environment, cons
     return i;
 }
 
-bool registry_environment_has_prefix(const struct registry_environment *environment,
-                                     const char *prefix)
+bool registry_environment_has_name_with_prefix(const struct registry_environment *environment,
+                                               const char *prefix)
 {
     for (size_t i = 0; i < environment->count; i++)
         if (strncmp(environment->variables[i], prefix, strlen(prefix)) == 0)
@@ -56,8 +56,8 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
     if (!registry_environment_is_valid_variable(text))
         return REGISTRY_ENVIRONMENT_BAD_LINE;
     if (find_variable(environment, text) < environment->count)
-        return REGISTRY_ENVIRONMENT_DUPLICATE;
-    if (environment->count == REGISTRY_STRING_LIST_MAX)
+        return REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE;
+    if (environment->count == REGISTRY_STRING_LIST_ITEMS_MAX)
         return REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES;
     environment->variables[environment->count++] = text;
     environment->variables[environment->count] = NULL;
@@ -92,7 +92,7 @@ registry_environment_disable_cache(struct registry_environment *environment)
 /*
  * NUL-terminates the line that starts at `line`. Returns false if it contains a control character.
  */
-static bool terminate_line(char *line, char *end, char **ret_next)
+static bool nul_terminate_line(char *line, char *end, char **ret_next_line)
 {
     char *cursor = line;
 
@@ -103,12 +103,13 @@ static bool terminate_line(char *line, char *end, char **ret_next)
             return false;
     }
     *cursor = '\0';
-    *ret_next = cursor + 1;
+    *ret_next_line = cursor + 1;
     return true;
 }
 
-static enum registry_environment_result add_line(struct registry_environment *environment,
-                                                 const char *text, const char *file_start)
+static enum registry_environment_result
+add_variable_from_line(struct registry_environment *environment, const char *text,
+                       const char *file_start)
 {
     static const char prefix[] = REGISTRY_ENVIRONMENT_RESERVED_PREFIX;
     const size_t i =
@@ -116,12 +117,13 @@ static enum registry_environment_result add_line(struct registry_environment *en
 
     if (!registry_environment_is_valid_variable(text))
         return REGISTRY_ENVIRONMENT_BAD_LINE;
-    if (name_length(text) >= sizeof(prefix) - 1 && memcmp(text, prefix, sizeof(prefix) - 1) == 0)
+    if (get_name_length(text) >= sizeof(prefix) - 1 &&
+        memcmp(text, prefix, sizeof(prefix) - 1) == 0)
         return REGISTRY_ENVIRONMENT_RESERVED_NAME;
     if (i == environment->count)
         return registry_environment_add(environment, text);
     if (environment->variables[i] >= file_start && environment->variables[i] < text)
-        return REGISTRY_ENVIRONMENT_DUPLICATE;
+        return REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE;
     environment->variables[i] = text;
     return REGISTRY_ENVIRONMENT_OK;
 }
@@ -146,10 +148,10 @@ registry_environment_add_file(struct registry_environment *environment, char *by
 
     for (char *line = first; line < end && result == REGISTRY_ENVIRONMENT_OK; line = next) {
         line_number++;
-        if (!terminate_line(line, end, &next))
+        if (!nul_terminate_line(line, end, &next))
             result = REGISTRY_ENVIRONMENT_BAD_LINE;
         else if (!is_blank_or_comment(line))
-            result = add_line(environment, line, bytes);
+            result = add_variable_from_line(environment, line, bytes);
     }
     if (result != REGISTRY_ENVIRONMENT_OK)
         *ret_line = line_number;

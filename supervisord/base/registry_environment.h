@@ -18,9 +18,9 @@
  * Maximum number of strings in a list that reghad sends to the launcher, such as a registry's
  * arguments or environment variables.
  */
-#define REGISTRY_STRING_LIST_MAX 128
+#define REGISTRY_STRING_LIST_ITEMS_MAX 128
 
-#define REGISTRY_ENVIRONMENT_FILE_BYTES 8192
+#define REGISTRY_ENVIRONMENT_FILE_BYTES_MAX 8192
 
 /*
  * Returns true if `text` is NAME=value, and NAME consists of letters, digits and '_' and does not
@@ -30,14 +30,14 @@ bool registry_environment_is_valid_variable(const char *text);
 
 /* A list of NAME=value strings with unique names. It does not own the strings. */
 struct registry_environment {
-    const char *variables[REGISTRY_STRING_LIST_MAX + 1]; /* NULL-terminated. */
+    const char *variables[REGISTRY_STRING_LIST_ITEMS_MAX + 1]; /* NULL-terminated. */
     size_t count;
 };
 
 enum registry_environment_result {
     REGISTRY_ENVIRONMENT_OK,
     REGISTRY_ENVIRONMENT_BAD_LINE, /* Not NAME=value, or contains control characters. */
-    REGISTRY_ENVIRONMENT_DUPLICATE,
+    REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE,
     REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES,
     /*
      * The name is reserved: the launcher sets it to make the registry read-only or to disable
@@ -57,8 +57,8 @@ enum registry_environment_result
 registry_environment_disable_cache(struct registry_environment *environment);
 
 /* Returns true if the name of any variable starts with `prefix`. */
-bool registry_environment_has_prefix(const struct registry_environment *environment,
-                                     const char *prefix);
+bool registry_environment_has_name_with_prefix(const struct registry_environment *environment,
+                                               const char *prefix);
 
 /*
  * Adds the NAME=value lines of an environment file, without unquoting. Blank lines, '#' comments, a
@@ -94,7 +94,7 @@ registry_environment_add_file(struct registry_environment *environment, char *by
  * Variable that passes the path of the registry's executable to regha-gc, which uses it to find out
  * the registry's version.
  */
-#define REGISTRY_ENVIRONMENT_BINARY_VARIABLE "REGHA_REGISTRY_PROGRAM"
+#define REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE "REGHA_REGISTRY_PROGRAM"
 /*
  * regha sets variables with this prefix to make the registry read-only or to disable upload
  * purging, so an environment file must not set them.

@@ -10,8 +10,9 @@
 #include "base/cleanup.h"
 
 /* Rejects a file that other users can access, because it contains secrets. */
-static ssize_t read_environment(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
-                                struct err *err)
+static ssize_t read_environment_file(const char *path,
+                                     char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1],
+                                     struct err *err)
 {
     struct stat stat;
 
@@ -21,12 +22,12 @@ static ssize_t read_environment(const char *path, char bytes[REGISTRY_ENVIRONMEN
         return err_set_from_errno(err, "cannot read %.100s", path);
     if (!S_ISREG(stat.st_mode) || (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         return err_set(err, EACCES, "%.100s must be a file of mode 0600", path);
-    const ssize_t length = read(fd, bytes, REGISTRY_ENVIRONMENT_FILE_BYTES + 1);
+    const ssize_t length = read(fd, bytes, REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1);
     if (length < 0)
         return err_set_from_errno(err, "cannot read %.100s", path);
-    if (length > REGISTRY_ENVIRONMENT_FILE_BYTES)
+    if (length > REGISTRY_ENVIRONMENT_FILE_BYTES_MAX)
         return err_set(err, EFBIG, "%.100s is larger than %d bytes", path,
-                       REGISTRY_ENVIRONMENT_FILE_BYTES);
+                       REGISTRY_ENVIRONMENT_FILE_BYTES_MAX);
     return length;
 }
 
@@ -36,7 +37,7 @@ const char *registry_environment_file_strerror(enum registry_environment_result 
         [REGISTRY_ENVIRONMENT_OK] = "",
         [REGISTRY_ENVIRONMENT_BAD_LINE] =
             "must be NAME=value without control characters, ended by LF or CRLF",
-        [REGISTRY_ENVIRONMENT_DUPLICATE] = "names a variable again",
+        [REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE] = "names a variable again",
         [REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES] = "is one variable too many",
         [REGISTRY_ENVIRONMENT_RESERVED_NAME] = "is for regha to say",
     };
@@ -45,14 +46,15 @@ const char *registry_environment_file_strerror(enum registry_environment_result 
 }
 
 /* Errors report only the line number, because the content may be a secret. */
-static int add_file(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
-                    struct registry_environment *environment, struct err *err)
+static int add_variables_from_file(const char *path,
+                                   char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1],
+                                   struct registry_environment *environment, struct err *err)
 {
     size_t line = 0;
 
     if (path[0] == '\0')
         return 0;
-    const ssize_t length = read_environment(path, bytes, err);
+    const ssize_t length = read_environment_file(path, bytes, err);
     if (length < 0)
         return (int)length;
     if (length >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0))
@@ -65,9 +67,10 @@ static int add_file(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES
     return 0;
 }
 
-int registry_environment_file_compose(struct registry_environment_source source,
-                                      char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
-                                      struct registry_environment *ret_environment, struct err *err)
+int registry_environment_file_load_and_merge(struct registry_environment_source source,
+                                             char lines[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1],
+                                             struct registry_environment *ret_environment,
+                                             struct err *err)
 {
     ret_environment->count = 0;
     ret_environment->variables[0] = NULL;
@@ -78,5 +81,5 @@ int registry_environment_file_compose(struct registry_environment_source source,
             return err_set(err, EINVAL, "its environment %s",
                            registry_environment_file_strerror(result));
     }
-    return add_file(source.path, lines, ret_environment, err);
+    return add_variables_from_file(source.path, lines, ret_environment, err);
 }

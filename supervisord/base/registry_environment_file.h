@@ -24,10 +24,10 @@ struct registry_environment_source {
  * Returns 0, or -EINVAL or -EFBIG for invalid content. Any other negative errno means that the file
  * cannot be read; the result then holds only the variables of `source`.
  */
-int registry_environment_file_compose(struct registry_environment_source source,
-                                      char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
-                                      struct registry_environment *ret_environment,
-                                      struct err *err);
+int registry_environment_file_load_and_merge(struct registry_environment_source source,
+                                             char lines[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1],
+                                             struct registry_environment *ret_environment,
+                                             struct err *err);
 
 const char *registry_environment_file_strerror(enum registry_environment_result result);
 

@@ -12,12 +12,12 @@ struct strbuf strbuf_from_buffer(char *data, size_t size)
 }
 
 /* Extends the string by `length` bytes, or by as many as fit, and returns the number added. */
-static size_t extend_length(struct strbuf *buf, size_t length)
+static size_t grow_length_up_to_capacity(struct strbuf *buf, size_t length)
 {
     const size_t free_bytes = buf->size - 1 - buf->length;
     const size_t added_bytes = MIN(length, free_bytes);
 
-    buf->truncated |= added_bytes < length;
+    buf->is_truncated |= added_bytes < length;
     buf->length += added_bytes;
     buf->data[buf->length] = '\0';
     return added_bytes;
@@ -27,7 +27,7 @@ void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length)
 {
     char *const end = buf->data + buf->length;
 
-    memcpy(end, bytes, extend_length(buf, length));
+    memcpy(end, bytes, grow_length_up_to_capacity(buf, length));
 }
 
 void strbuf_add(struct strbuf *buf, const char *string)
@@ -46,8 +46,8 @@ void strbuf_vformat(struct strbuf *buf, const char *format, va_list arguments)
     const int length =
         vsnprintf(buf->data + buf->length, buf->size - buf->length, format, arguments);
 
-    buf->truncated |= length < 0;
-    extend_length(buf, length < 0 ? 0 : (size_t)length);
+    buf->is_truncated |= length < 0;
+    grow_length_up_to_capacity(buf, length < 0 ? 0 : (size_t)length);
 }
 
 void strbuf_format(struct strbuf *buf, const char *format, ...)

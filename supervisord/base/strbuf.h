@@ -17,7 +17,7 @@ struct strbuf {
     char *data;
     size_t size; /* Size of the buffer; at least 1. */
     size_t length;
-    bool truncated;
+    bool is_truncated;
 };
 
 /* Returns an empty string buffer that writes to `data`. */
@@ -30,7 +30,7 @@ __attribute__((format(printf, 2, 0))) void strbuf_vformat(struct strbuf *buf, co
                                                           va_list arguments);
 
 /* Adds each string up to the first NULL. */
-#define strbuf_add_all(buf, ...) strbuf_add_array(buf, (const char *const[]){__VA_ARGS__})
+#define strbuf_add_strings(buf, ...) strbuf_add_array(buf, (const char *const[]){__VA_ARGS__})
 void strbuf_add_array(struct strbuf *buf, const char *const *strings);
 
 /*

@@ -96,7 +96,8 @@ static void handle_state_reply(void *owner, const struct request_reply *reply, s
     peer->last_poll_failed = reply->result < 0 || bundle_message_decode_state(
                                                       reply->body, reply->body_bytes, &state) < 0;
     if (peer->last_poll_failed) {
-        if (monotime_reached(monotime_add(peer->last_seen, PEER_UNREACHABLE_AFTER_NS), now))
+        if (monotime_is_deadline_reached(monotime_add(peer->last_seen, PEER_UNREACHABLE_AFTER_NS),
+                                         now))
             set_peer_reachable(bundles, reply->node, false);
         return;
     }
@@ -379,7 +380,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
     const struct settings_registry *settings = &registry->settings;
 
     return (struct bundle_step_inputs){
-        .majority_wait_expired = monotime_reached(
+        .majority_wait_expired = monotime_is_deadline_reached(
             monotime_add(bundles->world->started_at, settings->bundle_quorum_wait_ns), now),
         .is_standalone = bundles->blocked_reason != NULL,
         .is_voted_bundle_stored =
@@ -416,7 +417,7 @@ static void abort_proposal(struct agreement *agreement, struct monotime now)
 
     agreement_end_proposal(agreement, false,
                            state->has_save_failed ? agreement->disk_error_message
-                           : monotime_reached(state->proposal_deadline, now)
+                           : monotime_is_deadline_reached(state->proposal_deadline, now)
                                ? "not enough nodes acknowledged it in time"
                            : agreement->last_refusal_reason[0] != '\0'
                                ? agreement->last_refusal_reason
@@ -768,5 +769,6 @@ int bundles_send_to_launcher(const struct world_registry *registry, struct chann
     memcpy(message.name, registry->settings.params.name, sizeof(message.name));
     memcpy(message.digest, blob->digest, sizeof(message.digest));
     message.bundle_bytes = (uint32_t)blob->length_bytes;
-    return channel_client_send_goal_fd(launcher, &registry_message_bundle_layout, &message, fd);
+    return channel_client_send_goal_with_fd(launcher, &registry_message_bundle_layout, &message,
+                                            fd);
 }

@@ -5,53 +5,53 @@
 #include <string.h>
 
 static const struct wire_field registry_fields[] = {
-    WIRE_TEXT(bundle_message_registry, name),
-    WIRE_BOOL(bundle_message_registry, report.lacks_vote_record),
-    WIRE_INT(bundle_message_registry, report.last_vote.generation),
-    WIRE_TEXT(bundle_message_registry, report.last_vote.digest),
-    WIRE_INT(bundle_message_registry, report.current.generation),
-    WIRE_TEXT(bundle_message_registry, report.current.digest),
-    WIRE_TEXT(bundle_message_registry, report.files_digest),
-    WIRE_TEXT(bundle_message_registry, report.binary_digest),
-    WIRE_INT(bundle_message_registry, report.highest_seen_generation),
-    WIRE_INT(bundle_message_registry, report.vote_record_id),
-    WIRE_INT(bundle_message_registry, requester_vote_record_id),
-    WIRE_END,
+    WIRE_TEXT_FIELD(bundle_message_registry, name),
+    WIRE_BOOL_FIELD(bundle_message_registry, report.lacks_vote_record),
+    WIRE_INT_FIELD(bundle_message_registry, report.last_vote.generation),
+    WIRE_TEXT_FIELD(bundle_message_registry, report.last_vote.digest),
+    WIRE_INT_FIELD(bundle_message_registry, report.current.generation),
+    WIRE_TEXT_FIELD(bundle_message_registry, report.current.digest),
+    WIRE_TEXT_FIELD(bundle_message_registry, report.files_digest),
+    WIRE_TEXT_FIELD(bundle_message_registry, report.binary_digest),
+    WIRE_INT_FIELD(bundle_message_registry, report.highest_seen_generation),
+    WIRE_INT_FIELD(bundle_message_registry, report.vote_record_id),
+    WIRE_INT_FIELD(bundle_message_registry, requester_vote_record_id),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field verification_fields[] = {
-    WIRE_INT(bundle_message_registry, report.trial.generation),
-    WIRE_INT(bundle_message_registry, report.trial.state),
-    WIRE_INT(bundle_message_registry, report.trial.other_version.generation),
-    WIRE_TEXT(bundle_message_registry, report.trial.other_version.digest),
-    WIRE_TEXT(bundle_message_registry, report.trial.reason),
-    WIRE_END,
+    WIRE_INT_FIELD(bundle_message_registry, report.trial.generation),
+    WIRE_INT_FIELD(bundle_message_registry, report.trial.state),
+    WIRE_INT_FIELD(bundle_message_registry, report.trial.other_version.generation),
+    WIRE_TEXT_FIELD(bundle_message_registry, report.trial.other_version.digest),
+    WIRE_TEXT_FIELD(bundle_message_registry, report.trial.reason),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field state_fields[] = {
-    WIRE_TEXT(bundle_message_state, node_list_digest),
-    WIRE_ARRAY(bundle_message_state, registries, count, registry_fields),
-    WIRE_END_EXTENSIBLE,
+    WIRE_TEXT_FIELD(bundle_message_state, node_list_digest),
+    WIRE_ARRAY_FIELD(bundle_message_state, registries, count, registry_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_layout state_layout = {50, 2, sizeof(struct bundle_message_state),
                                                 state_fields, "state of bundles"};
 
 static const struct wire_field verification_list_fields[] = {
-    WIRE_ARRAY(bundle_message_state, registries, count, verification_fields),
-    WIRE_END_EXTENSIBLE,
+    WIRE_ARRAY_FIELD(bundle_message_state, registries, count, verification_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_layout verification_list_layout = {
     53, 1, sizeof(struct bundle_message_state), verification_list_fields, "trials of bundles"};
 
 static const struct wire_field version_fields[] = {
-    WIRE_TEXT(bundle_message_version, name),
-    WIRE_INT(bundle_message_version, version.generation),
-    WIRE_TEXT(bundle_message_version, version.digest),
-    WIRE_INT(bundle_message_version, vote_record_id),
-    WIRE_TEXT(bundle_message_version, node_list_digest),
-    WIRE_END_EXTENSIBLE,
+    WIRE_TEXT_FIELD(bundle_message_version, name),
+    WIRE_INT_FIELD(bundle_message_version, version.generation),
+    WIRE_TEXT_FIELD(bundle_message_version, version.digest),
+    WIRE_INT_FIELD(bundle_message_version, vote_record_id),
+    WIRE_TEXT_FIELD(bundle_message_version, node_list_digest),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_layout version_layout = {51, 2, sizeof(struct bundle_message_version),

@@ -21,29 +21,29 @@
 #define FILE_NAME_BYTES      (DIGEST_TEXT_BYTES + sizeof(BUNDLE_SUFFIX))
 
 static const struct wire_field history_entry_fields[] = {
-    WIRE_INT(world_bundle_history_entry, generation),
-    WIRE_TEXT(world_bundle_history_entry, digest),
-    WIRE_BOUNDED_INT(world_bundle_history_entry, wall_ns, INT64_MAX),
-    WIRE_TEXT(world_bundle_history_entry, node),
-    WIRE_END,
+    WIRE_INT_FIELD(world_bundle_history_entry, generation),
+    WIRE_TEXT_FIELD(world_bundle_history_entry, digest),
+    WIRE_BOUNDED_INT_FIELD(world_bundle_history_entry, wall_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(world_bundle_history_entry, node),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field state_fields[] = {
-    WIRE_INT(bundle_store_state, own_report.last_vote.generation),
-    WIRE_TEXT(bundle_store_state, own_report.last_vote.digest),
-    WIRE_INT(bundle_store_state, own_report.current.generation),
-    WIRE_TEXT(bundle_store_state, own_report.current.digest),
-    WIRE_ARRAY(bundle_store_state, history, history_count, history_entry_fields),
-    WIRE_INT(bundle_store_state, own_report.vote_record_id),
-    WIRE_BOOL(bundle_store_state, own_report.lacks_vote_record),
-    WIRE_INT(bundle_store_state, own_report.vote_generation_floor),
-    WIRE_TEXT(bundle_store_state, own_report.superseded_files_digest),
-    WIRE_INT(bundle_store_state, own_report.trial.generation),
-    WIRE_INT(bundle_store_state, own_report.trial.state),
-    WIRE_INT(bundle_store_state, own_report.trial.other_version.generation),
-    WIRE_TEXT(bundle_store_state, own_report.trial.other_version.digest),
-    WIRE_TEXT(bundle_store_state, own_report.trial.reason),
-    WIRE_END_EXTENSIBLE,
+    WIRE_INT_FIELD(bundle_store_state, own_report.last_vote.generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.last_vote.digest),
+    WIRE_INT_FIELD(bundle_store_state, own_report.current.generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.current.digest),
+    WIRE_ARRAY_FIELD(bundle_store_state, history, history_count, history_entry_fields),
+    WIRE_INT_FIELD(bundle_store_state, own_report.vote_record_id),
+    WIRE_BOOL_FIELD(bundle_store_state, own_report.lacks_vote_record),
+    WIRE_INT_FIELD(bundle_store_state, own_report.vote_generation_floor),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.superseded_files_digest),
+    WIRE_INT_FIELD(bundle_store_state, own_report.trial.generation),
+    WIRE_INT_FIELD(bundle_store_state, own_report.trial.state),
+    WIRE_INT_FIELD(bundle_store_state, own_report.trial.other_version.generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.trial.other_version.digest),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.trial.reason),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 /*
@@ -139,7 +139,7 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
 static int write_file(int dir, const char *name, const void *bytes, size_t length_bytes)
 {
     const struct file_replace_params target = {
-        .path = name, .temporary_path = TEMP_FILE, .mode = 0600, .flags = FILE_SYNC};
+        .path = name, .temporary_path = TEMP_FILE, .mode = 0600, .flags = FILE_REPLACE_FSYNC_FILE};
 
     return file_replace(dir, &target, bytes, length_bytes);
 }

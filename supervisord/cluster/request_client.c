@@ -191,7 +191,7 @@ static void handle_failure(struct pending_request *pending, struct monotime now)
         pending->client->context->counters.rejected_counts[drop_reason]++;
     disconnect(pending);
     if (is_retryable && pending->attempt_count < REQUEST_CLIENT_ATTEMPTS_MAX &&
-        !monotime_reached(pending->request.deadline, retry_at) &&
+        !monotime_is_deadline_reached(pending->request.deadline, retry_at) &&
         loop_timer_set(get_loop(pending), &pending->timer, retry_at) == 0)
         return;
     complete_with_error(pending, reason, now);
@@ -225,7 +225,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     struct pending_request *pending = timer->owner;
 
     if (pending->result == 0 && !pending->is_connected &&
-        !monotime_reached(pending->request.deadline, now)) {
+        !monotime_is_deadline_reached(pending->request.deadline, now)) {
         pending->result = start_connect(pending, now);
         if (pending->result == 0)
             return;

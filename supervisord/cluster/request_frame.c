@@ -18,14 +18,14 @@ enum hello_offset {
 };
 
 static const struct wire_field header_fields[] = {
-    WIRE_BOUNDED_INT(request_frame_header, kind, REQUEST_FRAME_REPLY),
-    WIRE_INT(request_frame_header, type),
-    WIRE_BYTES(request_frame_header, id),
-    WIRE_INT(request_frame_header, uid),
-    WIRE_INT(request_frame_header, result),
-    WIRE_INT(request_frame_header, body_bytes),
-    WIRE_INT(request_frame_header, timeout_ms),
-    WIRE_END_EXTENSIBLE,
+    WIRE_BOUNDED_INT_FIELD(request_frame_header, kind, REQUEST_FRAME_REPLY),
+    WIRE_INT_FIELD(request_frame_header, type),
+    WIRE_BYTES_FIELD(request_frame_header, id),
+    WIRE_INT_FIELD(request_frame_header, uid),
+    WIRE_INT_FIELD(request_frame_header, result),
+    WIRE_INT_FIELD(request_frame_header, body_bytes),
+    WIRE_INT_FIELD(request_frame_header, timeout_ms),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_layout header_layout = {52, 1, sizeof(struct request_frame_header),

@@ -35,7 +35,7 @@ static bool is_cache_entry_expired(const struct request_cache_entry *entry, stru
 {
     if (entry->is_answered)
         return monotime_since(entry->updated_at, now) > REQUEST_CACHE_LIFETIME_NS;
-    return monotime_reached(entry->deadline, now);
+    return monotime_is_deadline_reached(entry->deadline, now);
 }
 
 /* Returns the unexpired cache entry for this node and request ID, or NULL. */

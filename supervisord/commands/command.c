@@ -262,7 +262,8 @@ static int finish_command(struct command_call *call, int result)
 {
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (result == COMMAND_PENDING && !monotime_reached(call->pending.deadline, call->now))
+    if (result == COMMAND_PENDING &&
+        !monotime_is_deadline_reached(call->pending.deadline, call->now))
         return result;
     if (result == COMMAND_PENDING)
         result = command_call_finish(

@@ -20,7 +20,7 @@ static int poll_operator_state_saved(struct command_call *call)
 {
     if (!call->context->core->world.has_unsaved_overrides)
         return WORLD_RESULT_DONE;
-    if (!monotime_reached(call->pending.deadline, call->now))
+    if (!monotime_is_deadline_reached(call->pending.deadline, call->now))
         return COMMAND_PENDING;
     return command_call_finish(call, WORLD_RESULT_FAILED,
                                "it is not on the disk, and would be forgotten at a restart");
@@ -274,7 +274,8 @@ static int poll_minio_maintenance_query(struct command_call *call)
     const struct minio_maint_check *reply = &call->context->core->world.minio_maint_check;
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
-    if (reply->kind == MINIO_MAINT_PENDING && !monotime_reached(call->pending.deadline, call->now))
+    if (reply->kind == MINIO_MAINT_PENDING &&
+        !monotime_is_deadline_reached(call->pending.deadline, call->now))
         return COMMAND_PENDING;
     if (reply->kind == MINIO_MAINT_WOULD_LOSE_QUORUM)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,

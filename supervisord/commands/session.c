@@ -189,7 +189,7 @@ static struct monotime next_allowed_run_time(const struct session *session)
 {
     const struct monotime pool_next_command_at = session->params.pool->next_command_at;
 
-    return monotime_reached(session->throttled_until, pool_next_command_at)
+    return monotime_is_deadline_reached(session->throttled_until, pool_next_command_at)
                ? pool_next_command_at
                : session->throttled_until;
 }
@@ -312,7 +312,8 @@ static void advance_session(struct session *session, struct monotime now)
     bool is_open = write_until_blocked(session);
 
     if (is_open && !has_output(session) && !has_pending_command(session) &&
-        !session->should_close && monotime_reached(next_allowed_run_time(session), now) &&
+        !session->should_close &&
+        monotime_is_deadline_reached(next_allowed_run_time(session), now) &&
         (session->line_bytes > 0 || find_next_input_line(session))) {
         run_next_command(session, now);
         is_open = write_until_blocked(session);
@@ -373,7 +374,8 @@ static void send_progress(struct session *session, struct monotime now)
     const int64_t elapsed_ns = monotime_since(session->call.started_at, now);
     char text[256];
 
-    if (!session->call.prints_exit_status || !monotime_reached(session->next_progress_at, now))
+    if (!session->call.prints_exit_status ||
+        !monotime_is_deadline_reached(session->next_progress_at, now))
         return;
     session->next_progress_at = monotime_add(now, SESSION_PROGRESS_INTERVAL_NS);
     snprintf(text, sizeof(text), "# at work for %d s: %s\n", (int)(elapsed_ns / NS_PER_S),

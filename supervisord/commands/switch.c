@@ -351,7 +351,7 @@ static int poll_handover(struct command_call *call)
         const bool is_confirmed =
             is_takeover_confirmed(world, router, world->nodes[router->handover.successor_node]);
 
-        if (is_confirmed || monotime_reached(deadline, call->now))
+        if (is_confirmed || monotime_is_deadline_reached(deadline, call->now))
             return report_handover_done(call, router, is_confirmed);
     }
     snprintf(call->pending.description, sizeof(call->pending.description), "%s %s",

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 #include "base/wall_clock.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/bundle/server.h"
@@ -234,7 +234,7 @@ static void poll_starting_registries(struct loop_timer *timer, struct monotime n
 
         if (registry->status.pid == 0 || registry->settings.readiness_probe[0] == '\0' ||
             core->world.registries[i]->ready_pid == registry->status.pid ||
-            monotime_reached(start_deadline, now))
+            monotime_is_deadline_reached(start_deadline, now))
             continue;
         probe_set_run_now(core->world.probes, registry->settings.readiness_probe, now);
         is_any_registry_starting = true;
@@ -342,24 +342,24 @@ static int open_ipc_channels(struct core *core, struct err *err)
         struct channel_client_params params;
     } channel_specs[] = {
         {WORLD_PROCESS_VRRP,
-         PROCESS_VRRP_USER,
-         {.path = PROCESS_VRRP_SOCKET,
-          .state_layouts = reports_vrrp_message_layouts,
-          .on_state_received = reports_handle_vrrp_message,
+         PROCESS_VRRP_DAEMON_USER,
+         {.path = PROCESS_VRRP_DAEMON_SOCKET,
+          .actual_state_layouts = reports_vrrp_message_layouts,
+          .on_actual_state_received = reports_handle_vrrp_message,
           .on_ready = handle_vrrp_channel_connected,
           .on_disconnected = handle_vrrp_channel_lost}},
         {WORLD_PROCESS_NET,
-         PROCESS_NET_USER,
-         {.path = PROCESS_NET_SOCKET,
-          .state_layouts = reports_net_message_layouts,
-          .on_state_received = reports_handle_net_message,
+         PROCESS_NET_DAEMON_USER,
+         {.path = PROCESS_NET_DAEMON_SOCKET,
+          .actual_state_layouts = reports_net_message_layouts,
+          .on_actual_state_received = reports_handle_net_message,
           .on_ready = handle_net_channel_connected,
           .on_disconnected = handle_net_channel_lost}},
         {WORLD_PROCESS_LAUNCHER,
          PROCESS_LAUNCHER_USER,
          {.path = PROCESS_LAUNCHER_SOCKET,
-          .state_layouts = reports_launcher_message_layouts,
-          .on_state_received = reports_handle_launcher_message,
+          .actual_state_layouts = reports_launcher_message_layouts,
+          .on_actual_state_received = reports_handle_launcher_message,
           .on_ready = handle_launcher_channel_connected,
           .on_disconnected = handle_launcher_channel_lost}},
     };
@@ -367,7 +367,7 @@ static int open_ipc_channels(struct core *core, struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(channel_specs); i++) {
         struct channel_client_params params = channel_specs[i].params;
         gid_t group;
-        int r = confine_lookup_user(channel_specs[i].user, &params.server_uid, &group, err);
+        int r = privileges_lookup_user(channel_specs[i].user, &params.server_uid, &group, err);
 
         params.owner = core;
         if (r == 0)

@@ -496,7 +496,8 @@ static struct monotime update_config_drift(struct world *world, size_t i, struct
         registry->config_differs_since = now;
     const struct monotime grace_end =
         monotime_add(registry->config_differs_since, CONFIG_DRIFT_GRACE_NS);
-    registry->has_config_drift = description[0] != '\0' && monotime_reached(grace_end, now);
+    registry->has_config_drift =
+        description[0] != '\0' && monotime_is_deadline_reached(grace_end, now);
     memset(registry->drift_description, 0, sizeof(registry->drift_description));
     if (registry->has_config_drift)
         memcpy(registry->drift_description, description, sizeof(description));

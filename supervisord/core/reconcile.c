@@ -93,7 +93,7 @@ static void send_router_goals(struct core *core, bool send_all, struct monotime 
         sent_count++;
     }
     if (sent_count > 0 || send_all)
-        (void)channel_client_commit(client, !send_all);
+        (void)channel_client_commit_goals(client, !send_all);
 }
 
 /*
@@ -146,7 +146,7 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
     if (hook_goal_count < 0 || (send_all && exec_probes_resend_pending(core) < 0))
         return;
     if (sent_count > 0 || hook_goal_count > 0 || send_all)
-        (void)channel_client_commit(client, !send_all);
+        (void)channel_client_commit_goals(client, !send_all);
     if (is_restart_postponed)
         (void)loop_timer_set(core->loop, &core->evaluation_timer, now);
 }
@@ -165,7 +165,7 @@ static void withdraw_all_goals(struct core *core)
 
         if (core->needs_full_goal_resend[process_kinds[i]] && channel_client_is_ready(client))
             core->needs_full_goal_resend[process_kinds[i]] =
-                channel_client_commit(client, false) < 0;
+                channel_client_commit_goals(client, false) < 0;
     }
 }
 
@@ -373,7 +373,8 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
         .was_recently_active =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
-             !monotime_reached(monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
+             !monotime_is_deadline_reached(
+                 monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
         .is_config_pending = !registry->is_config_read && !world_has_bad_registry_config(registry),
         .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_start_bundle_known,
         .is_stopped_for_gc = world_gc_pause_has_effect(
@@ -396,7 +397,7 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
 {
     const struct monotime stop_at = monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS);
 
-    if (!monotime_reached(stop_at, now))
+    if (!monotime_is_deadline_reached(stop_at, now))
         (void)loop_timer_set(core->loop, &core->evaluation_timer,
                              monotime_min(core->evaluation_timer.deadline, stop_at));
 }
@@ -624,7 +625,7 @@ static bool may_send_goals(const struct core *core, struct monotime now)
 
     return (channel_client_is_ready(core->ipc_clients[WORLD_PROCESS_VRRP]) &&
             channel_client_is_ready(core->ipc_clients[WORLD_PROCESS_LAUNCHER])) ||
-           monotime_reached(deadline, now);
+           monotime_is_deadline_reached(deadline, now);
 }
 
 void reconcile_run(struct core *core, struct monotime now)

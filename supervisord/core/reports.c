@@ -59,8 +59,8 @@ static void handle_process_state(struct core *core, enum world_process_kind kind
 {
     struct world_process *process = &core->world.processes[kind];
 
-    if (process->state.pid != 0 &&
-        (process->state.pid != state->pid || process->state.started_ns != state->started_ns)) {
+    if (process->state.pid != 0 && (process->state.pid != state->pid ||
+                                    process->state.started_at_ns != state->started_at_ns)) {
         const struct journal_entry entry = {WORLD_EVENT_PROCESS, LOG_LEVEL_WARNING,
                                             world_process_name(kind), "", ""};
         process->restart_count++;

@@ -68,7 +68,7 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
     while (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
         if (errno != EAGAIN && errno != EINTR)
             return set_socket_error(err, errno, params->socket_path);
-        if (monotime_reached(deadline, monotime_now()))
+        if (monotime_is_deadline_reached(deadline, monotime_now()))
             return set_socket_error(err, ETIMEDOUT, params->socket_path);
         sleep_ns(CONNECT_RETRY_DELAY_NS);
     }

@@ -12,7 +12,7 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 
 #define KEY_BYTES 32
@@ -57,7 +57,7 @@ static int chown_to_daemon_user(int fd, struct err *err)
      * If the user regha does not exist, because regha is not installed, root keeps owning the key
      * file.
      */
-    if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &ignored_err) < 0)
+    if (privileges_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &ignored_err) < 0)
         return 0;
     if (fchown(fd, uid, gid) < 0)
         return err_set_from_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);

@@ -21,13 +21,14 @@ bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_end
 {
     const struct url_parts url = url_split(text);
     const bool is_bare_ipv6 = url_has_unbracketed_ipv6(&url);
-    const size_t length = is_bare_ipv6 ? (size_t)(url.rest - url.name.start) : url.name.length;
+    const size_t length = is_bare_ipv6 ? (size_t)(url.path_and_query - url.unbracketed_host.start)
+                                       : url.unbracketed_host.length;
 
-    if (!is_valid_host(url.name.start, length))
+    if (!is_valid_host(url.unbracketed_host.start, length))
         return false;
     ret_endpoint->port = is_bare_ipv6 ? 0 : url_parse_port(url.port.start, url.port.length);
     memset(ret_endpoint->host, 0, sizeof(ret_endpoint->host));
-    memcpy(ret_endpoint->host, url.name.start, length);
+    memcpy(ret_endpoint->host, url.unbracketed_host.start, length);
     return true;
 }
 

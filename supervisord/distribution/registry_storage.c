@@ -182,7 +182,7 @@ static void extract_credentials(const struct extraction_context *context, struct
 static void extract_tls_and_proxy_settings(const struct extraction_context *context,
                                            struct s3_config *s3)
 {
-    s3->plain_http = !registry_option_get_bool(context->options, "secure", true);
+    s3->use_plain_http = !registry_option_get_bool(context->options, "secure", true);
     s3->skip_tls_verify = registry_option_get_bool(context->options, "skipverify", false);
     COPY_ENV_VARIABLE(context, "AWS_CA_BUNDLE", "SSL_CERT_FILE", s3->ca_file);
     if (!*get_env_variable(context, "AWS_CA_BUNDLE"))
@@ -218,10 +218,11 @@ static void extract_bucket_location(const struct extraction_context *context, st
         return;
     }
     s3->use_virtual_hosted_style = !is_option_or_variable_true(context, "forcepathstyle", NULL);
-    s3->use_acceleration = is_option_or_variable_true(context, "accelerate", NULL);
-    s3->dual_stack =
+    s3->use_transfer_acceleration = is_option_or_variable_true(context, "accelerate", NULL);
+    s3->use_dual_stack_endpoint =
         is_option_or_variable_true(context, "usedualstack", "AWS_USE_DUALSTACK_ENDPOINT");
-    s3->fips = is_option_or_variable_true(context, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
+    s3->use_fips_endpoint =
+        is_option_or_variable_true(context, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
 }
 
 static void extract_s3(const struct extraction_context *context, struct s3_config *s3)
@@ -329,7 +330,7 @@ static void extract_for_version(const struct registry_validator *validator,
 static const char *find_version_dependent_setting(const struct registry_storage *v2_storage,
                                                   const struct registry_storage *v3_storage)
 {
-    if (v2_storage->s3.endpoint[0] && v3_storage->s3.use_acceleration)
+    if (v2_storage->s3.endpoint[0] && v3_storage->s3.use_transfer_acceleration)
         return "storage.s3.accelerate";
     if (strcmp(v2_storage->s3.http_proxy, v3_storage->s3.http_proxy) != 0 ||
         strcmp(v2_storage->s3.https_proxy, v3_storage->s3.https_proxy) != 0)

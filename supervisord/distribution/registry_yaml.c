@@ -355,7 +355,7 @@ static void extract_s3(struct extractor *extractor, const struct s3_config *s3)
     extract_option(extractor, "regionendpoint", s3->endpoint, endpoint, sizeof(endpoint));
     while (*endpoint && endpoint[strlen(endpoint) - 1] == '/')
         endpoint[strlen(endpoint) - 1] = '\0';
-    const char *scheme = s3->plain_http ? "http://" : "https://";
+    const char *scheme = s3->use_plain_http ? "http://" : "https://";
     snprintf(info->s3_url, sizeof(info->s3_url), "%s%s",
              strstr(endpoint, "://") || !*endpoint ? "" : scheme, endpoint);
     info->s3_uses_http_proxy = is_behind_proxy(info->s3_url, s3);

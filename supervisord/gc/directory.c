@@ -224,8 +224,10 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
 
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
-    const struct file_replace_params target = {
-        .path = key, .temporary_path = TEMPORARY_FILE_PATH, .mode = 0644, .flags = FILE_SYNC};
+    const struct file_replace_params target = {.path = key,
+                                               .temporary_path = TEMPORARY_FILE_PATH,
+                                               .mode = 0644,
+                                               .flags = FILE_REPLACE_FSYNC_FILE};
     const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
 
     return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;

@@ -23,7 +23,8 @@ static void set_presigned_expiry(struct s3_request *request, const struct gc_sto
     const int64_t remaining_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
 
     request->signing_time_s = store->time_ns / NS_PER_S;
-    request->expires_s = (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, PRESIGNED_EXPIRY_MAX_S));
+    request->presigned_lifetime_s =
+        (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, PRESIGNED_EXPIRY_MAX_S));
 }
 
 static const char *null_if_empty(const char *string)
@@ -57,7 +58,7 @@ static int set_request_options(struct gc_http *http, const struct gc_http_reques
     struct s3_request s3 = {.method = request->method ? request->method : "GET",
                             .query = {request->query_parameter},
                             .body = request->body,
-                            .header = request->extra_header};
+                            .extra_header = request->extra_header};
 
     if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
                          request->key ? request->key : "") >= sizeof(key))
@@ -65,7 +66,7 @@ static int set_request_options(struct gc_http *http, const struct gc_http_reques
     if (request->listing != GC_HTTP_NO_LISTING)
         set_listing_query(&s3, request, key);
     else if (request->key)
-        s3.key = key;
+        s3.object_key = key;
     if (request->expires_at_time_limit && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
         set_presigned_expiry(&s3, store);
     const int r = s3_prepare_request(http->curl, http->config, &s3, &http->headers, store->err);

@@ -56,7 +56,7 @@ static int check_storage(const struct registry_storage *storage, struct err *err
  */
 static int read_config(int argc, char **argv, struct registry_storage *ret_storage, struct err *err)
 {
-    const char *program = getenv(REGISTRY_ENVIRONMENT_BINARY_VARIABLE);
+    const char *program = getenv(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE);
     struct file file;
     struct err cause;
 

@@ -13,61 +13,62 @@ enum {
 };
 
 static const struct wire_field job_fields[] = {
-    WIRE_BOUNDED_INT(gc_job, settings.untagged_retention_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(gc_job, settings.min_blob_age_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(gc_job, settings.registry_pause_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_BOUNDED_INT(gc_job, settings.unanswered_request_wait_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_INT(gc_job, settings.max_requests_per_s),
-    WIRE_BOOL(gc_job, dry_run),
-    WIRE_BOOL(gc_job, readonly),
-    WIRE_BOOL(gc_job, has_peers),
-    WIRE_BOUNDED_INT(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_TEXT(gc_job, node_name),
-    WIRE_TEXT(gc_job, cluster_digest),
-    WIRE_BOOL(gc_job, settings.has_consistent_listing),
-    WIRE_BOOL(gc_job, remove_dangling_tags),
-    WIRE_END_EXTENSIBLE,
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.untagged_retention_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.min_blob_age_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.registry_pause_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.unanswered_request_wait_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_INT_FIELD(gc_job, settings.max_requests_per_s),
+    WIRE_BOOL_FIELD(gc_job, dry_run),
+    WIRE_BOOL_FIELD(gc_job, readonly),
+    WIRE_BOOL_FIELD(gc_job, has_peers),
+    WIRE_BOUNDED_INT_FIELD(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_TEXT_FIELD(gc_job, node_name),
+    WIRE_TEXT_FIELD(gc_job, cluster_digest),
+    WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
+    WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT(gc_request, kind, GC_REQUEST_RESUME),
-    WIRE_BOOL(gc_request, readonly),
-    WIRE_INT(gc_request, pause_id),
-    WIRE_BOUNDED_INT(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_TEXT(gc_request, registry),
-    WIRE_TEXT(gc_request, bundle_digest),
-    WIRE_TEXT(gc_request, cluster_digest),
-    WIRE_END_EXTENSIBLE,
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_RESUME),
+    WIRE_BOOL_FIELD(gc_request, readonly),
+    WIRE_INT_FIELD(gc_request, pause_id),
+    WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_TEXT_FIELD(gc_request, registry),
+    WIRE_TEXT_FIELD(gc_request, bundle_digest),
+    WIRE_TEXT_FIELD(gc_request, cluster_digest),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-static const struct wire_field reply_fields[] = {WIRE_TEXT(gc_reply, refusal_reason), WIRE_END};
+static const struct wire_field reply_fields[] = {WIRE_TEXT_FIELD(gc_reply, refusal_reason),
+                                                 WIRE_END_OF_FIELDS};
 
 #define TOTALS_FIELDS(name)                                                                        \
-    WIRE_INT(gc_report, name.blobs), WIRE_INT(gc_report, name.bytes),                              \
-        WIRE_INT(gc_report, name.manifests)
+    WIRE_INT_FIELD(gc_report, name.blobs), WIRE_INT_FIELD(gc_report, name.bytes),                  \
+        WIRE_INT_FIELD(gc_report, name.manifests)
 
 static const struct wire_field report_fields[] = {
-    WIRE_BOUNDED_INT(gc_report, phase, GC_PHASE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(gc_report, phase, GC_PHASE_COUNT - 1),
     TOTALS_FIELDS(stored),
     TOTALS_FIELDS(garbage),
     TOTALS_FIELDS(deleted),
-    WIRE_INT(gc_report, grace_period_blobs),
-    WIRE_INT(gc_report, untagged_manifests),
-    WIRE_INT(gc_report, request_count),
-    WIRE_INT(gc_report, pause_count),
-    WIRE_BOUNDED_INT(gc_report, longest_pause_ns, INT64_MAX),
-    WIRE_BOOL(gc_report, may_have_deleted),
-    WIRE_BOOL(gc_report, is_versioned),
-    WIRE_TEXT(gc_report, reason),
-    WIRE_END,
+    WIRE_INT_FIELD(gc_report, grace_period_blobs),
+    WIRE_INT_FIELD(gc_report, untagged_manifests),
+    WIRE_INT_FIELD(gc_report, request_count),
+    WIRE_INT_FIELD(gc_report, pause_count),
+    WIRE_BOUNDED_INT_FIELD(gc_report, longest_pause_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(gc_report, may_have_deleted),
+    WIRE_BOOL_FIELD(gc_report, is_versioned),
+    WIRE_TEXT_FIELD(gc_report, reason),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field offender_fields[] = {
-    WIRE_TEXT(gc_offender, repository),
-    WIRE_TEXT(gc_offender, tag),
-    WIRE_TEXT(gc_offender, problem),
-    WIRE_TEXT(gc_offender, remedy),
-    WIRE_END,
+    WIRE_TEXT_FIELD(gc_offender, repository),
+    WIRE_TEXT_FIELD(gc_offender, tag),
+    WIRE_TEXT_FIELD(gc_offender, problem),
+    WIRE_TEXT_FIELD(gc_offender, remedy),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout gc_message_job_layout = {MESSAGE_TYPE_JOB, 1, sizeof(struct gc_job),

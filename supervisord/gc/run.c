@@ -224,7 +224,7 @@ static int extend_pause(struct run *run, struct monotime end)
     store->time_ns = 0;
     store->deadline = monotime_add(run->pause_end, RESPONSE_GRACE_NS);
     int r = store->driver->renew_lock(store);
-    if (r == 0 && monotime_reached(end, monotime_now()))
+    if (r == 0 && monotime_is_deadline_reached(end, monotime_now()))
         r = set_timeout_error(run);
     if (r == 0)
         r = send_extend_request(run, end);
@@ -261,13 +261,13 @@ static int run_periodic_tasks(void *owner)
     const struct monotime now = monotime_now();
     int r = 0;
 
-    if (monotime_reached(run->next_report_at, now))
+    if (monotime_is_deadline_reached(run->next_report_at, now))
         r = send_progress(run);
     /*
      * Do not renew while DELETE requests are in flight. A failed renewal would abort them with an
      * unknown outcome, and the registries could then not be resumed early.
      */
-    if (r == 0 && monotime_reached(run->next_renewal_at, now) &&
+    if (r == 0 && monotime_is_deadline_reached(run->next_renewal_at, now) &&
         run->store->unanswered_deletes == 0)
         r = renew_lock_and_pause(run, now);
     return r;
@@ -278,7 +278,7 @@ static int sleep_with_renewals(struct run *run, int64_t duration_ns)
     const struct monotime end = monotime_add(monotime_now(), duration_ns);
     int r = 0;
 
-    while (r == 0 && !monotime_reached(end, monotime_now())) {
+    while (r == 0 && !monotime_is_deadline_reached(end, monotime_now())) {
         gc_store_sleep_until(monotime_min(end, run->next_report_at));
         r = run_periodic_tasks(run);
     }
@@ -374,7 +374,7 @@ static int delete_links(struct run *run, const struct batch *batch, enum delete_
     int count = BATCH_LINKS_MAX, r = 0;
 
     while (r == 0 && count == BATCH_LINKS_MAX) {
-        if (monotime_reached(run->pause_end, monotime_now()))
+        if (monotime_is_deadline_reached(run->pause_end, monotime_now()))
             return 1;
         r = confirm_pause(run);
         if (r == 0 && !run->report->may_have_deleted) {
@@ -471,7 +471,7 @@ static int delete_garbage(struct run *run)
             if (!fill_batch(&remaining, &batch))
                 break;
         }
-        if (monotime_reached(run->pause_end, monotime_add(now, 2 * last_batch_ns)))
+        if (monotime_is_deadline_reached(run->pause_end, monotime_add(now, 2 * last_batch_ns)))
             break;
         r = delete_batch(run, &batch);
         last_batch_ns = monotime_since(now, monotime_now());

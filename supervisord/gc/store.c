@@ -103,7 +103,7 @@ int gc_store_begin_request(struct gc_store *store)
         r = gc_store_check_time_limit(store);
     if (r < 0)
         return r;
-    if (monotime_reached(store->deadline, monotime_now()))
+    if (monotime_is_deadline_reached(store->deadline, monotime_now()))
         return err_set(store->err, ETIME, "the storage did not answer in time");
     store->request_count++;
     return 0;

@@ -55,7 +55,7 @@ static bool has_other_vrrp_socket(unsigned uid)
 /* Returns the uid of regha-vrrp, or NO_UID if that user does not exist. */
 static unsigned lookup_vrrp_uid(void)
 {
-    const struct passwd *const entry = getpwnam(PROCESS_VRRP_USER);
+    const struct passwd *const entry = getpwnam(PROCESS_VRRP_DAEMON_USER);
 
     return entry ? entry->pw_uid : NO_UID;
 }

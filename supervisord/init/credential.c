@@ -13,7 +13,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "supervisord/init/dirs.h"
 
@@ -54,7 +54,7 @@ static int write_secret_copy(const struct destination *destination, const char *
 {
     const struct file_replace_params file = {.path = name,
                                              .mode = 0400,
-                                             .flags = FILE_SET_OWNER,
+                                             .flags = FILE_REPLACE_SET_OWNER,
                                              .owner = destination->uid,
                                              .group = destination->gid};
 
@@ -165,7 +165,7 @@ int init_credential_copy_all(struct err *err)
     struct destination destination;
     int result, probes_result;
 
-    result = confine_lookup_user(PROCESS_REGHAD_USER, &destination.uid, &destination.gid, err);
+    result = privileges_lookup_user(PROCESS_REGHAD_USER, &destination.uid, &destination.gid, err);
     if (result < 0)
         return result;
     CLEANUP(cleanup_close)

@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 
 struct dir {
@@ -22,10 +22,10 @@ struct dir {
 static const struct dir dirs[] = {
     {PROCESS_RUNTIME_DIR, NULL, 0755},
     {PROCESS_RUNTIME_DIR "/reghad", PROCESS_REGHAD_USER, 0755},
-    {PROCESS_RUNTIME_DIR "/vrrp", PROCESS_VRRP_USER, 0755},
-    {PROCESS_RUNTIME_DIR "/net", PROCESS_NET_USER, 0755},
+    {PROCESS_RUNTIME_DIR "/vrrp", PROCESS_VRRP_DAEMON_USER, 0755},
+    {PROCESS_RUNTIME_DIR "/net", PROCESS_NET_DAEMON_USER, 0755},
     {PROCESS_RUNTIME_DIR "/launcher", PROCESS_LAUNCHER_USER, 0755},
-    {PROCESS_BUNDLE_DIR, PROCESS_LAUNCHER_USER, 0755},
+    {PROCESS_CONFIG_BUNDLE_DIR, PROCESS_LAUNCHER_USER, 0755},
     {"/var/lib/regha", PROCESS_REGHAD_USER, 0700},
 };
 
@@ -36,7 +36,7 @@ int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *
 {
     uid_t uid = 0;
     gid_t gid = 0;
-    const int r = user != NULL ? confine_lookup_user(user, &uid, &gid, err) : 0;
+    const int r = user != NULL ? privileges_lookup_user(user, &uid, &gid, err) : 0;
 
     if (r < 0)
         return r;

@@ -24,13 +24,13 @@
 static void kill_leftover_process(pid_t pid, int64_t start_ticks)
 {
     CLEANUP(cleanup_close)
-    int fd = process_watch_open(pid);
+    int fd = process_open_exit_fd(pid);
     struct pollfd exit_poll = {.fd = fd, .events = POLLIN};
 
-    if (fd < 0 || process_read_start_ticks(pid) != start_ticks)
+    if (fd < 0 || process_read_start_time_ticks(pid) != start_ticks)
         return;
     log_warning("a program of a former regha-init still runs and is killed", "pid=%d", (int)pid);
-    if (process_watch_send_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
+    if (process_send_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
         poll(&exit_poll, 1, KILL_TIMEOUT_MS) != 1)
         log_err("a program of a former regha-init does not end", "pid=%d", (int)pid);
 }
@@ -73,7 +73,7 @@ void init_pidfile_write(int fd, const pid_t *pids, size_t count)
         if (pids[i] != 0)
             used_bytes +=
                 (size_t)snprintf(list + used_bytes, sizeof(list) - used_bytes, "%d %" PRId64 "\n",
-                                 (int)pids[i], process_read_start_ticks(pids[i]));
+                                 (int)pids[i], process_read_start_time_ticks(pids[i]));
     if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used_bytes, 0) < 0)
         log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
                     "path=%s reason=\"%s\"", INIT_PIDFILE_PATH, strerror(errno));

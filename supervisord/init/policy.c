@@ -25,7 +25,7 @@ static int replace_policy_file(const struct init_policy_generator *policy, struc
     const struct file_replace_params target = {.path = policy->path,
                                                .temporary_path = temp_path,
                                                .mode = 0644,
-                                               .flags = FILE_IGNORE_UMASK};
+                                               .flags = FILE_REPLACE_IGNORE_UMASK};
 
     /*
      * Include the PID in the name, because several systemd units may write the policy at the same

@@ -243,9 +243,9 @@ static int64_t get_peer_silence_ns(const struct breaker *breaker,
 static bool are_final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
                                   struct monotime silence_end_at, struct monotime now)
 {
-    return monotime_reached(monotime_add(silence_end_at, FINAL_PROBES_DURATION_NS / 2),
-                            peer->last_attempt_at) &&
-           monotime_reached(breaker->last_stall_at, peer->last_attempt_at) &&
+    return monotime_is_deadline_reached(monotime_add(silence_end_at, FINAL_PROBES_DURATION_NS / 2),
+                                        peer->last_attempt_at) &&
+           monotime_is_deadline_reached(breaker->last_stall_at, peer->last_attempt_at) &&
            monotime_since(peer->last_attempt_at, now) >= FINAL_PROBES_DURATION_NS / 2;
 }
 
@@ -378,7 +378,7 @@ static enum breaker_reason decide_whether_to_open(const struct breaker *breaker,
     if (!is_other_peer_responding(inputs, i, now))
         return BREAKER_REASON_NO_PEER_ANSWERS;
     if (inputs->peers[i].unanswered_since.ns < peer_state->ignore_failures_before.ns ||
-        !monotime_reached(peer_state->backoff_until, now))
+        !monotime_is_deadline_reached(peer_state->backoff_until, now))
         return BREAKER_REASON_BACKOFF;
     if (count_possibly_unavailable(breaker, inputs, i, now) + 1 >
         breaker_max_unavailable_peers(&inputs->params))
@@ -518,8 +518,8 @@ static bool detect_stall(struct breaker *breaker, const struct breaker_inputs *i
 static struct monotime pick_earlier_future_time(struct monotime next_check_at,
                                                 struct monotime candidate, struct monotime now)
 {
-    return monotime_reached(candidate, now) ? next_check_at
-                                            : monotime_min(next_check_at, candidate);
+    return monotime_is_deadline_reached(candidate, now) ? next_check_at
+                                                        : monotime_min(next_check_at, candidate);
 }
 
 /*
@@ -542,17 +542,17 @@ static struct monotime get_next_evaluation_time(const struct breaker *breaker,
         return next_check_at;
     next_check_at = pick_earlier_future_time(
         next_check_at, monotime_add(now, get_reply_timeout_ns(inputs) - silent_ns), now);
-    if (!monotime_reached(silence_end_at, now))
+    if (!monotime_is_deadline_reached(silence_end_at, now))
         return next_check_at;
     const struct monotime second_probe_at =
         monotime_add(silence_end_at, FINAL_PROBES_DURATION_NS / 2);
-    verdict->probe_now =
-        !monotime_reached(monotime_reached(second_probe_at, now) ? second_probe_at : silence_end_at,
-                          peer->last_attempt_at);
+    verdict->probe_now = !monotime_is_deadline_reached(
+        monotime_is_deadline_reached(second_probe_at, now) ? second_probe_at : silence_end_at,
+        peer->last_attempt_at);
     const struct monotime probe_time = verdict->probe_now ? now : peer->last_attempt_at;
     next_check_at =
         pick_earlier_future_time(next_check_at,
-                                 monotime_reached(second_probe_at, probe_time)
+                                 monotime_is_deadline_reached(second_probe_at, probe_time)
                                      ? monotime_add(probe_time, FINAL_PROBES_DURATION_NS / 2)
                                      : second_probe_at,
                                  now);

@@ -58,8 +58,9 @@ static bool is_report_saved(const struct bundle_step_state *state)
 
 static bool must_save_state(const struct bundle_step_state *state, struct monotime now)
 {
-    return !state->is_saving && (state->has_save_failed ? monotime_reached(state->retry_at, now)
-                                                        : !is_report_saved(state));
+    return !state->is_saving &&
+           (state->has_save_failed ? monotime_is_deadline_reached(state->retry_at, now)
+                                   : !is_report_saved(state));
 }
 
 /* Whether our vote for `version` was abandoned and will never be saved. */
@@ -79,7 +80,7 @@ static bool is_vote_saved(const struct bundle_step_state *state,
 static bool has_proposal_failed(const struct bundle_step_state *state, struct monotime now)
 {
     return state->is_proposing &&
-           (monotime_reached(state->proposal_deadline, now) ||
+           (monotime_is_deadline_reached(state->proposal_deadline, now) ||
             bundle_consensus_ballot_outcome(&state->ballot) == BUNDLE_CONSENSUS_BALLOT_LOST ||
             (!state->is_offer_sent && is_vote_abandoned(state, &state->ballot.version)));
 }
@@ -132,7 +133,7 @@ static bool may_propose(const struct bundle_step_state *state,
 
     return !is_ahead_of_peers && !state->is_proposing && !state->own_report.lacks_vote_record &&
            !inputs->is_standalone && !state->has_save_failed &&
-           monotime_reached(state->retry_at, now) &&
+           monotime_is_deadline_reached(state->retry_at, now) &&
            bundle_consensus_has_majority(&state->consensus);
 }
 

@@ -130,7 +130,7 @@ void handover_begin(struct handover *handover, int target, int64_t prepare_timeo
 static bool has_phase_lasted(const struct handover *handover, int64_t duration_ns,
                              struct monotime now)
 {
-    return monotime_reached(monotime_add(handover->phase_started_at, duration_ns), now);
+    return monotime_is_deadline_reached(monotime_add(handover->phase_started_at, duration_ns), now);
 }
 
 /*
@@ -192,7 +192,7 @@ static bool has_quiesced(const struct handover *handover, const struct handover_
     if (!syn_hold->is_dropping_syns || syn_hold->has_unsent_data)
         return false;
     if (!syn_hold->registry_stops_gracefully)
-        return monotime_reached(grace_end, now);
+        return monotime_is_deadline_reached(grace_end, now);
     /*
      * The check for unsent data must be newer than the registry's exit, or it could miss the last
      * responses.
@@ -217,15 +217,15 @@ static void step_quiescing(struct handover *handover, const struct handover_inpu
     if (syn_hold->is_dropping_syns && handover->syn_hold_since.ns == 0)
         handover->syn_hold_since = now;
     if (handover->syn_hold_since.ns != 0 && syn_hold->registry_stops_gracefully &&
-        monotime_reached(monotime_add(handover->syn_hold_since, HANDOVER_REGISTRY_STOP_DELAY_NS),
-                         now))
+        monotime_is_deadline_reached(
+            monotime_add(handover->syn_hold_since, HANDOVER_REGISTRY_STOP_DELAY_NS), now))
         handover->must_stop_registries = true;
     if (handover->must_stop_registries && inputs->are_registries_stopped &&
         handover->quiesced_since.ns == 0)
         handover->quiesced_since = now;
     if (has_quiesced(handover, syn_hold, now)) {
         enter_phase(handover, HANDOVER_RELEASING, now);
-    } else if (monotime_reached(quiesce_deadline(handover), now)) {
+    } else if (monotime_is_deadline_reached(quiesce_deadline(handover), now)) {
         handover->interrupted_requests = true;
         enter_phase(handover, HANDOVER_RELEASING, now);
     }
@@ -356,7 +356,7 @@ static struct monotime next_quiesce_check_time(const struct handover *handover, 
     for (size_t i = 0; i < ARRAY_SIZE(delays_ns) && handover->syn_hold_since.ns != 0; i++) {
         const struct monotime due_at = monotime_add(handover->syn_hold_since, delays_ns[i]);
 
-        if (!monotime_reached(due_at, now))
+        if (!monotime_is_deadline_reached(due_at, now))
             next_check_at = monotime_min(next_check_at, due_at);
     }
     return next_check_at;
@@ -371,7 +371,7 @@ struct monotime handover_next_check_time(const struct handover *handover, struct
 
     switch (handover->phase) {
     case HANDOVER_PREPARING:
-        return monotime_reached(notice_ends_at, now)
+        return monotime_is_deadline_reached(notice_ends_at, now)
                    ? prepare_deadline
                    : monotime_min(notice_ends_at, prepare_deadline);
     case HANDOVER_QUIESCING:

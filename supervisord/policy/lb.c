@@ -35,7 +35,7 @@ bool lb_syn_backoff_update(struct lb_syn_backoff *backoff, uint64_t unanswered_s
 {
     if (unanswered_syns < backoff->counted_syns)
         *backoff = (struct lb_syn_backoff){.counted_syns = 0};
-    if (!monotime_reached(backoff->ends_at, now))
+    if (!monotime_is_deadline_reached(backoff->ends_at, now))
         backoff->counted_syns = unanswered_syns;
     if (unanswered_syns - backoff->counted_syns < LB_SYN_BACKOFF_THRESHOLD)
         return false;

@@ -147,7 +147,8 @@ static void expire_recorded_failure(const struct role_inputs *inputs, struct rol
                          monotime_add(now, failure_lifetime_ns / RENEWALS_PER_FAILURE_LIFETIME));
         return;
     }
-    if (active_health != ACTIVE_REGISTRY_WORKING && !monotime_reached(memory->failed_until, now))
+    if (active_health != ACTIVE_REGISTRY_WORKING &&
+        !monotime_is_deadline_reached(memory->failed_until, now))
         return;
     memory->has_failure_expired = true;
     memory->failed_until = (struct monotime){0};
@@ -222,7 +223,8 @@ static bool is_probe_result_relevant(const struct role_inputs *inputs,
         return true;
     const struct role_registry *registry = &inputs->registries[requirement->registry_index];
     return registry->is_state_known && is_registry_running(registry) &&
-           monotime_reached(monotime_add(registry->started_at, registry->start_timeout_ns), now);
+           monotime_is_deadline_reached(
+               monotime_add(registry->started_at, registry->start_timeout_ns), now);
 }
 
 /*
@@ -264,7 +266,7 @@ static bool is_in_startup_wait(const struct role_inputs *inputs, struct role_his
         monotime_add(inputs->probing_since, inputs->policy.startup_wait_ns);
 
     if (inputs->state == VRRP_ACTIVE || !is_waiting_for_first_results(inputs) ||
-        monotime_reached(wait_end, now))
+        monotime_is_deadline_reached(wait_end, now))
         memory->is_startup_wait_over = true;
     return !memory->is_startup_wait_over;
 }
@@ -300,7 +302,7 @@ static void evaluate_dependency_failure(const struct role_inputs *inputs,
     const struct monotime due_at =
         monotime_add(requirement->cluster_state.failing_since, DEPENDENCY_FAILURE_GRACE_NS);
 
-    if (!monotime_reached(due_at, now)) {
+    if (!monotime_is_deadline_reached(due_at, now)) {
         verdict->next_check_at = monotime_min(verdict->next_check_at, due_at);
         return;
     }
@@ -319,7 +321,8 @@ static void evaluate_registry_probe(const struct role_inputs *inputs, struct rol
     struct monotime *restarted_at = &inputs->registries[registry].recovery->restarted_at;
 
     if (restarted_at->ns == 0 ||
-        monotime_reached(monotime_add(*restarted_at, inputs->policy.failure_lifetime_ns), now)) {
+        monotime_is_deadline_reached(
+            monotime_add(*restarted_at, inputs->policy.failure_lifetime_ns), now)) {
         *restarted_at = now;
         verdict->restart_registry_mask |= UINT32_C(1) << registry;
         return;
@@ -379,7 +382,7 @@ static void evaluate_failed_registry(const struct role_inputs *inputs, struct ro
     const struct monotime retried_at = registry->recovery->retried_at;
 
     if (retried_at.ns != 0 &&
-        !monotime_reached(monotime_add(retried_at, registry->start_timeout_ns), now))
+        !monotime_is_deadline_reached(monotime_add(retried_at, registry->start_timeout_ns), now))
         return;
     size_t peer_count;
     const bool is_retry_due =
@@ -387,7 +390,7 @@ static void evaluate_failed_registry(const struct role_inputs *inputs, struct ro
         (count_failover_candidates(inputs, i, &peer_count) == 0 ||
          (memory->is_dependency_failure && memory->stays_active)) &&
         (retried_at.ns == 0 ||
-         monotime_reached(monotime_add(retried_at, REGISTRY_RETRY_INTERVAL_NS), now));
+         monotime_is_deadline_reached(monotime_add(retried_at, REGISTRY_RETRY_INTERVAL_NS), now));
 
     if (memory->has_failure_expired || is_retry_due) {
         verdict->retry_registry_mask |= UINT32_C(1) << i;
@@ -466,7 +469,7 @@ static void evaluate_local_storage_failure(const struct role_inputs *inputs,
         role_storage_find_local_failure(inputs, now, &verdict->next_check_at);
     const bool may_fail_over =
         memory->storage_failover_at.ns == 0 ||
-        monotime_reached(
+        monotime_is_deadline_reached(
             monotime_add(memory->storage_failover_at, inputs->policy.failure_lifetime_ns), now);
 
     if (failed_probe_index < 0 || inputs->state != VRRP_ACTIVE)
@@ -637,7 +640,7 @@ static struct monotime next_registry_start_deadline(const struct role_inputs *in
         const struct role_registry *registry = &inputs->registries[i];
         const struct monotime deadline =
             monotime_add(registry->started_at, registry->start_timeout_ns);
-        if (is_registry_running(registry) && !monotime_reached(deadline, now))
+        if (is_registry_running(registry) && !monotime_is_deadline_reached(deadline, now))
             earliest_deadline = monotime_min(earliest_deadline, deadline);
     }
     return earliest_deadline;

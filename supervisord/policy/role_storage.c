@@ -29,7 +29,7 @@ bool role_storage_is_unstable(const struct role_inputs *inputs, struct role_hist
         memory->storage_unstable_at = now;
         return true;
     }
-    if (memory->storage_unstable_at.ns == 0 || monotime_reached(stable_at, now))
+    if (memory->storage_unstable_at.ns == 0 || monotime_is_deadline_reached(stable_at, now))
         return false;
     *ret_next_check = monotime_min(*ret_next_check, stable_at);
     return true;
@@ -47,7 +47,7 @@ bool role_storage_may_explain_failure(const struct role_storage_read_state *read
      * Give the failing probe time to recover after the storage has: it may still report an attempt
      * that began during the outage.
      */
-    return !monotime_reached(monotime_add(recovered_at, recovery_ns), now);
+    return !monotime_is_deadline_reached(monotime_add(recovered_at, recovery_ns), now);
 }
 
 bool role_storage_is_peer_success_newer(struct monotime success_started_at,
@@ -85,7 +85,7 @@ bool role_storage_fails_only_locally(const struct role_cluster_probe_state *prob
      */
     if (is_storage_unstable && probe_state->has_timed_out)
         return false;
-    if (monotime_reached(due_at, now))
+    if (monotime_is_deadline_reached(due_at, now))
         return !is_storage_unstable || probe_state->failed_attempt_start.ns >= due_at.ns;
     *ret_next_check = monotime_min(*ret_next_check, due_at);
     return false;
@@ -168,7 +168,7 @@ static bool has_readonly_delay_elapsed(const struct role_inputs *inputs, struct 
 {
     const struct monotime due_at = monotime_add(since, inputs->policy.readonly_delay_ns);
 
-    if (monotime_reached(due_at, now))
+    if (monotime_is_deadline_reached(due_at, now))
         return true;
     *ret_next_check = monotime_min(*ret_next_check, due_at);
     return false;

@@ -67,7 +67,7 @@ bool run_policy_needs_purging_restart(const struct run_policy_upload_purge_input
         inputs->is_purging_disabled ==
             run_policy_must_disable_purging(inputs->mode, inputs->is_active))
         return false;
-    if (!monotime_reached(stable_at, now))
+    if (!monotime_is_deadline_reached(stable_at, now))
         *ret_next_check = stable_at;
     else if (inputs->has_active_transfers)
         *ret_next_check = monotime_add(now, NS_PER_S);

@@ -128,13 +128,13 @@ static int parse_config_with_environment(const struct registry_params *params,
                                          const struct file *config, struct registry_info *info,
                                          struct registry_storage *storage, struct err *err)
 {
-    char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    char lines[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     struct registry_environment environment;
     const struct registry_config_source source = {
         config->bytes, config->length_bytes, environment.variables,
         registry_release_detect_major_version(params->argv)};
     struct err environment_err;
-    const int environment_result = registry_environment_file_compose(
+    const int environment_result = registry_environment_file_load_and_merge(
         REGISTRY_PARAMS_ENVIRONMENT(params), lines, &environment, &environment_err);
     const bool is_invalid = environment_result == -EINVAL || environment_result == -EFBIG;
     const int r = is_invalid ? err_set(err, EINVAL, "%s", environment_err.text)

@@ -16,7 +16,7 @@ void setup_config_format_registry(const struct setup_answers *answers, struct st
 {
     const bool is_https = strncmp(answers->minio_url, "https:", 6) == 0;
 
-    strbuf_add_all(
+    strbuf_add_strings(
         text,
         "# A registry that stores in MinIO, for docker-registry 2.8 and Distribution 3.\n"
         "# The same on every node. It holds a secret: mode 0640, of the registry's group.\n"
@@ -30,52 +30,52 @@ void setup_config_format_registry(const struct setup_answers *answers, struct st
         "    regionendpoint: ",
         answers->minio_url, "\n    region: ", answers->region, "\n    bucket: ", NULL);
     append_yaml_string(text, answers->bucket);
-    strbuf_add_all(text, "\n    accesskey: ", NULL);
+    strbuf_add_strings(text, "\n    accesskey: ", NULL);
     append_yaml_string(text, answers->access_key);
-    strbuf_add_all(text, "\n    secretkey: ", NULL);
+    strbuf_add_strings(text, "\n    secretkey: ", NULL);
     append_yaml_string(text, answers->secret_key);
-    strbuf_add_all(text, "\n    secure: ", is_https ? "true" : "false",
-                   "\n"
-                   "    v4auth: true\n"
-                   "    forcepathstyle: true\n"
-                   "  redirect:\n"
-                   "    disable: true # clients need not reach MinIO\n"
-                   "  delete:\n"
-                   "    enabled: true\n"
-                   "http:\n"
-                   "  addr: :",
-                   answers->port, "\n", NULL);
+    strbuf_add_strings(text, "\n    secure: ", is_https ? "true" : "false",
+                       "\n"
+                       "    v4auth: true\n"
+                       "    forcepathstyle: true\n"
+                       "  redirect:\n"
+                       "    disable: true # clients need not reach MinIO\n"
+                       "  delete:\n"
+                       "    enabled: true\n"
+                       "http:\n"
+                       "  addr: :",
+                       answers->port, "\n", NULL);
     if (answers->certificate_path[0] != '\0') {
-        strbuf_add_all(text, "  tls:\n    certificate: ", NULL);
+        strbuf_add_strings(text, "  tls:\n    certificate: ", NULL);
         append_yaml_string(text, answers->certificate_path);
-        strbuf_add_all(text, "\n    key: ", NULL);
+        strbuf_add_strings(text, "\n    key: ", NULL);
         append_yaml_string(text, answers->private_key_path);
-        strbuf_add_all(text, "\n", NULL);
+        strbuf_add_strings(text, "\n", NULL);
     }
-    strbuf_add_all(text,
-                   "  draintimeout: 30s # what has begun is finished when the address moves\n"
-                   "  headers:\n"
-                   "    X-Content-Type-Options: [nosniff]\n",
-                   NULL);
+    strbuf_add_strings(text,
+                       "  draintimeout: 30s # what has begun is finished when the address moves\n"
+                       "  headers:\n"
+                       "    X-Content-Type-Options: [nosniff]\n",
+                       NULL);
 }
 
 void setup_config_format_regha(const struct setup_answers *answers, struct strbuf *text)
 {
-    strbuf_add_all(text,
-                   "# The configuration of regha, the same file on every node: regha.conf(5).\n"
-                   "# `reghad -t` checks it; `reghad -t --dump` prints what it comes to.\n"
-                   "nodes = (\n",
-                   NULL);
+    strbuf_add_strings(text,
+                       "# The configuration of regha, the same file on every node: regha.conf(5).\n"
+                       "# `reghad -t` checks it; `reghad -t --dump` prints what it comes to.\n"
+                       "nodes = (\n",
+                       NULL);
     for (size_t i = 0; i < answers->node_count; i++)
-        strbuf_add_all(text, "    { name = \"", answers->nodes[i].name, "\"; address = \"",
-                       answers->nodes[i].address,
-                       i + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
-    strbuf_add_all(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
-                   answers->virtual_address,
-                   "\" ); } );\n"
-                   "registries = ( { config = \"" SETUP_CONFIG_REGISTRY_PATH
-                   "\"; mode = \"active-active\"; } );\n",
-                   NULL);
+        strbuf_add_strings(text, "    { name = \"", answers->nodes[i].name, "\"; address = \"",
+                           answers->nodes[i].address,
+                           i + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
+    strbuf_add_strings(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid,
+                       "; addresses = ( \"", answers->virtual_address,
+                       "\" ); } );\n"
+                       "registries = ( { config = \"" SETUP_CONFIG_REGISTRY_PATH
+                       "\"; mode = \"active-active\"; } );\n",
+                       NULL);
 }
 
 static void copy_unquoted(const char *source, size_t length, char *ret_value, size_t size_bytes)
@@ -116,13 +116,13 @@ static void format_host_port(const struct setup_answers *answers, char host_port
     struct strbuf text = strbuf_from_buffer(host_port, 80);
     const bool is_ipv6 = strchr(answers->virtual_address, ':') != NULL;
 
-    strbuf_add_all(&text, is_ipv6 ? "[" : "", answers->virtual_address, is_ipv6 ? "]:" : ":",
-                   answers->port, NULL);
+    strbuf_add_strings(&text, is_ipv6 ? "[" : "", answers->virtual_address, is_ipv6 ? "]:" : ":",
+                       answers->port, NULL);
 }
 
 static void add_plain_http_instructions(const char *host_port, struct strbuf *text)
 {
-    strbuf_add_all(
+    strbuf_add_strings(
         text,
         "The registry speaks plain HTTP, which clients refuse unless they are told, once on "
         "each:\n"
@@ -152,7 +152,7 @@ static void add_plain_http_instructions(const char *host_port, struct strbuf *te
  */
 static void add_ca_instructions(const char *host_port, struct strbuf *text)
 {
-    strbuf_add_all(
+    strbuf_add_strings(
         text,
         "The registry speaks TLS. Clients use a name or an address that its certificate is "
         "for; where\na CA of your own has signed it, each client needs the CA's certificate:\n"
@@ -169,13 +169,13 @@ void setup_config_add_client_instructions(const struct setup_answers *answers, b
 
     format_host_port(answers, host_port);
     (has_tls ? add_ca_instructions : add_plain_http_instructions)(host_port, text);
-    strbuf_add_all(text,
-                   "Then, from any of them:\n"
-                   "\n"
-                   "  docker pull debian:stable-slim\n"
-                   "  docker tag debian:stable-slim ",
-                   host_port, "/library/debian\n  docker push ", host_port,
-                   "/library/debian\n  docker pull ", host_port, "/library/debian\n", NULL);
+    strbuf_add_strings(text,
+                       "Then, from any of them:\n"
+                       "\n"
+                       "  docker pull debian:stable-slim\n"
+                       "  docker tag debian:stable-slim ",
+                       host_port, "/library/debian\n  docker push ", host_port,
+                       "/library/debian\n  docker pull ", host_port, "/library/debian\n", NULL);
 }
 
 void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self_index,
@@ -184,9 +184,10 @@ void setup_config_add_join_instructions(const struct setup_answers *answers, siz
 {
     if (answers->node_count < 2 || self_index == answers->node_count)
         return;
-    strbuf_add_all(text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
-                   answers->nodes[self_index].address, ":", join_path, " . && ", sudo_prefix,
-                   "reghactl setup --join join\n\n"
-                   "(That file holds secrets. It is gone with the next start of this machine.)\n\n",
-                   NULL);
+    strbuf_add_strings(
+        text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
+        answers->nodes[self_index].address, ":", join_path, " . && ", sudo_prefix,
+        "reghactl setup --join join\n\n"
+        "(That file holds secrets. It is gone with the next start of this machine.)\n\n",
+        NULL);
 }

@@ -44,12 +44,12 @@ static int make_parent_dirs(const char *path, struct err *err)
 
 int setup_file_write(const struct setup_file *file, char ret_backup[PATH_MAX], struct err *err)
 {
-    const struct file_replace_params target = {.path = file->path,
-                                               .mode = file->mode,
-                                               .flags =
-                                                   FILE_SYNC | FILE_SET_OWNER | FILE_IGNORE_UMASK,
-                                               .owner = file->owner,
-                                               .group = file->group};
+    const struct file_replace_params target = {
+        .path = file->path,
+        .mode = file->mode,
+        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_SET_OWNER | FILE_REPLACE_IGNORE_UMASK,
+        .owner = file->owner,
+        .group = file->group};
     int r = make_parent_dirs(file->path, err);
 
     if (r == 0)

@@ -254,7 +254,7 @@ int setup_http_check_bucket_writable(const struct setup_answers *answers, struct
 {
     char path[128];
     const struct s3_request put_object = {"PUT", TEST_OBJECT_KEY, .body = TEST_OBJECT_BODY},
-                            delete_object = {"DELETE", .key = TEST_OBJECT_KEY};
+                            delete_object = {"DELETE", .object_key = TEST_OBJECT_KEY};
     const struct request put_request = {answers, put_object.method, path, .s3 = &put_object};
     const struct request delete_request = {answers, delete_object.method, path,
                                            .s3 = &delete_object};

@@ -157,7 +157,7 @@ static void read_minio_config(struct setup_answers *answers)
     const size_t count = setup_answers_expand_minio_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
     struct strbuf text = strbuf_from_buffer(node_list, sizeof(node_list));
     for (size_t i = 0; i < count; i++)
-        strbuf_add_all(&text, hosts[i], " ", NULL);
+        strbuf_add_strings(&text, hosts[i], " ", NULL);
     /*
      * If MinIO uses host names instead of addresses, parsing fails and the node list stays empty.
      */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "supervisord/setup/command.h"
 #include "supervisord/setup/file.h"
@@ -213,10 +213,10 @@ static struct setup_file describe_file(enum setup_file_kind kind, const char *te
     gid_t gid;
 
     if (kind == SETUP_FILE_CLUSTER_KEY) {
-        (void)confine_lookup_user(PROCESS_REGHAD_USER, &file.owner, &file.group, &unused);
+        (void)privileges_lookup_user(PROCESS_REGHAD_USER, &file.owner, &file.group, &unused);
     } else if (kind != SETUP_FILE_REGHA_CONFIG &&
-               (confine_lookup_user("docker-registry", &uid, &gid, &unused) == 0 ||
-                confine_lookup_user("registry", &uid, &gid, &unused) == 0)) {
+               (privileges_lookup_user("docker-registry", &uid, &gid, &unused) == 0 ||
+                privileges_lookup_user("registry", &uid, &gid, &unused) == 0)) {
         file.group = gid;
         file.mode = 0640;
     }

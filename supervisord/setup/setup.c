@@ -225,7 +225,7 @@ static void wait_for_registry(const struct setup_answers *answers, bool has_tls,
         return;
     snprintf(url, sizeof(url), is_ipv6 ? "%s://[%s]:%s" : "%s://%s:%s", has_tls ? "https" : "http",
              answers->virtual_address, answers->port);
-    while (!is_up && !monotime_reached(deadline, monotime_now())) {
+    while (!is_up && !monotime_is_deadline_reached(deadline, monotime_now())) {
         is_up = setup_http_is_registry_responding(url);
         if (!is_up)
             (void)nanosleep(&poll_interval, NULL);

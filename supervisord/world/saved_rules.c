@@ -80,7 +80,7 @@ void saved_rules_fini(struct saved_rules *saved_rules)
 void saved_rules_poll(struct saved_rules *saved_rules, struct monotime now)
 {
     if (child_job_is_busy(&saved_rules->scan_job) ||
-        !monotime_reached(saved_rules->next_scan_at, now))
+        !monotime_is_deadline_reached(saved_rules->next_scan_at, now))
         return;
     saved_rules->next_scan_at = monotime_add(now, POLL_INTERVAL_NS);
     (void)child_job_start(&saved_rules->scan_job, now); /* On failure, the next poll tries again. */

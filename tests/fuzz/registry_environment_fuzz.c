@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const enum registry_environment_result result =
         registry_environment_add_file(&environment, text, size, &line);
     assert((result == REGISTRY_ENVIRONMENT_OK) == (line == 0));
-    assert(environment.count <= REGISTRY_STRING_LIST_MAX);
+    assert(environment.count <= REGISTRY_STRING_LIST_ITEMS_MAX);
     assert(environment.variables[environment.count] == NULL);
     for (size_t i = 0; i < environment.count; i++) {
         assert(environment.variables[i] >= text && environment.variables[i] < text + size);

@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
            parsed_reply.flags == reply.flags);
     assert(address_is_same(&parsed_reply.to, &segment.from) &&
            parsed_reply.to_port == segment.from_port);
-    assert(parsed_reply.sequence == segment.ack_number &&
+    assert(parsed_reply.sequence_number == segment.ack_number &&
            parsed_reply.ack_number == reply.ack_number);
     return 0;
 }

@@ -15,7 +15,7 @@ static int find_settings(void *owner, const char *config, struct s3_config *ret_
     (void)owner;
     (void)config;
     *ret_s3 = (struct s3_config){.endpoint = "store/",
-                                 .plain_http = true,
+                                 .use_plain_http = true,
                                  .bucket = "images",
                                  .use_virtual_hosted_style = true,
                                  .access_key = "key",

@@ -206,8 +206,8 @@ int main(int argc, char **argv)
 
     const struct loop_stalls *stalls = loop_stalls(loop);
     printf("end %llu %lld %s\n", (unsigned long long)stalls->count,
-           (long long)(stalls->longest_ns / NS_PER_US),
-           stalls->longest_handler_name != NULL ? stalls->longest_handler_name : "none");
+           (long long)(stalls->longest_stall_ns / NS_PER_US),
+           stalls->slowest_handler_name != NULL ? stalls->slowest_handler_name : "none");
     loop_free(loop);
     return 0;
 }

@@ -265,8 +265,8 @@ static void test_verdict_for_each_server_behavior(void **unused)
         assert_int_equal(count_open_fds(), before);
     }
     if (stalls.count > 0)
-        fail_msg("%s took %ld ms", stalls.longest_handler_name,
-                 (long)(stalls.longest_ns / NS_PER_MS));
+        fail_msg("%s took %ld ms", stalls.slowest_handler_name,
+                 (long)(stalls.longest_stall_ns / NS_PER_MS));
 }
 
 static void test_reports_refused_and_unreachable(void **unused)

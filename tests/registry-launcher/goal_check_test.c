@@ -110,9 +110,9 @@ static void limits_argument_count(void **state)
     struct registry_goal goal = valid_goal();
 
     (void)state;
-    for (size_t i = 0; i < REGISTRY_STRING_LIST_MAX; i++)
+    for (size_t i = 0; i < REGISTRY_STRING_LIST_ITEMS_MAX; i++)
         memcpy(goal.params.argv + 2 * i, "/", 2);
-    goal.params.argv_bytes = 2 * REGISTRY_STRING_LIST_MAX;
+    goal.params.argv_bytes = 2 * REGISTRY_STRING_LIST_ITEMS_MAX;
     assert_null(registry_goal_check_registry(&goal));
     memcpy(goal.params.argv + goal.params.argv_bytes, "/", 2);
     goal.params.argv_bytes = (uint16_t)(goal.params.argv_bytes + 2);
@@ -122,7 +122,7 @@ static void limits_argument_count(void **state)
 static void splits_argument_list(void **state)
 {
     const struct registry_goal goal = valid_goal();
-    const char *texts[REGISTRY_STRING_LIST_MAX + 1];
+    const char *texts[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
 
     (void)state;
     assert_int_equal(

@@ -178,7 +178,7 @@ static void handle_line(struct program *program, char *line)
     if (strncmp(line, "goal ", 5) == 0)
         send_goal(program, line + 5);
     else if (strcmp(line, "end") == 0 || strcmp(line, "partial") == 0)
-        (void)channel_client_commit(program->client, strcmp(line, "partial") == 0);
+        (void)channel_client_commit_goals(program->client, strcmp(line, "partial") == 0);
 }
 
 static void handle_input(struct loop_io *io, unsigned events, struct monotime now)
@@ -272,7 +272,7 @@ static void handle_received(void *owner, struct channel_message *state, struct m
     else
         printf("process\tpid=%lld\tstalls=%llu\tworst=%s\tworst_ns=%lld\n",
                (long long)((const struct process_stats *)state->value)->pid,
-               (unsigned long long)((const struct process_stats *)state->value)->stall_count,
+               (unsigned long long)((const struct process_stats *)state->value)->loop_stall_count,
                ((const struct process_stats *)state->value)->longest_stall_handler,
                (long long)((const struct process_stats *)state->value)->longest_stall_ns);
 }
@@ -307,9 +307,9 @@ int main(void)
     const struct channel_client_params params = {
         .path = PROCESS_LAUNCHER_SOCKET,
         .server_uid = server != NULL ? server->pw_uid : 0,
-        .state_layouts = states,
+        .actual_state_layouts = states,
         .owner = &program,
-        .on_state_received = handle_received,
+        .on_actual_state_received = handle_received,
         .on_ready = handle_ready,
         .on_disconnected = handle_lost,
     };

@@ -89,13 +89,13 @@ static void init_process(struct world_fixture *fixture, enum world_process_kind 
     process->is_connected = true;
     process->connection_changed_at = AGO(900);
     process->state.pid = pid;
-    process->state.started_ns = AGO(900.5).ns;
-    process->state.cpu_ns = 1250 * (uint64_t)NS_PER_MS;
-    process->state.resident_bytes = 5 * 1024 * 1024;
-    process->state.timer_lag_buckets[0] = 90;
-    process->state.timer_lag_buckets[4] = 10;
-    process->state.timer_lag_count = 100;
-    process->state.timer_lag_sum_ns = 12 * NS_PER_MS;
+    process->state.started_at_ns = AGO(900.5).ns;
+    process->state.cpu_time_ns = 1250 * (uint64_t)NS_PER_MS;
+    process->state.resident_memory_bytes = 5 * 1024 * 1024;
+    process->state.timer_lateness_buckets[0] = 90;
+    process->state.timer_lateness_buckets[4] = 10;
+    process->state.timer_lateness_count = 100;
+    process->state.timer_lateness_sum_ns = 12 * NS_PER_MS;
     SET_TEXT(process->state.version, REGHA_VERSION);
 }
 
@@ -395,10 +395,10 @@ void world_fixture_init(struct world_fixture *fixture)
     init_process(fixture, WORLD_PROCESS_NET, 103);
     init_process(fixture, WORLD_PROCESS_LAUNCHER, 104);
     world->processes[WORLD_PROCESS_LAUNCHER].restart_count = 2;
-    world->processes[WORLD_PROCESS_NET].state.stall_count = 1;
+    world->processes[WORLD_PROCESS_NET].state.loop_stall_count = 1;
     world->processes[WORLD_PROCESS_NET].state.stalled_callback_count = 1;
     world->processes[WORLD_PROCESS_NET].state.stalled_callbacks[0] =
-        (struct process_stall){"netlink", 1};
+        (struct process_callback_stall_count){"netlink", 1};
     world->processes[WORLD_PROCESS_NET].state.longest_stall_ns = 63 * NS_PER_MS;
     SET_TEXT(world->processes[WORLD_PROCESS_NET].state.longest_stall_handler, "netlink");
     init_routers(fixture);

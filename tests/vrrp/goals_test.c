@@ -51,7 +51,7 @@ struct fixture {
 };
 
 static void net_handle_goals(void *owner, struct channel_peer *peer,
-                             const struct channel_goals *goals, struct monotime now)
+                             const struct channel_desired_state *goals, struct monotime now)
 {
     struct fixture *fixture = owner;
     struct goal_set *goal_set = &fixture->sets[fixture->set_count++];
@@ -137,10 +137,10 @@ static void open_net(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path[1],
         .group = (gid_t)-1,
-        .goal_layouts = goals,
+        .desired_state_layouts = goals,
         .owner = fixture,
         .on_connected = net_handle_connected,
-        .on_goals_received = net_handle_goals,
+        .on_desired_state_received = net_handle_goals,
     };
     struct err err;
 
@@ -161,9 +161,9 @@ static void open_reghad(struct fixture *fixture)
     const struct channel_client_params params = {
         .path = fixture->path[0],
         .server_uid = geteuid(),
-        .state_layouts = states,
+        .actual_state_layouts = states,
         .owner = fixture,
-        .on_state_received = reghad_handle_state,
+        .on_actual_state_received = reghad_handle_state,
         .on_ready = reghad_handle_ready,
         .on_disconnected = reghad_handle_lost,
     };
@@ -249,7 +249,7 @@ static void send_goals(struct fixture *fixture, uint8_t first, uint8_t last, boo
         const struct vrrp_goal goal = goal_for(vrid);
         assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
     }
-    assert_int_equal(channel_client_commit(fixture->reghad, partial), 0);
+    assert_int_equal(channel_client_commit_goals(fixture->reghad, partial), 0);
 }
 
 static bool both_ready(const struct fixture *fixture)
@@ -356,7 +356,7 @@ static void test_rename_sends_full_goal_set(void **state)
     fixture->set_count = 0;
     memcpy(goal.params.name, "another", sizeof("another"));
     assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
-    assert_int_equal(channel_client_commit(fixture->reghad, true), 0);
+    assert_int_equal(channel_client_commit_goals(fixture->reghad, true), 0);
     run_until(fixture, has_goal_set);
     assert_false(fixture->sets[0].partial);
     assert_int_equal(fixture->sets[0].count, 2);

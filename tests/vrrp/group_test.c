@@ -187,7 +187,7 @@ static void advance_time(struct fixture *fixture, int64_t duration_ns)
 {
     fixture->now = monotime_add(fixture->now, duration_ns);
     for (struct vrrp_group *group = fixture->routers.groups; group; group = group->next)
-        if (monotime_reached(group->timer.deadline, fixture->now))
+        if (monotime_is_deadline_reached(group->timer.deadline, fixture->now))
             group->timer.handler(&group->timer, fixture->now);
 }
 

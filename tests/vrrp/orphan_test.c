@@ -45,7 +45,7 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
     struct segment segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
                               .to = {AF_INET, 32, {192, 0, 2, 100}},
                               .to_port = 5000,
-                              .sequence = 90};
+                              .sequence_number = 90};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
@@ -61,7 +61,7 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
         if (steps[i].verdict == VRRP_ORPHAN_IGNORE_SEGMENT)
             continue;
         assert_true(address_is_same(&reply.to, &segment.from) && reply.to_port == steps[i].port);
-        assert_int_equal(reply.sequence, steps[i].ack_number);
+        assert_int_equal(reply.sequence_number, steps[i].ack_number);
         assert_int_equal(reply.ack_number, reply.flags == FIN ? 90 + steps[i].data_bytes : 0);
     }
 }

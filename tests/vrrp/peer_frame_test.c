@@ -319,30 +319,30 @@ struct other_version_frame {
 };
 
 static const struct wire_field newer_fields[] = {
-    WIRE_INT(other_version_frame, known.sender_incarnation),
-    WIRE_INT(other_version_frame, known.receiver_incarnation),
-    WIRE_INT(other_version_frame, known.sequence),
-    WIRE_INT(other_version_frame, known.challenge_nonce),
-    WIRE_INT(other_version_frame, known.echoed_nonce),
-    WIRE_BOOL(other_version_frame, known.is_shutting_down),
-    WIRE_BOOL(other_version_frame, known.unused_witness_flag),
-    WIRE_INT(other_version_frame, known.next_heartbeat_in_us),
+    WIRE_INT_FIELD(other_version_frame, known.sender_incarnation),
+    WIRE_INT_FIELD(other_version_frame, known.receiver_incarnation),
+    WIRE_INT_FIELD(other_version_frame, known.sequence),
+    WIRE_INT_FIELD(other_version_frame, known.challenge_nonce),
+    WIRE_INT_FIELD(other_version_frame, known.echoed_nonce),
+    WIRE_BOOL_FIELD(other_version_frame, known.is_shutting_down),
+    WIRE_BOOL_FIELD(other_version_frame, known.unused_witness_flag),
+    WIRE_INT_FIELD(other_version_frame, known.next_heartbeat_in_us),
     /* The array is empty, so its element layout does not matter. */
-    WIRE_ARRAY(other_version_frame, known.routers, known.router_count, wire_address_fields),
-    WIRE_VARIABLE_BYTES(other_version_frame, known.payload, known.payload_bytes),
-    WIRE_INT(other_version_frame, known.timestamps.clock_ns),
-    WIRE_INT(other_version_frame, known.timestamps.echoed_clock_ns),
-    WIRE_INT(other_version_frame, known.timestamps.echo_delay_ns),
-    WIRE_INT(other_version_frame, known.timestamps.last_advert_received_ns),
-    WIRE_INT(other_version_frame, votes),
-    WIRE_END,
+    WIRE_ARRAY_FIELD(other_version_frame, known.routers, known.router_count, wire_address_fields),
+    WIRE_VARIABLE_BYTES_FIELD(other_version_frame, known.payload, known.payload_bytes),
+    WIRE_INT_FIELD(other_version_frame, known.timestamps.clock_ns),
+    WIRE_INT_FIELD(other_version_frame, known.timestamps.echoed_clock_ns),
+    WIRE_INT_FIELD(other_version_frame, known.timestamps.echo_delay_ns),
+    WIRE_INT_FIELD(other_version_frame, known.timestamps.last_advert_received_ns),
+    WIRE_INT_FIELD(other_version_frame, votes),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field older_fields[] = {
-    WIRE_INT(other_version_frame, known.sender_incarnation),
-    WIRE_INT(other_version_frame, known.receiver_incarnation),
-    WIRE_INT(other_version_frame, known.sequence),
-    WIRE_END,
+    WIRE_INT_FIELD(other_version_frame, known.sender_incarnation),
+    WIRE_INT_FIELD(other_version_frame, known.receiver_incarnation),
+    WIRE_INT_FIELD(other_version_frame, known.sequence),
+    WIRE_END_OF_FIELDS,
 };
 
 static void test_accepts_compatible_versions(void **state)

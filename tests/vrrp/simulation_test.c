@@ -74,7 +74,7 @@ static void run_for(struct lan *lan, int64_t duration_ns)
         for (int i = 1; i < ROUTERS; i++)
             if (lan->routers[i].deadline.ns < lan->routers[next].deadline.ns)
                 next = i;
-        if (!monotime_reached(lan->routers[next].deadline, end))
+        if (!monotime_is_deadline_reached(lan->routers[next].deadline, end))
             break;
         lan->now = lan->routers[next].deadline;
         handle_event(lan, next, &timer);

@@ -231,7 +231,8 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
         router->is_status_dirty = router->shared->flush_pending = true;
     }
     if (conflict->count > 0 && ownership.is_detection_enabled &&
-        conflicts->remaining_probe_budget > 0 && monotime_reached(conflict->next_probe_at, now)) {
+        conflicts->remaining_probe_budget > 0 &&
+        monotime_is_deadline_reached(conflict->next_probe_at, now)) {
         send_probe(conflicts, router, &conflict->claim.address);
         if (conflicts->remaining_probe_budget > 0 && router->params.source.family == AF_INET &&
             !address_is_same(&conflict->claim.address, &router->params.source))
@@ -247,7 +248,7 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
 static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                                 struct monotime now)
 {
-    if (!monotime_reached(vrrp_conflict_next_probe_time(&router->conflicts), now) ||
+    if (!monotime_is_deadline_reached(vrrp_conflict_next_probe_time(&router->conflicts), now) ||
         conflicts->remaining_probe_budget < router->params.address_count)
         return;
     for (size_t i = 0; i < router->params.address_count; i++)

@@ -576,7 +576,7 @@ static void run_reconcile_pass(struct kernel_addresses *addresses, struct monoti
                                   ? converge_addresses(addresses)
                                   : monotime_add(now, REPLY_POLL_INTERVAL_NS));
     if (addresses->has_unreported_changes || had_backlog ||
-        monotime_reached(addresses->announce_timer.deadline, now))
+        monotime_is_deadline_reached(addresses->announce_timer.deadline, now))
         send_announcements(addresses);
     if (update_self_fencing(addresses))
         next = now;
@@ -719,7 +719,7 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
 void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struct monotime now)
 {
     const bool was_keepalive_overdue =
-        monotime_reached(addresses->state.reconciler.keepalive_deadline, now);
+        monotime_is_deadline_reached(addresses->state.reconciler.keepalive_deadline, now);
 
     addresses->state.reconciler.keepalive_deadline =
         monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
@@ -780,7 +780,7 @@ struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_add
         .router_count = addresses->state.desired.goal_count,
         .address_count = kernel_observed_count_added_by_regha(&addresses->state.observed),
         .is_keepalive_overdue =
-            monotime_reached(addresses->state.reconciler.keepalive_deadline, now),
+            monotime_is_deadline_reached(addresses->state.reconciler.keepalive_deadline, now),
     };
 
     for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {

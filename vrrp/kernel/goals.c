@@ -133,7 +133,7 @@ static void log_rejected_goals(struct kernel_goal_server *goals, const struct ch
  * as a separate update, which has one message or is empty.
  */
 static bool is_breaker_goal(const struct kernel_goal_server *goals, const struct channel_peer *peer,
-                            const struct channel_goals *received_goals)
+                            const struct channel_desired_state *received_goals)
 {
     if (received_goals->count == 0)
         return channel_peer_get_uid(peer) == goals->params.reghad_uid;
@@ -141,7 +141,8 @@ static bool is_breaker_goal(const struct kernel_goal_server *goals, const struct
 }
 
 static void handle_breaker_goal(struct kernel_goal_server *goals, struct channel_peer *peer,
-                                const struct channel_goals *received_goals, struct monotime now)
+                                const struct channel_desired_state *received_goals,
+                                struct monotime now)
 {
     static const struct kernel_breaker_goal empty_goal;
 
@@ -155,14 +156,15 @@ static void handle_breaker_goal(struct kernel_goal_server *goals, struct channel
         received_goals->count == 1 ? received_goals->messages[0].value : &empty_goal, now);
 }
 
-static bool is_syn_hold_goal(const struct channel_goals *received_goals)
+static bool is_syn_hold_goal(const struct channel_desired_state *received_goals)
 {
     return received_goals->count > 0 &&
            received_goals->messages[0].layout == &kernel_message_syn_hold_goal;
 }
 
 static void handle_syn_hold_goal(struct kernel_goal_server *goals, struct channel_peer *peer,
-                                 const struct channel_goals *received_goals, struct monotime now)
+                                 const struct channel_desired_state *received_goals,
+                                 struct monotime now)
 {
     struct kernel_syn_hold_status status;
 
@@ -185,7 +187,7 @@ static void handle_lb_goals(struct kernel_goal_server *goals, struct channel_pee
     kernel_lb_set_goals(goals->load_balancer, lb_ports, now);
 }
 
-static bool has_only_address_goals(const struct channel_goals *received_goals)
+static bool has_only_address_goals(const struct channel_desired_state *received_goals)
 {
     for (size_t i = 0; i < received_goals->count; i++)
         if (received_goals->messages[i].layout != &kernel_message_goal)
@@ -194,7 +196,7 @@ static bool has_only_address_goals(const struct channel_goals *received_goals)
 }
 
 static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_goals *received_goals, struct monotime now)
+                         const struct channel_desired_state *received_goals, struct monotime now)
 {
     struct kernel_goal_server *goals = owner;
     const struct kernel_goal *address_goals[GOALS_MAX];
@@ -305,10 +307,10 @@ static int open_server(struct kernel_goal_server *goals, struct err *err)
         .allowed_uids = {goals->params.vrrp_uid, goals->params.reghad_uid},
         .allowed_uid_count = 2,
         .group = goals->params.group,
-        .goal_layouts = goal_layouts,
+        .desired_state_layouts = goal_layouts,
         .owner = goals,
         .on_connected = handle_connected,
-        .on_goals_received = handle_goals,
+        .on_desired_state_received = handle_goals,
         .on_disconnected = handle_connection_closed,
     };
 

@@ -18,8 +18,8 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "base/os/confine.h"
 #include "base/os/options.h"
+#include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
 #include "vrrp/kernel/goals.h"
@@ -56,12 +56,12 @@ static int lookup_users(struct kernel_goals_params *params, struct err *err)
 {
     gid_t group;
     uid_t user;
-    int r = confine_lookup_user(PROCESS_VRRP_USER, &params->vrrp_uid, &group, err);
+    int r = privileges_lookup_user(PROCESS_VRRP_DAEMON_USER, &params->vrrp_uid, &group, err);
 
     if (r == 0)
-        r = confine_lookup_user(PROCESS_REGHAD_USER, &params->reghad_uid, &params->group, err);
+        r = privileges_lookup_user(PROCESS_REGHAD_USER, &params->reghad_uid, &params->group, err);
     if (r == 0)
-        r = confine_lookup_user(PROCESS_NET_USER, &user, &group, err);
+        r = privileges_lookup_user(PROCESS_NET_DAEMON_USER, &user, &group, err);
     return r;
 }
 
@@ -71,21 +71,21 @@ static int lookup_users(struct kernel_goals_params *params, struct err *err)
  */
 static int drop_privileges(bool keep_cap_net_raw, struct err *err)
 {
-    const struct confine_params params = {
-        .user = PROCESS_NET_USER,
+    const struct privileges_params params = {
+        .user = PROCESS_NET_DAEMON_USER,
         .capabilities = {CAP_NET_ADMIN, CAP_NET_RAW},
         .capability_count = keep_cap_net_raw ? 2 : 1,
         .group = PROCESS_SOCKET_GROUP,
     };
 
-    return confine_self(&params, err);
+    return privileges_drop(&params, err);
 }
 
 static int start_program(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
     struct kernel_goals_params params = {
-        .socket_path = PROCESS_NET_SOCKET,
+        .socket_path = PROCESS_NET_DAEMON_SOCKET,
         .service = &program->service,
     };
     int r = lookup_users(&params, err);

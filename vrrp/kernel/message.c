@@ -4,146 +4,147 @@
 #include "base/ipc/channel.h"
 
 #define ADDRESS_FIELDS(struct_tag, name)                                                           \
-    WIRE_BOUNDED_INT(struct_tag, name.family, AF_INET6),                                           \
-        WIRE_BOUNDED_INT(struct_tag, name.prefix_bits, 128), WIRE_BYTES(struct_tag, name.bytes)
+    WIRE_BOUNDED_INT_FIELD(struct_tag, name.family, AF_INET6),                                     \
+        WIRE_BOUNDED_INT_FIELD(struct_tag, name.prefix_bits, 128),                                 \
+        WIRE_BYTES_FIELD(struct_tag, name.bytes)
 
 /* One element of an array of booleans. */
 static const struct wire_field bool_fields[] = {
     {WIRE_KIND_BOOL, 0, sizeof(bool), 1, 0, NULL},
-    WIRE_END,
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field goal_fields[] = {
-    WIRE_TEXT(kernel_goal, name),
-    WIRE_TEXT(kernel_goal, interface),
-    WIRE_INT(kernel_goal, vrid),
-    WIRE_BOUNDED_INT(kernel_goal, family, AF_INET6),
-    WIRE_BOOL(kernel_goal, should_own),
-    WIRE_ARRAY(kernel_goal, addresses, address_count, wire_address_fields),
-    WIRE_INT(kernel_goal, announce_repeat_count),
-    WIRE_BOUNDED_INT(kernel_goal, announce_refresh_ns, INT64_MAX),
-    WIRE_INT(kernel_goal, announce_serial),
-    WIRE_BOUNDED_INT(kernel_goal, guard_ns, INT64_MAX),
-    WIRE_BYTES(kernel_goal, reannounce_serials),
-    WIRE_BOOL(kernel_goal, virtual_mac),
-    WIRE_END,
+    WIRE_TEXT_FIELD(kernel_goal, name),
+    WIRE_TEXT_FIELD(kernel_goal, interface),
+    WIRE_INT_FIELD(kernel_goal, vrid),
+    WIRE_BOUNDED_INT_FIELD(kernel_goal, family, AF_INET6),
+    WIRE_BOOL_FIELD(kernel_goal, should_own),
+    WIRE_ARRAY_FIELD(kernel_goal, addresses, address_count, wire_address_fields),
+    WIRE_INT_FIELD(kernel_goal, announce_repeat_count),
+    WIRE_BOUNDED_INT_FIELD(kernel_goal, announce_refresh_ns, INT64_MAX),
+    WIRE_INT_FIELD(kernel_goal, announce_serial),
+    WIRE_BOUNDED_INT_FIELD(kernel_goal, guard_ns, INT64_MAX),
+    WIRE_BYTES_FIELD(kernel_goal, reannounce_serials),
+    WIRE_BOOL_FIELD(kernel_goal, virtual_mac),
+    WIRE_END_OF_FIELDS,
 };
 
 /* `is_address_present` has as many elements as `addresses`, so both arrays use `address_count`. */
 static const struct wire_field status_fields[] = {
-    WIRE_TEXT(kernel_status, name),
-    WIRE_TEXT(kernel_status, interface),
-    WIRE_INT(kernel_status, vrid),
-    WIRE_BOUNDED_INT(kernel_status, family, AF_INET6),
-    WIRE_BOOL(kernel_status, should_own),
-    WIRE_ARRAY(kernel_status, addresses, address_count, wire_address_fields),
-    WIRE_ARRAY(kernel_status, is_address_present, address_count, bool_fields),
-    WIRE_BOOL(kernel_status, is_converged),
-    WIRE_INT(kernel_status, error),
-    WIRE_INT(kernel_status, announcement_count),
-    WIRE_INT(kernel_status, restored_count),
-    WIRE_INT(kernel_status, removed_leftover_count),
-    WIRE_BOOL(kernel_status, has_self_fencing),
-    WIRE_INT(kernel_status, fencing_rebuild_count),
-    WIRE_BOUNDED_INT(kernel_status, converged_ns, INT64_MAX),
-    WIRE_TEXT(kernel_status, device),
-    WIRE_INT(kernel_status, device_index),
-    WIRE_END,
+    WIRE_TEXT_FIELD(kernel_status, name),
+    WIRE_TEXT_FIELD(kernel_status, interface),
+    WIRE_INT_FIELD(kernel_status, vrid),
+    WIRE_BOUNDED_INT_FIELD(kernel_status, family, AF_INET6),
+    WIRE_BOOL_FIELD(kernel_status, should_own),
+    WIRE_ARRAY_FIELD(kernel_status, addresses, address_count, wire_address_fields),
+    WIRE_ARRAY_FIELD(kernel_status, is_address_present, address_count, bool_fields),
+    WIRE_BOOL_FIELD(kernel_status, is_converged),
+    WIRE_INT_FIELD(kernel_status, error),
+    WIRE_INT_FIELD(kernel_status, announcement_count),
+    WIRE_INT_FIELD(kernel_status, restored_count),
+    WIRE_INT_FIELD(kernel_status, removed_leftover_count),
+    WIRE_BOOL_FIELD(kernel_status, has_self_fencing),
+    WIRE_INT_FIELD(kernel_status, fencing_rebuild_count),
+    WIRE_BOUNDED_INT_FIELD(kernel_status, converged_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(kernel_status, device),
+    WIRE_INT_FIELD(kernel_status, device_index),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field link_fields[] = {
-    WIRE_TEXT(kernel_link, interface), WIRE_INT(kernel_link, ifindex),
-    WIRE_BOOL(kernel_link, is_up),     WIRE_BYTES(kernel_link, mac),
-    WIRE_INT(kernel_link, mtu),        ADDRESS_FIELDS(kernel_link, ipv4),
-    ADDRESS_FIELDS(kernel_link, ipv6), WIRE_END,
+    WIRE_TEXT_FIELD(kernel_link, interface), WIRE_INT_FIELD(kernel_link, ifindex),
+    WIRE_BOOL_FIELD(kernel_link, is_up),     WIRE_BYTES_FIELD(kernel_link, mac),
+    WIRE_INT_FIELD(kernel_link, mtu),        ADDRESS_FIELDS(kernel_link, ipv4),
+    ADDRESS_FIELDS(kernel_link, ipv6),       WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field macs_fields[] = {
-    WIRE_VARIABLE_BYTES(kernel_macs, addresses, used_bytes),
-    WIRE_END,
+    WIRE_VARIABLE_BYTES_FIELD(kernel_macs, addresses, used_bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field breaker_peer_fields[] = {
     ADDRESS_FIELDS(kernel_breaker_peer, address),
-    WIRE_INT(kernel_breaker_peer, port),
-    WIRE_BOOL(kernel_breaker_peer, is_breaker_open),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_breaker_peer, port),
+    WIRE_BOOL_FIELD(kernel_breaker_peer, is_breaker_open),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field breaker_goal_fields[] = {
-    WIRE_ARRAY(kernel_breaker_goal, peers, peer_count, breaker_peer_fields),
-    WIRE_END,
+    WIRE_ARRAY_FIELD(kernel_breaker_goal, peers, peer_count, breaker_peer_fields),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field breaker_peer_status_fields[] = {
     ADDRESS_FIELDS(kernel_breaker_peer_status, address),
-    WIRE_INT(kernel_breaker_peer_status, port),
-    WIRE_BOOL(kernel_breaker_peer_status, is_breaker_open),
-    WIRE_INT(kernel_breaker_peer_status, socket_count),
-    WIRE_BOOL(kernel_breaker_peer_status, has_forwarded_traffic),
-    WIRE_INT(kernel_breaker_peer_status, destroyed_sockets),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_breaker_peer_status, port),
+    WIRE_BOOL_FIELD(kernel_breaker_peer_status, is_breaker_open),
+    WIRE_INT_FIELD(kernel_breaker_peer_status, socket_count),
+    WIRE_BOOL_FIELD(kernel_breaker_peer_status, has_forwarded_traffic),
+    WIRE_INT_FIELD(kernel_breaker_peer_status, destroyed_sockets),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field breaker_status_fields[] = {
-    WIRE_BOOL(kernel_breaker_status, is_supported),
-    WIRE_INT(kernel_breaker_status, error),
-    WIRE_ARRAY(kernel_breaker_status, peers, peer_count, breaker_peer_status_fields),
-    WIRE_END,
+    WIRE_BOOL_FIELD(kernel_breaker_status, is_supported),
+    WIRE_INT_FIELD(kernel_breaker_status, error),
+    WIRE_ARRAY_FIELD(kernel_breaker_status, peers, peer_count, breaker_peer_status_fields),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field syn_hold_endpoint_fields[] = {
     ADDRESS_FIELDS(kernel_syn_hold_endpoint, address),
-    WIRE_INT(kernel_syn_hold_endpoint, port),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_syn_hold_endpoint, port),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field syn_hold_goal_fields[] = {
-    WIRE_INT(kernel_syn_hold_goal, serial),
-    WIRE_ARRAY(kernel_syn_hold_goal, endpoints, endpoint_count, syn_hold_endpoint_fields),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_syn_hold_goal, serial),
+    WIRE_ARRAY_FIELD(kernel_syn_hold_goal, endpoints, endpoint_count, syn_hold_endpoint_fields),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field syn_hold_status_fields[] = {
-    WIRE_INT(kernel_syn_hold_status, serial),
-    WIRE_BOOL(kernel_syn_hold_status, is_installed),
-    WIRE_INT(kernel_syn_hold_status, error),
-    WIRE_INT(kernel_syn_hold_status, unacked_connections),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_syn_hold_status, serial),
+    WIRE_BOOL_FIELD(kernel_syn_hold_status, is_installed),
+    WIRE_INT_FIELD(kernel_syn_hold_status, error),
+    WIRE_INT_FIELD(kernel_syn_hold_status, unacked_connections),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field lb_node_fields[] = {
-    WIRE_INT(kernel_lb_node, id),
+    WIRE_INT_FIELD(kernel_lb_node, id),
     ADDRESS_FIELDS(kernel_lb_node, address),
-    WIRE_INT(kernel_lb_node, weight),
-    WIRE_BOOL(kernel_lb_node, is_in_forwarding_ring),
-    WIRE_BOOL(kernel_lb_node, accepts_new_connections),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_lb_node, weight),
+    WIRE_BOOL_FIELD(kernel_lb_node, is_in_forwarding_ring),
+    WIRE_BOOL_FIELD(kernel_lb_node, accepts_new_connections),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field lb_goal_fields[] = {
-    WIRE_INT(kernel_lb_goal, id),
-    WIRE_TEXT(kernel_lb_goal, interface),
-    WIRE_INT(kernel_lb_goal, port),
-    WIRE_ARRAY(kernel_lb_goal, addresses, address_count, wire_address_fields),
-    WIRE_BOOL(kernel_lb_goal, is_node_list_incomplete),
-    WIRE_BOOL(kernel_lb_goal, is_draining),
-    WIRE_INT(kernel_lb_goal, failover_count),
-    WIRE_INT(kernel_lb_goal, self_index),
-    WIRE_ARRAY(kernel_lb_goal, nodes, node_count, lb_node_fields),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_lb_goal, id),
+    WIRE_TEXT_FIELD(kernel_lb_goal, interface),
+    WIRE_INT_FIELD(kernel_lb_goal, port),
+    WIRE_ARRAY_FIELD(kernel_lb_goal, addresses, address_count, wire_address_fields),
+    WIRE_BOOL_FIELD(kernel_lb_goal, is_node_list_incomplete),
+    WIRE_BOOL_FIELD(kernel_lb_goal, is_draining),
+    WIRE_INT_FIELD(kernel_lb_goal, failover_count),
+    WIRE_INT_FIELD(kernel_lb_goal, self_index),
+    WIRE_ARRAY_FIELD(kernel_lb_goal, nodes, node_count, lb_node_fields),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field lb_status_fields[] = {
-    WIRE_INT(kernel_lb_status, id),
-    WIRE_BOUNDED_INT(kernel_lb_status, state, KERNEL_LB_STATE_COUNT - 1),
+    WIRE_INT_FIELD(kernel_lb_status, id),
+    WIRE_BOUNDED_INT_FIELD(kernel_lb_status, state, KERNEL_LB_STATE_COUNT - 1),
     ADDRESS_FIELDS(kernel_lb_status, address),
-    WIRE_INT(kernel_lb_status, unacked_connections),
-    WIRE_INT(kernel_lb_status, unanswered_syns),
-    WIRE_INT(kernel_lb_status, counters.connections),
-    WIRE_INT(kernel_lb_status, counters.sent_bytes),
-    WIRE_INT(kernel_lb_status, counters.received_bytes),
-    WIRE_END,
+    WIRE_INT_FIELD(kernel_lb_status, unacked_connections),
+    WIRE_INT_FIELD(kernel_lb_status, unanswered_syns),
+    WIRE_INT_FIELD(kernel_lb_status, counters.connections),
+    WIRE_INT_FIELD(kernel_lb_status, counters.sent_bytes),
+    WIRE_INT_FIELD(kernel_lb_status, counters.received_bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout kernel_message_goal = {

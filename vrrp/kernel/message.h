@@ -352,8 +352,8 @@ void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KE
 /*
  * Returns true if `set` contains kernel_lb_goal messages, and stores the valid ones in `ret_goals`.
  */
-struct channel_goals;
-bool kernel_message_extract_lb_goals(const struct channel_goals *set,
+struct channel_desired_state;
+bool kernel_message_extract_lb_goals(const struct channel_desired_state *set,
                                      struct kernel_lb_goals *ret_goals);
 
 #endif

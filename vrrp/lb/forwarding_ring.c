@@ -53,7 +53,7 @@ static void handle_path_test_reply(struct vrrp_forwarding_ring *ring,
     const struct kernel_lb_goal *goal = &port->goal;
 
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (reply->sequence != goal->nodes[goal->self_index].id ||
+        if (reply->sequence_number != goal->nodes[goal->self_index].id ||
             reply->ack_number != goal->nodes[i].id)
             continue;
         port->unanswered_path_tests[i] = 0;
@@ -212,7 +212,7 @@ static void send_path_test(struct vrrp_forwarding_ring *ring,
         .to = goal->addresses[ring->tick_count % goal->address_count],
         .from_port = KERNEL_LB_TEST_REQUEST_PORT,
         .to_port = goal->port,
-        .sequence = goal->nodes[goal->self_index].id,
+        .sequence_number = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,
         /*
          * The test packet is a RST, because a host's TCP stack never answers one. Only the

@@ -55,16 +55,17 @@ vrrp_orphan_build_reply(struct vrrp_orphan_connection_table *orphan_table,
         .to = segment->from,
         .from_port = segment->to_port,
         .to_port = segment->from_port,
-        .sequence = segment->ack_number,
+        .sequence_number = segment->ack_number,
         .flags = TCP_SEGMENT_RST,
     };
     if (should_send_fin) {
         ret_reply->flags = TCP_SEGMENT_FIN | TCP_SEGMENT_ACK;
-        ret_reply->ack_number = segment->sequence + segment->data_bytes;
-        ret_reply->window = FIN_WINDOW_BYTES;
+        ret_reply->ack_number = segment->sequence_number + segment->data_bytes;
+        ret_reply->window_size = FIN_WINDOW_BYTES;
     }
     if (!is_fin_acked)
-        *entry = (struct vrrp_orphan_connection){hash, ret_reply->sequence, entry->unacked_fins};
+        *entry =
+            (struct vrrp_orphan_connection){hash, ret_reply->sequence_number, entry->unacked_fins};
     return is_known || is_client_closing ? VRRP_ORPHAN_SEND_REPEATED_REPLY
                                          : VRRP_ORPHAN_SEND_FIRST_REPLY;
 }

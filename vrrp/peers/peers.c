@@ -409,7 +409,7 @@ static void send_reply_heartbeat(struct vrrp_peers *peers, size_t node_index,
     const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
     struct vrrp_heartbeat heartbeat = {0};
 
-    if (!monotime_reached(node->next_reply_at, now))
+    if (!monotime_is_deadline_reached(node->next_reply_at, now))
         return;
     node->next_reply_at = monotime_add(now, REPLY_INTERVAL_MIN_NS);
     vrrp_heartbeat_prepare_reply(&node->peer, &local_state, request, &heartbeat);
@@ -455,7 +455,7 @@ static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_cip
 
     if (ciphertext->length_bytes < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES ||
         ciphertext->length_bytes > CIPHERTEXT_BYTES_MAX ||
-        !monotime_reached(peers->next_unknown_sender_check_at, now))
+        !monotime_is_deadline_reached(peers->next_unknown_sender_check_at, now))
         return;
     peers->next_unknown_sender_check_at = monotime_add(now, UNKNOWN_SENDER_CHECK_INTERVAL_NS);
     if (vrrp_crypto_decrypt(ciphertext, endpoints, plaintext) < 0)

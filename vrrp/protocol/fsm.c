@@ -40,10 +40,11 @@
 static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_ns, int burst,
                               struct monotime now)
 {
-    if (!monotime_reached(monotime_add(*next_allowed_at, -(burst - 1) * period_ns), now))
+    if (!monotime_is_deadline_reached(monotime_add(*next_allowed_at, -(burst - 1) * period_ns),
+                                      now))
         return false;
-    *next_allowed_at =
-        monotime_add(monotime_reached(*next_allowed_at, now) ? now : *next_allowed_at, period_ns);
+    *next_allowed_at = monotime_add(
+        monotime_is_deadline_reached(*next_allowed_at, now) ? now : *next_allowed_at, period_ns);
     return true;
 }
 
@@ -61,7 +62,8 @@ static bool may_announce(struct vrrp_reply_rate_limits *reply_limits, int64_t pe
     if (age_ns >= ADVERTS_IGNORED_THRESHOLD_NS)
         period_ns = advert_gap_ns < period_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_PERIOD_MAX_NS);
     if (reply_limits->last_announcement_at.ns != 0 &&
-        !monotime_reached(monotime_add(reply_limits->last_announcement_at, period_ns), now))
+        !monotime_is_deadline_reached(monotime_add(reply_limits->last_announcement_at, period_ns),
+                                      now))
         return false;
     reply_limits->last_announcement_at = now;
     return true;
@@ -114,7 +116,7 @@ static struct vrrp_advert_response choose_reply(struct vrrp_reply_rate_limits *r
 static bool consume_final_announcement(struct vrrp_reply_rate_limits *reply_limits,
                                        struct monotime now)
 {
-    const bool is_due = monotime_reached(reply_limits->final_announcement_at, now);
+    const bool is_due = monotime_is_deadline_reached(reply_limits->final_announcement_at, now);
 
     if (is_due)
         reply_limits->final_announcement_at = MONOTIME_NEVER;
@@ -192,7 +194,7 @@ static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_backup_timeout wa
  */
 static bool is_link_delay_running(const struct vrrp_fsm *fsm, struct monotime now)
 {
-    return !monotime_reached(fsm->wait_started_at, now);
+    return !monotime_is_deadline_reached(fsm->wait_started_at, now);
 }
 
 static void reset_active_router(struct vrrp_fsm *fsm)
@@ -243,7 +245,7 @@ static unsigned send_periodic_advert(struct vrrp_fsm *fsm, struct monotime now)
     const int64_t interval_ns = fsm->conditions.advert_interval_ns;
 
     fsm->deadline = monotime_add(fsm->deadline, interval_ns);
-    if (monotime_reached(fsm->deadline, now))
+    if (monotime_is_deadline_reached(fsm->deadline, now))
         fsm->deadline = monotime_add(now, interval_ns);
     fsm->last_sent_at = fsm->last_periodic_advert_at = now;
     return VRRP_SEND_ADVERT;
@@ -317,7 +319,7 @@ static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime 
     }
     if (fsm->preempt_at.ns == MONOTIME_NEVER.ns)
         fsm->preempt_at = monotime_add(now, fsm->conditions.preempt_delay_ns);
-    return monotime_reached(fsm->preempt_at, now);
+    return monotime_is_deadline_reached(fsm->preempt_at, now);
 }
 
 static bool is_from_current_active_router(const struct vrrp_fsm *fsm,
@@ -668,7 +670,7 @@ static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *
 unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                struct monotime now)
 {
-    if (event->kind == VRRP_EVENT_TIMER && !monotime_reached(fsm->deadline, now))
+    if (event->kind == VRRP_EVENT_TIMER && !monotime_is_deadline_reached(fsm->deadline, now))
         return 0;
 
     switch (fsm->state) {

@@ -17,29 +17,29 @@
 #define HEARTBEAT_INTERVAL_MAX_NS (10 * NS_PER_S)
 
 static const struct wire_field router_fields[] = {
-    WIRE_INT(vrrp_peer_router, vrid),
-    WIRE_BOUNDED_INT(vrrp_peer_router, family, AF_INET6),
-    WIRE_BOUNDED_INT(vrrp_peer_router, state, VRRP_STATE_COUNT - 1),
-    WIRE_INT(vrrp_peer_router, priority),
-    WIRE_END,
+    WIRE_INT_FIELD(vrrp_peer_router, vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_peer_router, family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(vrrp_peer_router, state, VRRP_STATE_COUNT - 1),
+    WIRE_INT_FIELD(vrrp_peer_router, priority),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field heartbeat_fields[] = {
-    WIRE_INT(vrrp_heartbeat, sender_incarnation),
-    WIRE_INT(vrrp_heartbeat, receiver_incarnation),
-    WIRE_INT(vrrp_heartbeat, sequence),
-    WIRE_INT(vrrp_heartbeat, challenge_nonce),
-    WIRE_INT(vrrp_heartbeat, echoed_nonce),
-    WIRE_BOOL(vrrp_heartbeat, is_shutting_down),
-    WIRE_BOOL(vrrp_heartbeat, unused_witness_flag),
-    WIRE_INT(vrrp_heartbeat, next_heartbeat_in_us),
-    WIRE_ARRAY(vrrp_heartbeat, routers, router_count, router_fields),
-    WIRE_VARIABLE_BYTES(vrrp_heartbeat, payload, payload_bytes),
-    WIRE_INT(vrrp_heartbeat, timestamps.clock_ns),
-    WIRE_INT(vrrp_heartbeat, timestamps.echoed_clock_ns),
-    WIRE_INT(vrrp_heartbeat, timestamps.echo_delay_ns),
-    WIRE_INT(vrrp_heartbeat, timestamps.last_advert_received_ns),
-    WIRE_END_EXTENSIBLE,
+    WIRE_INT_FIELD(vrrp_heartbeat, sender_incarnation),
+    WIRE_INT_FIELD(vrrp_heartbeat, receiver_incarnation),
+    WIRE_INT_FIELD(vrrp_heartbeat, sequence),
+    WIRE_INT_FIELD(vrrp_heartbeat, challenge_nonce),
+    WIRE_INT_FIELD(vrrp_heartbeat, echoed_nonce),
+    WIRE_BOOL_FIELD(vrrp_heartbeat, is_shutting_down),
+    WIRE_BOOL_FIELD(vrrp_heartbeat, unused_witness_flag),
+    WIRE_INT_FIELD(vrrp_heartbeat, next_heartbeat_in_us),
+    WIRE_ARRAY_FIELD(vrrp_heartbeat, routers, router_count, router_fields),
+    WIRE_VARIABLE_BYTES_FIELD(vrrp_heartbeat, payload, payload_bytes),
+    WIRE_INT_FIELD(vrrp_heartbeat, timestamps.clock_ns),
+    WIRE_INT_FIELD(vrrp_heartbeat, timestamps.echoed_clock_ns),
+    WIRE_INT_FIELD(vrrp_heartbeat, timestamps.echo_delay_ns),
+    WIRE_INT_FIELD(vrrp_heartbeat, timestamps.last_advert_received_ns),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 const struct wire_layout vrrp_heartbeat_layout = {

@@ -59,7 +59,7 @@ void vrrp_liveness_record_heartbeat(struct vrrp_liveness *liveness, int64_t next
     liveness->heartbeat_interval_ns = next_heartbeat_in_ns;
     liveness->heartbeat_timeout_ns = timeout_ns;
     /* Heartbeats continue but adverts have stopped, so the node is no longer Active. */
-    if (monotime_reached(adverts_stopped_at, now))
+    if (monotime_is_deadline_reached(adverts_stopped_at, now))
         liveness->last_advert_at.ns = 0;
 }
 
@@ -86,18 +86,19 @@ static struct monotime advert_timeout_at(const struct vrrp_liveness *liveness)
 struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
                                                    struct monotime now)
 {
-    const bool heartbeats_timed_out = monotime_reached(heartbeat_timeout_at(liveness), now);
+    const bool heartbeats_timed_out =
+        monotime_is_deadline_reached(heartbeat_timeout_at(liveness), now);
     /*
      * One process sends both heartbeats and adverts, so a heartbeat after the missing advert proves
      * that the node is alive.
      */
-    const bool adverts_timed_out = monotime_reached(advert_timeout_at(liveness), now) &&
+    const bool adverts_timed_out = monotime_is_deadline_reached(advert_timeout_at(liveness), now) &&
                                    liveness->last_heartbeat_at.ns < advert_due_at(liveness).ns;
     struct monotime missed_at = MONOTIME_NEVER;
 
-    if (monotime_reached(heartbeat_late_at(liveness), now))
+    if (monotime_is_deadline_reached(heartbeat_late_at(liveness), now))
         missed_at = heartbeat_due_at(liveness);
-    if (monotime_reached(advert_late_at(liveness), now))
+    if (monotime_is_deadline_reached(advert_late_at(liveness), now))
         missed_at = monotime_min(missed_at, advert_due_at(liveness));
     return (struct vrrp_liveness_result){
         .missed_packet_due_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
@@ -114,7 +115,7 @@ struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, str
     struct monotime next_change_at = MONOTIME_NEVER;
 
     for (size_t i = 0; i < ARRAY_SIZE(change_times); i++)
-        if (!monotime_reached(change_times[i], now))
+        if (!monotime_is_deadline_reached(change_times[i], now))
             next_change_at = monotime_min(next_change_at, change_times[i]);
     return next_change_at;
 }

@@ -31,7 +31,7 @@
  * Limit of the send queue for a slow reader. It is large enough for several copies of the complete
  * state of 255 virtual routers.
  */
-#define CONNECTION_QUEUE_BYTES (4 * 1024 * 1024)
+#define SEND_QUEUE_BYTES_MAX (4 * 1024 * 1024)
 
 struct queued_message;
 
@@ -43,7 +43,7 @@ struct connection {
     struct queued_message **queue_tail;
     size_t queued_bytes;
     bool is_broken;
-    bool *closed_in_callback;
+    bool *was_closed_in_callback;
     void *owner;
     /*
      * Called for each received message. `*fd` is a descriptor passed with the message, or -1. It is
@@ -52,14 +52,14 @@ struct connection {
     void (*on_message)(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
                        struct monotime now);
     /* Called when the connection has failed; the callback must close it. */
-    void (*on_broken)(void *owner, struct monotime now);
+    void (*on_connection_failed)(void *owner, struct monotime now);
 };
 
 /*
  * Maximum number of messages read from one connection per loop iteration, so that other connections
  * are not starved.
  */
-#define MESSAGES_PER_WAKEUP 64
+#define MESSAGES_PER_WAKEUP_MAX 64
 
 struct queued_message {
     struct queued_message *next;
@@ -92,18 +92,18 @@ static int create_socket(void)
 }
 
 /* Gets the user of the process at the other end. Returns 0 or a negative errno. */
-static int get_peer_uid(int fd, uid_t *ret_user)
+static int get_peer_uid(int fd, uid_t *ret_uid)
 {
     struct ucred credentials;
     socklen_t length = sizeof(credentials);
 
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) < 0)
         return -errno;
-    *ret_user = credentials.uid;
+    *ret_uid = credentials.uid;
     return 0;
 }
 
-static ssize_t send_now(int socket, const uint8_t *bytes, size_t length_bytes, int fd)
+static ssize_t send_without_queueing(int socket, const uint8_t *bytes, size_t length_bytes, int fd)
 {
     struct iovec iov = {.iov_len = length_bytes};
     union fd_cmsg_buffer control;
@@ -151,8 +151,8 @@ static void connection_close(struct connection *connection)
         connection->queue_head = message->next;
         free_queued_message(message);
     }
-    if (connection->closed_in_callback)
-        *connection->closed_in_callback = true;
+    if (connection->was_closed_in_callback)
+        *connection->was_closed_in_callback = true;
 }
 
 /* Marks the connection as broken. on_broken() runs later, from the event loop. */
@@ -169,11 +169,12 @@ static void connection_mark_broken(struct connection *connection)
     (void)loop_timer_set(connection->loop, &connection->disconnect_timer, monotime_now());
 }
 
-static int enqueue(struct connection *connection, const uint8_t *bytes, size_t length_bytes, int fd)
+static int enqueue_message(struct connection *connection, const uint8_t *bytes, size_t length_bytes,
+                           int fd)
 {
     struct queued_message *message;
 
-    if (connection->queued_bytes + length_bytes > CONNECTION_QUEUE_BYTES)
+    if (connection->queued_bytes + length_bytes > SEND_QUEUE_BYTES_MAX)
         return -ENOBUFS;
     message = malloc(sizeof(*message) + length_bytes);
     if (!message)
@@ -205,10 +206,11 @@ static int connection_send(struct connection *connection, const uint8_t *bytes, 
 
     if (connection->io.fd < 0 || connection->is_broken)
         return -ENOTCONN;
-    if (!connection->queue_head && send_now(connection->io.fd, bytes, length_bytes, fd) >= 0)
+    if (!connection->queue_head &&
+        send_without_queueing(connection->io.fd, bytes, length_bytes, fd) >= 0)
         return 0;
     if (connection->queue_head || errno == EAGAIN || errno == ENOBUFS)
-        r = enqueue(connection, bytes, length_bytes, fd);
+        r = enqueue_message(connection, bytes, length_bytes, fd);
     else
         r = -errno;
     if (r < 0)
@@ -216,11 +218,12 @@ static int connection_send(struct connection *connection, const uint8_t *bytes, 
     return r;
 }
 
-static void flush_queue(struct connection *connection)
+static void flush_send_queue(struct connection *connection)
 {
     while (connection->queue_head) {
         struct queued_message *message = connection->queue_head;
-        if (send_now(connection->io.fd, message->bytes, message->length_bytes, message->fd) < 0) {
+        if (send_without_queueing(connection->io.fd, message->bytes, message->length_bytes,
+                                  message->fd) < 0) {
             if (errno != EAGAIN && errno != ENOBUFS)
                 connection_mark_broken(connection);
             return;
@@ -235,7 +238,7 @@ static void flush_queue(struct connection *connection)
 }
 
 /* Returns the descriptor passed with the message, or -1. */
-static int extract_fd(struct msghdr *message)
+static int extract_passed_fd(struct msghdr *message)
 {
     struct cmsghdr *header = CMSG_FIRSTHDR(message);
     int fd = -1;
@@ -262,11 +265,11 @@ static bool receive_message(struct connection *connection, struct monotime now)
         .msg_controllen = sizeof(control),
     };
     const ssize_t length = recvmsg(connection->io.fd, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-    bool closed = false;
+    bool was_closed = false;
 
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return false;
-    int fd = length > 0 ? extract_fd(&message) : -1;
+    int fd = length > 0 ? extract_passed_fd(&message) : -1;
     if (length <= 0 || message.msg_flags & (MSG_TRUNC | MSG_CTRUNC)) {
         if (fd >= 0)
             close(fd);
@@ -274,13 +277,13 @@ static bool receive_message(struct connection *connection, struct monotime now)
         return false;
     }
     /* cppcheck-suppress autoVariables ; reset below, or the connection is gone with it */
-    connection->closed_in_callback = &closed;
+    connection->was_closed_in_callback = &was_closed;
     connection->on_message(connection->owner, bytes, (size_t)length, &fd, now);
     if (fd >= 0)
         close(fd);
-    if (closed)
+    if (was_closed)
         return false;
-    connection->closed_in_callback = NULL;
+    connection->was_closed_in_callback = NULL;
     return !connection->is_broken;
 }
 
@@ -289,10 +292,10 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
     struct connection *connection = io->owner;
 
     if (events & LOOP_WRITE)
-        flush_queue(connection);
+        flush_send_queue(connection);
     if (!(events & LOOP_READ))
         return;
-    for (int i = 0; i < MESSAGES_PER_WAKEUP; i++)
+    for (int i = 0; i < MESSAGES_PER_WAKEUP_MAX; i++)
         if (!receive_message(connection, now))
             return;
 }
@@ -301,7 +304,7 @@ static void handle_disconnect_timer(struct loop_timer *timer, struct monotime no
 {
     struct connection *connection = timer->owner;
 
-    connection->on_broken(connection->owner, now);
+    connection->on_connection_failed(connection->owner, now);
 }
 
 /* Takes ownership of `fd`, even on failure. The caller sets the owner and the callbacks first. */
@@ -314,7 +317,7 @@ static int connection_open(struct connection *connection, struct loop *loop, int
     connection->queue_tail = &connection->queue_head;
     connection->queued_bytes = 0;
     connection->is_broken = false;
-    connection->closed_in_callback = NULL;
+    connection->was_closed_in_callback = NULL;
     loop_timer_init(&connection->disconnect_timer, "channel break", handle_disconnect_timer,
                     connection);
     const int r = loop_io_start(loop, &connection->io, LOOP_READ);
@@ -323,12 +326,12 @@ static int connection_open(struct connection *connection, struct loop *loop, int
     return r;
 }
 
-#define BACKLOG 16
+#define LISTEN_BACKLOG 16
 /*
  * Maximum number of desired-state messages in one set; enough for 255 virtual routers of both
  * address families. A client that sends more is disconnected.
  */
-#define GOALS_MAX                  1024
+#define DESIRED_STATE_MESSAGES_MAX 1024
 #define RECONNECT_INITIAL_DELAY_NS (20 * NS_PER_MS)
 /* The reconnect delay stops growing once it has reached or passed this value. */
 #define RECONNECT_MAX_DELAY_NS (1 * NS_PER_S)
@@ -343,15 +346,15 @@ struct batch_end_message {
 };
 
 static const struct wire_field batch_end_fields[] = {
-    WIRE_INT(batch_end_message, commit_sequence),
-    WIRE_INT(batch_end_message, count),
-    WIRE_BOOL(batch_end_message, is_partial),
-    WIRE_END,
+    WIRE_INT_FIELD(batch_end_message, commit_sequence),
+    WIRE_INT_FIELD(batch_end_message, count),
+    WIRE_BOOL_FIELD(batch_end_message, is_partial),
+    WIRE_END_OF_FIELDS,
 };
 
 /* The channel's own control messages. Message types below 16 are reserved for them. */
-static const struct wire_layout commit_layout = {1, 1, sizeof(struct batch_end_message),
-                                                 batch_end_fields, "goal end"};
+static const struct wire_layout commit_message_layout = {1, 1, sizeof(struct batch_end_message),
+                                                         batch_end_fields, "goal end"};
 static const struct wire_layout snapshot_end_layout = {2, 1, sizeof(struct batch_end_message),
                                                        batch_end_fields, "snapshot end"};
 
@@ -361,7 +364,7 @@ struct channel_peer {
     uid_t user;
     /* Sequence number of the last complete set of desired-state messages from this client. */
     uint32_t commit_sequence;
-    struct channel_message goals[GOALS_MAX];
+    struct channel_message goals[DESIRED_STATE_MESSAGES_MAX];
     size_t goal_count;
     struct channel_peer *next;
 };
@@ -371,7 +374,7 @@ struct channel_server {
     struct loop *loop;
     struct loop_io listen_io;
     struct loop_timer
-        accept_timer; /* Suspends accept() while descriptors or memory are exhausted. */
+        accept_pause_timer; /* Suspends accept() while descriptors or memory are exhausted. */
     struct channel_peer *peers;
     struct sockaddr_un address;
 };
@@ -446,7 +449,7 @@ static void peer_free(struct channel_peer *peer, struct monotime now)
     free(peer);
 }
 
-static void handle_peer_broken(void *owner, struct monotime now)
+static void handle_peer_connection_failure(void *owner, struct monotime now)
 {
     peer_free(owner, now);
 }
@@ -454,10 +457,11 @@ static void handle_peer_broken(void *owner, struct monotime now)
 static int queue_received_goal(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
                                int *fd)
 {
-    const struct wire_layout *layout = find_layout(peer->server->params.goal_layouts, bytes[0]);
+    const struct wire_layout *layout =
+        find_layout(peer->server->params.desired_state_layouts, bytes[0]);
     void *value;
 
-    if (!layout || peer->goal_count == GOALS_MAX)
+    if (!layout || peer->goal_count == DESIRED_STATE_MESSAGES_MAX)
         return -EPROTO;
     value = calloc(1, layout->struct_bytes);
     if (!value)
@@ -471,20 +475,20 @@ static int queue_received_goal(struct channel_peer *peer, const uint8_t *bytes, 
     return 0;
 }
 
-static int apply_goals(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
-                       struct monotime now)
+static int handle_commit_message(struct channel_peer *peer, const uint8_t *bytes,
+                                 size_t length_bytes, struct monotime now)
 {
     struct channel_server *server = peer->server;
     struct batch_end_message end;
-    const int r = wire_decode(&commit_layout, bytes, length_bytes, &end, sizeof(end));
+    const int r = wire_decode(&commit_message_layout, bytes, length_bytes, &end, sizeof(end));
 
     if (r < 0)
         return r;
     if (end.count != peer->goal_count || end.commit_sequence <= peer->commit_sequence)
         return -EPROTO;
     peer->commit_sequence = end.commit_sequence;
-    const struct channel_goals goals = {peer->goals, peer->goal_count, end.is_partial};
-    server->params.on_goals_received(server->params.owner, peer, &goals, now);
+    const struct channel_desired_state goals = {peer->goals, peer->goal_count, end.is_partial};
+    server->params.on_desired_state_received(server->params.owner, peer, &goals, now);
     free_pending_goals(peer);
     return 0;
 }
@@ -493,15 +497,15 @@ static void handle_peer_message(void *owner, const uint8_t *bytes, size_t length
                                 struct monotime now)
 {
     struct channel_peer *peer = owner;
-    const int r = bytes[0] == commit_layout.type
-                      ? apply_goals(peer, bytes, length_bytes, now)
+    const int r = bytes[0] == commit_message_layout.type
+                      ? handle_commit_message(peer, bytes, length_bytes, now)
                       : queue_received_goal(peer, bytes, length_bytes, fd);
 
     if (r < 0)
         connection_mark_broken(&peer->connection);
 }
 
-static bool may_connect(const struct channel_server *server, uid_t user)
+static bool is_user_allowed_to_connect(const struct channel_server *server, uid_t user)
 {
     if (user == 0 || user == geteuid())
         return true;
@@ -532,7 +536,7 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     struct channel_peer *peer;
     uid_t user = (uid_t)-1;
 
-    if (get_peer_uid(fd, &user) < 0 || !may_connect(server, user) ||
+    if (get_peer_uid(fd, &user) < 0 || !is_user_allowed_to_connect(server, user) ||
         !(peer = calloc(1, sizeof(*peer)))) {
         close(fd);
         return;
@@ -542,7 +546,7 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     peer->user = user;
     peer->connection.owner = peer;
     peer->connection.on_message = handle_peer_message;
-    peer->connection.on_broken = handle_peer_broken;
+    peer->connection.on_connection_failed = handle_peer_connection_failure;
     if (connection_open(&peer->connection, server->loop, fd) < 0) {
         free(peer);
         return;
@@ -569,7 +573,8 @@ static void accept_connections(struct loop_io *io, unsigned events, struct monot
      * would otherwise cause a busy loop.
      */
     (void)loop_io_start(server->loop, io, 0);
-    (void)loop_timer_set(server->loop, &server->accept_timer, monotime_add(now, ACCEPT_PAUSE_NS));
+    (void)loop_timer_set(server->loop, &server->accept_pause_timer,
+                         monotime_add(now, ACCEPT_PAUSE_NS));
 }
 
 static void resume_accepting(struct loop_timer *timer, struct monotime now)
@@ -610,7 +615,7 @@ static int start_listening(struct channel_server *server, struct err *err)
     if (chmod(path, 0660) < 0 ||
         (server->params.group != (gid_t)-1 && chown(path, (uid_t)-1, server->params.group) < 0))
         return err_set_from_errno(err, "cannot hand %s to its group", path);
-    if (listen(fd, BACKLOG) < 0)
+    if (listen(fd, LISTEN_BACKLOG) < 0)
         return err_set_from_errno(err, "cannot listen on %s", path);
     server->listen_io = (struct loop_io){
         .name = "channel listen", .fd = fd, .handler = accept_connections, .owner = server};
@@ -630,7 +635,7 @@ int channel_server_open(struct loop *loop, const struct channel_server_params *p
         return err_set(err, ENOMEM, "no memory for %s", params->path);
     server->params = *params;
     server->loop = loop;
-    loop_timer_init(&server->accept_timer, "channel pause", resume_accepting, server);
+    loop_timer_init(&server->accept_pause_timer, "channel pause", resume_accepting, server);
     int r = make_socket_address(&server->address, params->path);
     if (r < 0)
         r = err_set(err, -r, "the path %s is too long for a socket", params->path);
@@ -648,7 +653,7 @@ void channel_server_close(struct channel_server *server)
 {
     if (!server)
         return;
-    loop_timer_cancel(server->loop, &server->accept_timer);
+    loop_timer_cancel(server->loop, &server->accept_pause_timer);
     loop_io_stop(server->loop, &server->listen_io);
     close(server->listen_io.fd);
     (void)unlink(server->address.sun_path); /* A leftover socket is harmless. */
@@ -662,7 +667,7 @@ uid_t channel_peer_get_uid(const struct channel_peer *peer)
     return peer->user;
 }
 
-size_t channel_server_peer_count(const struct channel_server *server)
+size_t channel_server_count_clients(const struct channel_server *server)
 {
     size_t count = 0;
 
@@ -702,7 +707,7 @@ static void schedule_reconnect(struct channel_client *client, struct monotime no
         client->reconnect_delay_ns += client->reconnect_delay_ns / 8;
 }
 
-static void handle_client_broken(void *owner, struct monotime now)
+static void handle_client_connection_failure(void *owner, struct monotime now)
 {
     struct channel_client *client = owner;
     const bool was_ready = client->is_ready;
@@ -724,7 +729,7 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
                                   struct monotime now)
 {
     struct channel_client *client = owner;
-    const struct wire_layout *layout = find_layout(client->params.state_layouts, bytes[0]);
+    const struct wire_layout *layout = find_layout(client->params.actual_state_layouts, bytes[0]);
     _Alignas(max_align_t) uint8_t value[DECODED_MESSAGE_BYTES_MAX];
     struct channel_message message = {layout, value, -1};
 
@@ -740,7 +745,7 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
         return;
     }
     message.fd = cleanup_take_fd(fd);
-    client->params.on_state_received(client->params.owner, &message, now);
+    client->params.on_actual_state_received(client->params.owner, &message, now);
     if (message.fd >= 0)
         close(message.fd);
 }
@@ -760,13 +765,13 @@ static int try_connect(struct channel_client *client)
         return -EPERM;
     client->connection.owner = client;
     client->connection.on_message = handle_client_message;
-    client->connection.on_broken = handle_client_broken;
+    client->connection.on_connection_failed = handle_client_connection_failure;
     client->commit_sequence = 0;
     client->goal_count = 0;
     return connection_open(&client->connection, client->loop, cleanup_take_fd(&fd));
 }
 
-static void handle_reconnect(struct loop_timer *timer, struct monotime now)
+static void handle_reconnect_timer(struct loop_timer *timer, struct monotime now)
 {
     struct channel_client *client = timer->owner;
 
@@ -785,7 +790,7 @@ int channel_client_open(struct loop *loop, const struct channel_client_params *p
     client->loop = loop;
     client->reconnect_delay_ns = RECONNECT_INITIAL_DELAY_NS;
     client->connection.io.fd = -1;
-    loop_timer_init(&client->reconnect_timer, "channel connect", handle_reconnect, client);
+    loop_timer_init(&client->reconnect_timer, "channel connect", handle_reconnect_timer, client);
     int r = make_socket_address(&client->address, params->path);
     if (r >= 0)
         r = loop_timer_set(loop, &client->reconnect_timer, monotime_now());
@@ -793,7 +798,7 @@ int channel_client_open(struct loop *loop, const struct channel_client_params *p
         free(client);
         return err_set(err, -r, "cannot prepare to connect to %s", params->path);
     }
-    for (const struct wire_layout *const *layout = params->state_layouts; *layout; layout++)
+    for (const struct wire_layout *const *layout = params->actual_state_layouts; *layout; layout++)
         assert((*layout)->struct_bytes <= DECODED_MESSAGE_BYTES_MAX);
     *ret_client = client;
     return 0;
@@ -813,8 +818,8 @@ bool channel_client_is_ready(const struct channel_client *client)
     return client->is_ready && !client->connection.is_broken;
 }
 
-int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
-                                const void *goal, int fd)
+int channel_client_send_goal_with_fd(struct channel_client *client,
+                                     const struct wire_layout *layout, const void *goal, int fd)
 {
     if (!channel_client_is_ready(client))
         return -ENOTCONN;
@@ -824,7 +829,7 @@ int channel_client_send_goal_fd(struct channel_client *client, const struct wire
     return r;
 }
 
-int channel_client_commit(struct channel_client *client, bool is_partial)
+int channel_client_commit_goals(struct channel_client *client, bool is_partial)
 {
     const struct batch_end_message end = {client->commit_sequence + 1, client->goal_count,
                                           is_partial};
@@ -833,5 +838,5 @@ int channel_client_commit(struct channel_client *client, bool is_partial)
         return -ENOTCONN;
     client->commit_sequence++;
     client->goal_count = 0;
-    return send_message(&client->connection, &commit_layout, &end, -1);
+    return send_message(&client->connection, &commit_message_layout, &end, -1);
 }

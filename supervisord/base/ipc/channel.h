@@ -50,7 +50,7 @@ int channel_take_fd(struct channel_message *message);
  * The desired-state messages that a client sent before one call of channel_client_commit(); valid
  * only during the callback.
  */
-struct channel_goals {
+struct channel_desired_state {
     struct channel_message *messages;
     size_t count;
     bool is_partial;
@@ -67,7 +67,7 @@ struct channel_server_params {
     /* Group of the socket, whose mode is 0660; (gid_t)-1 means the server's own group. */
     gid_t group;
     /* NULL-terminated list of the message layouts that a client may send. */
-    const struct wire_layout *const *goal_layouts;
+    const struct wire_layout *const *desired_state_layouts;
     void *owner;
     /*
      * Called for each new client. It must send the server's complete state with channel_send(); the
@@ -78,8 +78,9 @@ struct channel_server_params {
      * Called when a client has sent a complete set of desired-state messages. If any message is
      * invalid, the client is disconnected instead.
      */
-    void (*on_goals_received)(void *owner, struct channel_peer *peer,
-                              const struct channel_goals *goals, struct monotime now);
+    void (*on_desired_state_received)(void *owner, struct channel_peer *peer,
+                                      const struct channel_desired_state *goals,
+                                      struct monotime now);
     void (*on_disconnected)(void *owner, struct channel_peer *peer, struct monotime now);
 };
 
@@ -88,7 +89,7 @@ int channel_server_open(struct loop *loop, const struct channel_server_params *p
 void channel_server_close(struct channel_server *server); /* Removes the socket. Accepts NULL. */
 
 uid_t channel_peer_get_uid(const struct channel_peer *peer);
-size_t channel_server_peer_count(const struct channel_server *server);
+size_t channel_server_count_clients(const struct channel_server *server);
 
 /*
  * channel_send() sends a state message to one client, and channel_broadcast() to all clients. `fd`
@@ -106,9 +107,10 @@ struct channel_client_params {
     const char *path;
     uid_t server_uid; /* The server must run as this user or as root. */
     /* NULL-terminated list of the message layouts that the server may send. */
-    const struct wire_layout *const *state_layouts;
+    const struct wire_layout *const *actual_state_layouts;
     void *owner;
-    void (*on_state_received)(void *owner, struct channel_message *state, struct monotime now);
+    void (*on_actual_state_received)(void *owner, struct channel_message *state,
+                                     struct monotime now);
     /*
      * Called when the server's initial state has arrived completely. The client may now send its
      * desired state.
@@ -132,13 +134,13 @@ bool channel_client_is_ready(const struct channel_client *client);
  * channel_client_commit() after the last object. Returns -ENOTCONN if the client is not ready; in
  * that case send all objects again after the on_ready() callback.
  */
-int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
-                                const void *goal, int fd);
+int channel_client_send_goal_with_fd(struct channel_client *client,
+                                     const struct wire_layout *layout, const void *goal, int fd);
 static inline int channel_client_send_goal(struct channel_client *client,
                                            const struct wire_layout *layout, const void *goal)
 {
-    return channel_client_send_goal_fd(client, layout, goal, -1);
+    return channel_client_send_goal_with_fd(client, layout, goal, -1);
 }
-int channel_client_commit(struct channel_client *client, bool is_partial);
+int channel_client_commit_goals(struct channel_client *client, bool is_partial);
 
 #endif

@@ -23,11 +23,11 @@ int sealed_memfd_new(const void *bytes, size_t length_bytes)
     if (fd < 0)
         return -errno;
     for (size_t i = 0; i < length_bytes;) {
-        const ssize_t written = write(fd, (const char *)bytes + i, length_bytes - i);
+        const ssize_t written_bytes = write(fd, (const char *)bytes + i, length_bytes - i);
 
-        if (written < 0 && errno != EINTR)
+        if (written_bytes < 0 && errno != EINTR)
             return -errno;
-        i += written > 0 ? (size_t)written : 0;
+        i += written_bytes > 0 ? (size_t)written_bytes : 0;
     }
     return fcntl(fd, F_ADD_SEALS, IMMUTABLE_SEALS) < 0 ? -errno : cleanup_take_fd(&fd);
 }

@@ -9,10 +9,10 @@
 #include "base/net/address.h"
 
 const struct wire_field wire_address_fields[] = {
-    WIRE_BOUNDED_INT(address, family, AF_INET6),
-    WIRE_BOUNDED_INT(address, prefix_bits, 128),
-    WIRE_BYTES(address, bytes),
-    WIRE_END,
+    WIRE_BOUNDED_INT_FIELD(address, family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(address, prefix_bits, 128),
+    WIRE_BYTES_FIELD(address, bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 /*
@@ -120,7 +120,7 @@ static void encode_field(struct cursor *cursor, const struct wire_field *field, 
     switch (field->kind) {
     case WIRE_KIND_BOOL:
     case WIRE_KIND_INT:
-        number = integer_load(source, field->size);
+        number = integer_load_native(source, field->size);
         if (number > field->max)
             cursor->error = -EINVAL;
         encode_number(cursor, number, field->size);
@@ -209,7 +209,7 @@ static void decode_field(struct cursor *cursor, const struct wire_field *field, 
         if (cursor->error == 0 && number > field->max)
             cursor->error = -EPROTO;
         if (cursor->error == 0)
-            integer_store(target, field->size, number);
+            integer_store_native(target, field->size, number);
         break;
     case WIRE_KIND_TEXT:
         decode_text(cursor, field, value);
@@ -245,14 +245,14 @@ static bool is_extensible(const struct wire_field *fields)
  */
 static void decode_body(struct cursor *cursor, const struct wire_field *fields, void *value)
 {
-    const bool may_have_more_fields = is_extensible(fields);
+    const bool is_layout_extensible = is_extensible(fields);
 
     for (const struct wire_field *field = fields; field->size > 0 && cursor->error == 0; field++) {
-        if (may_have_more_fields && cursor->remaining_bytes == 0)
+        if (is_layout_extensible && cursor->remaining_bytes == 0)
             return;
         decode_field(cursor, field, value);
     }
-    if (!may_have_more_fields && cursor->error == 0 && cursor->remaining_bytes > 0)
+    if (!is_layout_extensible && cursor->error == 0 && cursor->remaining_bytes > 0)
         cursor->error = -EPROTO;
 }
 

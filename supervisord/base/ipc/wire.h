@@ -26,7 +26,7 @@
 #define WIRE_MESSAGE_BYTES_MAX 4096
 #define WIRE_HEADER_BYTES      4 /* Type, version and a 16-bit body length. */
 
-enum wire_kind {
+enum wire_field_kind {
     WIRE_KIND_BOOL,  /* One byte, 0 or 1. */
     WIRE_KIND_INT,   /* `size` is 1, 2, 4 or 8 bytes; the unsigned value is at most `max`. */
     WIRE_KIND_TEXT,  /* A NUL-terminated char[size]; only the used part is encoded. */
@@ -41,7 +41,7 @@ enum wire_kind {
 };
 
 struct wire_field {
-    enum wire_kind kind;
+    enum wire_field_kind kind;
     size_t offset;
     size_t size;
     uint64_t max;
@@ -65,38 +65,38 @@ struct wire_layout {
 
 #define WIRE_OFFSET_AND_SIZE(struct_tag, name)                                                     \
     offsetof(struct struct_tag, name), sizeof(((struct struct_tag *)0)->name)
-#define WIRE_BOOL(struct_tag, name)                                                                \
+#define WIRE_BOOL_FIELD(struct_tag, name)                                                          \
     {                                                                                              \
         WIRE_KIND_BOOL, WIRE_OFFSET_AND_SIZE(struct_tag, name), 1, 0, NULL                         \
     }
-#define WIRE_INT(struct_tag, name)                                                                 \
+#define WIRE_INT_FIELD(struct_tag, name)                                                           \
     {                                                                                              \
         WIRE_KIND_INT, WIRE_OFFSET_AND_SIZE(struct_tag, name), UINT64_MAX, 0, NULL                 \
     }
-#define WIRE_BOUNDED_INT(struct_tag, name, max_value)                                              \
+#define WIRE_BOUNDED_INT_FIELD(struct_tag, name, max_value)                                        \
     {                                                                                              \
         WIRE_KIND_INT, WIRE_OFFSET_AND_SIZE(struct_tag, name), max_value, 0, NULL                  \
     }
-#define WIRE_TEXT(struct_tag, name)                                                                \
+#define WIRE_TEXT_FIELD(struct_tag, name)                                                          \
     {                                                                                              \
         WIRE_KIND_TEXT, WIRE_OFFSET_AND_SIZE(struct_tag, name), 0, 0, NULL                         \
     }
-#define WIRE_BYTES(struct_tag, name)                                                               \
+#define WIRE_BYTES_FIELD(struct_tag, name)                                                         \
     {                                                                                              \
         WIRE_KIND_BYTES, WIRE_OFFSET_AND_SIZE(struct_tag, name), 0, 0, NULL                        \
     }
-#define WIRE_VARIABLE_BYTES(struct_tag, name, count_member)                                        \
+#define WIRE_VARIABLE_BYTES_FIELD(struct_tag, name, count_member)                                  \
     {                                                                                              \
         WIRE_KIND_VARIABLE_BYTES, WIRE_OFFSET_AND_SIZE(struct_tag, name), 0,                       \
             offsetof(struct struct_tag, count_member), NULL                                        \
     }
-#define WIRE_ARRAY(struct_tag, name, count_member, fields)                                         \
+#define WIRE_ARRAY_FIELD(struct_tag, name, count_member, fields)                                   \
     {                                                                                              \
         WIRE_KIND_ARRAY, offsetof(struct struct_tag, name),                                        \
             sizeof(((struct struct_tag *)0)->name[0]), ARRAY_SIZE(((struct struct_tag *)0)->name), \
             offsetof(struct struct_tag, count_member), fields                                      \
     }
-#define WIRE_END                                                                                   \
+#define WIRE_END_OF_FIELDS                                                                         \
     {                                                                                              \
         WIRE_KIND_BOOL, 0, 0, 0, 0, NULL                                                           \
     }
@@ -105,7 +105,7 @@ struct wire_layout {
  * Terminates a field list to which later versions may append fields. Not allowed for the fields of
  * an array element.
  */
-#define WIRE_END_EXTENSIBLE                                                                        \
+#define WIRE_END_OF_EXTENSIBLE_FIELDS                                                              \
     {                                                                                              \
         WIRE_KIND_BOOL, 0, 0, 1, 0, NULL                                                           \
     }

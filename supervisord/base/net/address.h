@@ -42,10 +42,10 @@ struct address address_from_ipv4(struct in_addr ipv4);
  * link-local IPv6 address, or 0; the kernel ignores it for other addresses.
  */
 socklen_t address_to_sockaddr(const struct address *address, uint16_t port, unsigned scope_id,
-                              struct sockaddr_storage *ret_storage);
+                              struct sockaddr_storage *ret_sockaddr);
 
 /* Extracts the IP address from an IPv4 or IPv6 sockaddr. */
-struct address address_from_sockaddr(const struct sockaddr_storage *storage);
+struct address address_from_sockaddr(const struct sockaddr_storage *sockaddr);
 
 /* Builds a host address from `bytes`, which are in network order, as in a packet. */
 static inline struct address address_from_bytes(uint8_t family, const void *bytes)

@@ -39,7 +39,7 @@ static const char *find_end_of_substring(const char *bytes, size_t length_bytes,
 }
 
 /* Returns the value of a Base64 digit, or 64 if it is not one. */
-static unsigned base64_value(char byte)
+static unsigned decode_base64_digit(char byte)
 {
     if (byte >= 'A' && byte <= 'Z')
         return (unsigned)(byte - 'A');
@@ -60,7 +60,7 @@ static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_B
     size_t bit_count = 0, length = 0;
 
     for (; text < end && *text != '-' && length < DER_BYTES_MAX; text++) {
-        const unsigned digit = base64_value(*text);
+        const unsigned digit = decode_base64_digit(*text);
         if (digit == 64)
             continue;
         bits = bits << 6 | digit;
@@ -105,25 +105,25 @@ static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
 static int64_t parse_asn1_time(const struct der *time, bool is_generalized_time)
 {
     int64_t fields[7];
-    const size_t digit_pairs = is_generalized_time ? 7 : 6;
+    const size_t digit_pair_count = is_generalized_time ? 7 : 6;
 
-    if ((size_t)(time->end - time->pos) < 2 * digit_pairs)
+    if ((size_t)(time->end - time->pos) < 2 * digit_pair_count)
         return 0;
-    for (size_t i = 0; i < digit_pairs; i++) {
-        const uint8_t tens = time->pos[2 * i], ones = time->pos[2 * i + 1];
-        if (tens < '0' || tens > '9' || ones < '0' || ones > '9')
+    for (size_t i = 0; i < digit_pair_count; i++) {
+        const uint8_t tens_digit = time->pos[2 * i], ones_digit = time->pos[2 * i + 1];
+        if (tens_digit < '0' || tens_digit > '9' || ones_digit < '0' || ones_digit > '9')
             return 0;
-        fields[i] = (tens - '0') * 10 + (ones - '0');
+        fields[i] = (tens_digit - '0') * 10 + (ones_digit - '0');
     }
-    const int64_t *month_to_second = fields + (is_generalized_time ? 2 : 1);
+    const int64_t *fields_after_year = fields + (is_generalized_time ? 2 : 1);
     const int64_t year = is_generalized_time ? fields[0] * 100 + fields[1]
                                              : fields[0] + (fields[0] < 50 ? 2000 : 1900);
     struct tm utc = {.tm_year = (int)year - 1900,
-                     .tm_mon = (int)month_to_second[0] - 1,
-                     .tm_mday = (int)month_to_second[1],
-                     .tm_hour = (int)month_to_second[2],
-                     .tm_min = (int)month_to_second[3],
-                     .tm_sec = (int)month_to_second[4]};
+                     .tm_mon = (int)fields_after_year[0] - 1,
+                     .tm_mday = (int)fields_after_year[1],
+                     .tm_hour = (int)fields_after_year[2],
+                     .tm_min = (int)fields_after_year[3],
+                     .tm_sec = (int)fields_after_year[4]};
     const time_t seconds = timegm(&utc);
 
     /* A 32-bit time_t cannot represent the far-future dates of certificates that never expire. */
@@ -133,25 +133,26 @@ static int64_t parse_asn1_time(const struct der *time, bool is_generalized_time)
 int64_t certificate_read_expiry(const char *bytes, size_t length_bytes)
 {
     const char *text = find_end_of_substring(bytes, length_bytes, PEM_BEGIN);
-    uint8_t decoded[DER_BYTES_MAX];
-    struct der document, certificate, signed_part, validity, value;
+    uint8_t der_bytes[DER_BYTES_MAX];
+    struct der der_input, certificate, tbs_certificate, validity, value;
 
     if (!text)
         return 0;
-    document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
-    if (!der_read(&document, DER_TAG_SEQUENCE, &certificate) ||
-        !der_read(&certificate, DER_TAG_SEQUENCE, &signed_part))
+    der_input =
+        (struct der){der_bytes, der_bytes + decode_base64(text, bytes + length_bytes, der_bytes)};
+    if (!der_read(&der_input, DER_TAG_SEQUENCE, &certificate) ||
+        !der_read(&certificate, DER_TAG_SEQUENCE, &tbs_certificate))
         return 0;
-    if (signed_part.pos < signed_part.end && *signed_part.pos == DER_TAG_VERSION)
-        (void)der_read(&signed_part, DER_TAG_VERSION, &value);
+    if (tbs_certificate.pos < tbs_certificate.end && *tbs_certificate.pos == DER_TAG_VERSION)
+        (void)der_read(&tbs_certificate, DER_TAG_VERSION, &value);
     /*
      * Skip the serial number, signature algorithm and issuer, and then notBefore, which may be a
      * UTCTime or a GeneralizedTime.
      */
-    if (!der_read(&signed_part, DER_TAG_INTEGER, &value) ||
-        !der_read(&signed_part, DER_TAG_SEQUENCE, &value) ||
-        !der_read(&signed_part, DER_TAG_SEQUENCE, &value) ||
-        !der_read(&signed_part, DER_TAG_SEQUENCE, &validity) ||
+    if (!der_read(&tbs_certificate, DER_TAG_INTEGER, &value) ||
+        !der_read(&tbs_certificate, DER_TAG_SEQUENCE, &value) ||
+        !der_read(&tbs_certificate, DER_TAG_SEQUENCE, &value) ||
+        !der_read(&tbs_certificate, DER_TAG_SEQUENCE, &validity) ||
         (!der_read(&validity, DER_TAG_UTC_TIME, &value) &&
          !der_read(&validity, DER_TAG_GENERALIZED_TIME, &value)))
         return 0;
@@ -162,7 +163,7 @@ int64_t certificate_read_expiry(const char *bytes, size_t length_bytes)
 }
 
 /* Reads the next value with this tag, skipping others. */
-static bool der_seek(struct der *from, uint8_t tag, struct der *ret_value)
+static bool der_find_tag(struct der *from, uint8_t tag, struct der *ret_value)
 {
     while (from->pos < from->end && *from->pos != tag)
         if (!der_read(from, *from->pos, ret_value))
@@ -176,24 +177,24 @@ static bool der_equals(struct der value, const void *bytes, size_t length_bytes)
            memcmp(value.pos, bytes, length_bytes) == 0;
 }
 
-static bool find_alt_names(struct der signed_part, struct der *ret_names)
+static bool find_subject_alt_names(struct der tbs_certificate, struct der *ret_names)
 {
-    static const uint8_t subject_alt_name[] = {0x55, 0x1d, 0x11};
-    struct der outer_value, extensions, extension, id;
+    static const uint8_t subject_alt_name_oid[] = {0x55, 0x1d, 0x11};
+    struct der wrapper_value, extensions, extension, id;
 
-    if (!der_seek(&signed_part, DER_TAG_EXTENSIONS, &outer_value) ||
-        !der_read(&outer_value, DER_TAG_SEQUENCE, &extensions))
+    if (!der_find_tag(&tbs_certificate, DER_TAG_EXTENSIONS, &wrapper_value) ||
+        !der_read(&wrapper_value, DER_TAG_SEQUENCE, &extensions))
         return false;
     while (der_read(&extensions, DER_TAG_SEQUENCE, &extension))
         if (der_read(&extension, DER_TAG_OBJECT_ID, &id) &&
-            der_equals(id, subject_alt_name, sizeof(subject_alt_name)))
-            return der_seek(&extension, DER_TAG_OCTET_STRING, &outer_value) &&
-                   der_read(&outer_value, DER_TAG_SEQUENCE, ret_names);
+            der_equals(id, subject_alt_name_oid, sizeof(subject_alt_name_oid)))
+            return der_find_tag(&extension, DER_TAG_OCTET_STRING, &wrapper_value) &&
+                   der_read(&wrapper_value, DER_TAG_SEQUENCE, ret_names);
     return false;
 }
 
 /* RFC 9525 section 6.3: a wildcard matches only the first label. */
-static bool name_matches(struct der pattern, const char *name)
+static bool dns_name_matches_pattern(struct der pattern, const char *name)
 {
     if (pattern.end - pattern.pos > 2 && memcmp(pattern.pos, "*.", 2) == 0) {
         pattern.pos++;
@@ -206,14 +207,15 @@ static bool name_matches(struct der pattern, const char *name)
     return name[length] == '\0' || strcmp(name + length, ".") == 0;
 }
 
-static bool has_host(struct der names, const struct certificate_host *host)
+static bool alt_names_contain_host(struct der names, const struct certificate_host *host)
 {
-    struct der rest = names, value;
+    struct der remaining_names = names, value;
 
-    while (der_seek(&rest, DER_TAG_DNS_NAME, &value))
-        if (host->name ? name_matches(value, host->name) : !name_matches(value, "localhost"))
+    while (der_find_tag(&remaining_names, DER_TAG_DNS_NAME, &value))
+        if (host->name ? dns_name_matches_pattern(value, host->name)
+                       : !dns_name_matches_pattern(value, "localhost"))
             return true;
-    while (host->address_bytes > 0 && der_seek(&names, DER_TAG_IP_ADDRESS, &value))
+    while (host->address_bytes > 0 && der_find_tag(&names, DER_TAG_IP_ADDRESS, &value))
         if (der_equals(value, host->address, host->address_bytes))
             return true;
     return false;
@@ -223,19 +225,20 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
                             const struct certificate_host *host)
 {
     const char *text = find_end_of_substring(bytes, length_bytes, PEM_BEGIN);
-    uint8_t decoded[DER_BYTES_MAX];
-    struct der document, certificate, signed_part, names;
+    uint8_t der_bytes[DER_BYTES_MAX];
+    struct der der_input, certificate, tbs_certificate, names;
 
     if (!text)
         return false;
-    document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
+    der_input =
+        (struct der){der_bytes, der_bytes + decode_base64(text, bytes + length_bytes, der_bytes)};
     /*
      * If nothing follows the signed part (tbsCertificate), the certificate may be truncated, so do
      * not report the host as missing.
      */
-    if (!der_read(&document, DER_TAG_SEQUENCE, &certificate) ||
-        !der_read(&certificate, DER_TAG_SEQUENCE, &signed_part) ||
+    if (!der_read(&der_input, DER_TAG_SEQUENCE, &certificate) ||
+        !der_read(&certificate, DER_TAG_SEQUENCE, &tbs_certificate) ||
         certificate.pos == certificate.end)
         return false;
-    return !find_alt_names(signed_part, &names) || !has_host(names, host);
+    return !find_subject_alt_names(tbs_certificate, &names) || !alt_names_contain_host(names, host);
 }

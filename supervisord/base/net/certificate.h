@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CERTIFICATE_EXPIRES_SOON_S                                                                 \
+#define CERTIFICATE_EXPIRY_WARNING_S                                                               \
     (21 * 24 *                                                                                     \
      3600) /* Expiry within this time deserves a warning, because automatic renewal should have happened already. */
-#define CERTIFICATE_EXPIRES_VERY_SOON_S (7 * 24 * 3600)
+#define CERTIFICATE_EXPIRY_URGENT_WARNING_S (7 * 24 * 3600)
 
 /*
  * Returns the expiry in seconds since 1970, or 0 if there is no certificate or it cannot be parsed.

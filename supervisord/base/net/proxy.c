@@ -15,13 +15,13 @@
 static bool parse_address(const char *host, struct in6_addr *ret_address)
 {
     const bool has_brackets = host[0] == '[';
-    char bare_host[NO_PROXY_ENTRY_BYTES];
+    char unbracketed_host[NO_PROXY_ENTRY_BYTES];
 
-    snprintf(bare_host, sizeof(bare_host), "%.*s", (int)strcspn(host + has_brackets, "]"),
-             host + has_brackets);
+    snprintf(unbracketed_host, sizeof(unbracketed_host), "%.*s",
+             (int)strcspn(host + has_brackets, "]"), host + has_brackets);
     *ret_address = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
-    return inet_pton(AF_INET, bare_host, &ret_address->s6_addr[12]) == 1 ||
-           inet_pton(AF_INET6, bare_host, ret_address) == 1;
+    return inet_pton(AF_INET, unbracketed_host, &ret_address->s6_addr[12]) == 1 ||
+           inet_pton(AF_INET6, unbracketed_host, ret_address) == 1;
 }
 
 static bool cidr_matches(char *entry, const char *host)
@@ -55,7 +55,7 @@ static bool domain_matches(const char *entry, const char *host)
     return domain[0] == '.' || host_length == length || host[host_length - length - 1] == '.';
 }
 
-static bool entry_matches(char *entry, const char *host, const char *port)
+static bool no_proxy_entry_matches(char *entry, const char *host, const char *port)
 {
     char *const colon = strrchr(entry, ':');
     struct in6_addr entry_address, address;
@@ -98,7 +98,7 @@ bool proxy_is_bypassed(const char *no_proxy, const char *host, const char *port)
         while (length > 0 && strchr(" \t", start[length - 1]))
             length--;
         snprintf(entry, sizeof(entry), "%.*s", (int)length, start);
-        if (length < sizeof(entry) && entry_matches(entry, host, port))
+        if (length < sizeof(entry) && no_proxy_entry_matches(entry, host, port))
             return true;
     }
     return false;

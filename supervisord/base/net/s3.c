@@ -18,12 +18,12 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-#define SIGV4_ALGORITHM "AWS4-HMAC-SHA256"
-#define FIELDS_MAX      (S3_QUERY_PARAMETERS_MAX + 8)
-#define HOST_BYTES      (S3_NAME_BYTES + S3_URL_BYTES)
+#define SIGV4_ALGORITHM           "AWS4-HMAC-SHA256"
+#define HEADERS_OR_PARAMETERS_MAX (S3_QUERY_PARAMETERS_MAX + 8)
+#define HOST_BYTES                (S3_NAME_BYTES + S3_URL_BYTES)
 /* Large enough for a presigned URL, which contains the percent-encoded session token. */
-#define SCRATCH_BYTES (3 * S3_TOKEN_BYTES + 8192)
-#define DATE_LENGTH   8 /* Length of the date part of a timestamp, YYYYMMDD. */
+#define SCRATCH_BUFFER_BYTES (3 * S3_SESSION_TOKEN_BYTES + 8192)
+#define DATE_LENGTH          8 /* Length of the date part of a timestamp, YYYYMMDD. */
 
 /* The server address to which the requests for a bucket are sent. */
 struct target {
@@ -36,7 +36,7 @@ struct target {
 
 /* Headers or query parameters, sorted by name as SigV4 requires. */
 struct fields {
-    struct s3_parameter items[FIELDS_MAX];
+    struct s3_parameter items[HEADERS_OR_PARAMETERS_MAX];
     size_t count;
 };
 
@@ -51,50 +51,51 @@ struct message {
     struct fields headers, query;
     char authority[HOST_BYTES + 8];
     char timestamp[sizeof("YYYYMMDDTHHMMSSZ")];
-    char scope[S3_NAME_BYTES + 32];
+    char credential_scope[S3_NAME_BYTES + 32];
     char credential[S3_CREDENTIAL_BYTES + S3_NAME_BYTES + 32];
-    char expires[16];
+    char expires_parameter[16];
     char payload_hash[DIGEST_TEXT_BYTES];
     char content_md5[sodium_base64_ENCODED_LEN(MD5_DIGEST_LENGTH, sodium_base64_VARIANT_ORIGINAL)];
     char extra_header_name[64];
     char signed_headers[512];
     char signature[DIGEST_TEXT_BYTES];
     /* Scratch buffer for the canonical request, then the URL, then each header line. */
-    char text[SCRATCH_BYTES];
+    char scratch[SCRATCH_BUFFER_BYTES];
 };
 
 /* Resolving the S3 endpoint. */
 
-static const char *aws_domain(const char *region)
+static const char *get_aws_domain(const char *region)
 {
     static const struct {
         const char *prefix, *domain;
-    } partitions[] = {
+    } aws_partitions[] = {
         {"cn-", "amazonaws.com.cn"},    {"us-iso-", "c2s.ic.gov"},
         {"us-isob-", "sc2s.sgov.gov"},  {"us-isof-", "csp.hci.ic.gov"},
         {"eu-isoe-", "cloud.adc-e.uk"}, {"", "amazonaws.com"},
     };
     size_t i = 0;
 
-    while (strncmp(region, partitions[i].prefix, strlen(partitions[i].prefix)) != 0)
+    while (strncmp(region, aws_partitions[i].prefix, strlen(aws_partitions[i].prefix)) != 0)
         i++;
-    return partitions[i].domain;
+    return aws_partitions[i].domain;
 }
 
 static void add_aws_host(struct strbuf *url, const struct s3_config *config)
 {
     const bool is_global_endpoint =
-        config->use_acceleration ||
-        (strcmp(config->region, "us-east-1") == 0 && !config->dual_stack && !config->fips);
+        config->use_transfer_acceleration ||
+        (strcmp(config->region, "us-east-1") == 0 && !config->use_dual_stack_endpoint &&
+         !config->use_fips_endpoint);
 
-    strbuf_add(url, config->use_acceleration ? "s3-accelerate."
-                    : config->fips           ? "s3-fips."
-                                             : "s3.");
-    if (config->dual_stack)
+    strbuf_add(url, config->use_transfer_acceleration ? "s3-accelerate."
+                    : config->use_fips_endpoint       ? "s3-fips."
+                                                      : "s3.");
+    if (config->use_dual_stack_endpoint)
         strbuf_add(url, "dualstack.");
     if (!is_global_endpoint)
         strbuf_format(url, "%s.", config->region);
-    strbuf_add(url, aws_domain(config->region));
+    strbuf_add(url, get_aws_domain(config->region));
 }
 
 static bool looks_like_ipv4_address(const char *name)
@@ -122,11 +123,11 @@ static bool is_dns_compatible_bucket(const char *bucket, bool is_tls)
 static bool get_url_part(CURLU *url, CURLUPart part, unsigned flags, char *ret_value, size_t size)
 {
     char *value = NULL;
-    const bool fits = curl_url_get(url, part, &value, flags) == CURLUE_OK &&
-                      (size_t)snprintf(ret_value, size, "%s", value) < size;
+    const bool is_copied = curl_url_get(url, part, &value, flags) == CURLUE_OK &&
+                           (size_t)snprintf(ret_value, size, "%s", value) < size;
 
     curl_free(value);
-    return fits;
+    return is_copied;
 }
 
 static bool parse_endpoint(const char *text, struct target *target)
@@ -155,15 +156,16 @@ static int resolve_endpoint(const struct s3_config *config, struct target *targe
     struct strbuf buf = strbuf_from_buffer(text, sizeof(text));
 
     if (!strstr(config->endpoint, "://"))
-        strbuf_add(&buf, config->plain_http ? "http://" : "https://");
+        strbuf_add(&buf, config->use_plain_http ? "http://" : "https://");
     if (config->endpoint[0])
         strbuf_add(&buf, config->endpoint);
     else
         add_aws_host(&buf, config);
     if (!parse_endpoint(text, target))
         return err_set(err, EINVAL, "the S3 endpoint is not a valid http or https URL");
-    target->has_bucket_in_host = (config->use_virtual_hosted_style || config->use_acceleration) &&
-                                 is_dns_compatible_bucket(config->bucket, target->is_tls);
+    target->has_bucket_in_host =
+        (config->use_virtual_hosted_style || config->use_transfer_acceleration) &&
+        is_dns_compatible_bucket(config->bucket, target->is_tls);
     if (!target->has_bucket_in_host)
         return 0;
     /*
@@ -200,13 +202,13 @@ bool s3_uses_proxy(const struct s3_config *config)
 /* Headers and query parameters. */
 
 /* Inserts a header or query parameter in sorted order. Does nothing if `value` is NULL. */
-static void add_field(struct fields *fields, const char *name, const char *value)
+static void insert_sorted_field(struct fields *fields, const char *name, const char *value)
 {
     size_t i = fields->count;
 
     if (!value)
         return;
-    assert(i < FIELDS_MAX);
+    assert(i < HEADERS_OR_PARAMETERS_MAX);
     for (; i > 0 && strcmp(fields->items[i - 1].name, name) > 0; i--)
         fields->items[i] = fields->items[i - 1];
     fields->items[i] = (struct s3_parameter){name, value};
@@ -233,21 +235,21 @@ static void add_write_headers(struct message *message)
     MD5Init(&context);
     MD5Update(&context, (const uint8_t *)body, strlen(body));
     MD5Final(md5, &context);
-    md5[0] ^= message->request->is_dry_run;
+    md5[0] ^= message->request->is_dry_run_write;
     sodium_bin2base64(message->content_md5, sizeof(message->content_md5), md5, sizeof(md5),
                       sodium_base64_VARIANT_ORIGINAL);
-    add_field(headers, "content-md5", message->content_md5);
-    add_field(headers, "content-type", "application/octet-stream");
-    if (!message->request->key)
+    insert_sorted_field(headers, "content-md5", message->content_md5);
+    insert_sorted_field(headers, "content-type", "application/octet-stream");
+    if (!message->request->object_key)
         return;
-    add_field(headers, "x-amz-acl", null_if_empty(config->object_acl));
+    insert_sorted_field(headers, "x-amz-acl", null_if_empty(config->object_acl));
     if (config->server_side_encryption)
-        add_field(headers, "x-amz-server-side-encryption",
-                  config->kms_key_id[0] ? "aws:kms" : "AES256");
-    add_field(headers, "x-amz-server-side-encryption-aws-kms-key-id",
-              null_if_empty(config->kms_key_id));
+        insert_sorted_field(headers, "x-amz-server-side-encryption",
+                            config->kms_key_id[0] ? "aws:kms" : "AES256");
+    insert_sorted_field(headers, "x-amz-server-side-encryption-aws-kms-key-id",
+                        null_if_empty(config->kms_key_id));
     if (strcmp(config->storage_class, "NONE") != 0)
-        add_field(headers, "x-amz-storage-class", null_if_empty(config->storage_class));
+        insert_sorted_field(headers, "x-amz-storage-class", null_if_empty(config->storage_class));
 }
 
 static void add_extra_header(struct message *message, const char *line)
@@ -257,7 +259,7 @@ static void add_extra_header(struct message *message, const char *line)
     assert(line[length] == ':' && length < sizeof(message->extra_header_name));
     for (size_t i = 0; i < length; i++)
         message->extra_header_name[i] = (char)tolower((unsigned char)line[i]);
-    add_field(&message->headers, message->extra_header_name, line + length + 1);
+    insert_sorted_field(&message->headers, message->extra_header_name, line + length + 1);
 }
 
 static bool has_body(const struct s3_request *request)
@@ -273,10 +275,10 @@ static void set_credential_scope(struct message *message)
 
     gmtime_r(&now, &utc);
     strftime(message->timestamp, sizeof(message->timestamp), "%Y%m%dT%H%M%SZ", &utc);
-    snprintf(message->scope, sizeof(message->scope), "%.*s/%s/s3/aws4_request", DATE_LENGTH,
-             message->timestamp, message->config->region);
+    snprintf(message->credential_scope, sizeof(message->credential_scope),
+             "%.*s/%s/s3/aws4_request", DATE_LENGTH, message->timestamp, message->config->region);
     snprintf(message->credential, sizeof(message->credential), "%s/%s", message->config->access_key,
-             message->scope);
+             message->credential_scope);
 }
 
 static void collect_headers(struct message *message)
@@ -290,38 +292,41 @@ static void collect_headers(struct message *message)
     strbuf_add(&buf, target->host);
     if (strcmp(target->port, target->is_tls ? "443" : "80") != 0)
         strbuf_format(&buf, ":%s", target->port);
-    add_field(headers, "host", message->authority);
+    insert_sorted_field(headers, "host", message->authority);
     if (has_body(request))
         add_write_headers(message);
-    if (request->header && request->header[0])
-        add_extra_header(message, request->header);
-    if (request->expires_s == 0) {
+    if (request->extra_header && request->extra_header[0])
+        add_extra_header(message, request->extra_header);
+    if (request->presigned_lifetime_s == 0) {
         digest_compute(body, strlen(body), message->payload_hash);
-        add_field(headers, "x-amz-content-sha256", message->payload_hash);
-        add_field(headers, "x-amz-date", message->timestamp);
-        add_field(headers, "x-amz-security-token", null_if_empty(message->config->session_token));
+        insert_sorted_field(headers, "x-amz-content-sha256", message->payload_hash);
+        insert_sorted_field(headers, "x-amz-date", message->timestamp);
+        insert_sorted_field(headers, "x-amz-security-token",
+                            null_if_empty(message->config->session_token));
     }
     buf = strbuf_from_buffer(message->signed_headers, sizeof(message->signed_headers));
     for (size_t i = 0; i < headers->count; i++)
         strbuf_format(&buf, "%s%s", i > 0 ? ";" : "", headers->items[i].name);
 }
 
-static void collect_query(struct message *message)
+static void collect_query_parameters(struct message *message)
 {
     const struct s3_request *const request = message->request;
     struct fields *const query = &message->query;
 
     for (size_t i = 0; i < S3_QUERY_PARAMETERS_MAX; i++)
-        add_field(query, request->query[i].name, request->query[i].value);
-    if (request->expires_s == 0)
+        insert_sorted_field(query, request->query[i].name, request->query[i].value);
+    if (request->presigned_lifetime_s == 0)
         return;
-    snprintf(message->expires, sizeof(message->expires), "%u", request->expires_s);
-    add_field(query, "X-Amz-Algorithm", SIGV4_ALGORITHM);
-    add_field(query, "X-Amz-Credential", message->credential);
-    add_field(query, "X-Amz-Date", message->timestamp);
-    add_field(query, "X-Amz-Expires", message->expires);
-    add_field(query, "X-Amz-Security-Token", null_if_empty(message->config->session_token));
-    add_field(query, "X-Amz-SignedHeaders", message->signed_headers);
+    snprintf(message->expires_parameter, sizeof(message->expires_parameter), "%u",
+             request->presigned_lifetime_s);
+    insert_sorted_field(query, "X-Amz-Algorithm", SIGV4_ALGORITHM);
+    insert_sorted_field(query, "X-Amz-Credential", message->credential);
+    insert_sorted_field(query, "X-Amz-Date", message->timestamp);
+    insert_sorted_field(query, "X-Amz-Expires", message->expires_parameter);
+    insert_sorted_field(query, "X-Amz-Security-Token",
+                        null_if_empty(message->config->session_token));
+    insert_sorted_field(query, "X-Amz-SignedHeaders", message->signed_headers);
 }
 
 /* Rejects line breaks in header values, because they would inject additional headers. */
@@ -346,9 +351,9 @@ static void add_percent_encoded(struct strbuf *buf, const char *string, const ch
     strbuf_add_percent_encoded(buf, string, strlen(string), safe_chars);
 }
 
-static void add_path(struct strbuf *buf, const struct message *message)
+static void append_encoded_path(struct strbuf *buf, const struct message *message)
 {
-    const char *const key = message->request->key;
+    const char *const key = message->request->object_key;
     const size_t start = buf->length;
 
     add_percent_encoded(buf, message->target.path, "/");
@@ -361,7 +366,7 @@ static void add_path(struct strbuf *buf, const struct message *message)
     add_percent_encoded(buf, key ? key : "", "/");
 }
 
-static void add_query(struct strbuf *buf, const struct fields *query)
+static void append_encoded_query(struct strbuf *buf, const struct fields *query)
 {
     for (size_t i = 0; i < query->count; i++) {
         strbuf_add(buf, i > 0 ? "&" : "");
@@ -372,7 +377,7 @@ static void add_query(struct strbuf *buf, const struct fields *query)
 }
 
 /* Appends a header value, trimmed and with consecutive spaces collapsed to one. */
-static void add_header_value(struct strbuf *buf, const char *value)
+static void append_header_value(struct strbuf *buf, const char *value)
 {
     for (value += strspn(value, " \t"); *value;) {
         const size_t length = strcspn(value, " \t");
@@ -386,7 +391,8 @@ static void add_header_value(struct strbuf *buf, const char *value)
 /* Computing the SigV4 signature. */
 
 /* Replaces `key` with HMAC-SHA256(key, data) and returns its new length. */
-static size_t chain_hmac(unsigned char *key, size_t key_length, const char *data, size_t length)
+static size_t replace_key_with_hmac(unsigned char *key, size_t key_length, const char *data,
+                                    size_t length)
 {
     crypto_auth_hmacsha256_state state;
 
@@ -397,18 +403,19 @@ static size_t chain_hmac(unsigned char *key, size_t key_length, const char *data
     return crypto_auth_hmacsha256_BYTES;
 }
 
-static void sign_hash(struct message *message, const char *request_hash)
+static void compute_signature(struct message *message, const char *request_hash)
 {
     const struct s3_config *const config = message->config;
-    const char *const hmac_inputs[] = {config->region, "s3", "aws4_request", message->text, NULL};
+    const char *const hmac_inputs[] = {config->region, "s3", "aws4_request", message->scratch,
+                                       NULL};
     unsigned char key[sizeof("AWS4") + S3_CREDENTIAL_BYTES];
     size_t length = (size_t)snprintf((char *)key, sizeof(key), "AWS4%s", config->secret_key);
 
-    snprintf(message->text, sizeof(message->text), SIGV4_ALGORITHM "\n%s\n%s\n%s",
-             message->timestamp, message->scope, request_hash);
-    length = chain_hmac(key, length, message->timestamp, DATE_LENGTH);
+    snprintf(message->scratch, sizeof(message->scratch), SIGV4_ALGORITHM "\n%s\n%s\n%s",
+             message->timestamp, message->credential_scope, request_hash);
+    length = replace_key_with_hmac(key, length, message->timestamp, DATE_LENGTH);
     for (size_t i = 0; hmac_inputs[i]; i++)
-        length = chain_hmac(key, length, hmac_inputs[i], strlen(hmac_inputs[i]));
+        length = replace_key_with_hmac(key, length, hmac_inputs[i], strlen(hmac_inputs[i]));
     sodium_bin2hex(message->signature, sizeof(message->signature), key, length);
     explicit_bzero(key, sizeof(key));
 }
@@ -416,18 +423,19 @@ static void sign_hash(struct message *message, const char *request_hash)
 static int sign_request(struct message *message, struct err *err)
 {
     char hash[DIGEST_TEXT_BYTES];
-    struct strbuf buf = strbuf_from_buffer(message->text, sizeof(message->text));
+    struct strbuf buf = strbuf_from_buffer(message->scratch, sizeof(message->scratch));
 
     strbuf_format(&buf, "%s\n", message->request->method);
-    add_path(&buf, message);
+    append_encoded_path(&buf, message);
     strbuf_add(&buf, "\n");
-    add_query(&buf, &message->query);
+    append_encoded_query(&buf, &message->query);
     for (size_t i = 0; i < message->headers.count; i++) {
         strbuf_format(&buf, "\n%s:", message->headers.items[i].name);
-        add_header_value(&buf, message->headers.items[i].value);
+        append_header_value(&buf, message->headers.items[i].value);
     }
     strbuf_format(&buf, "\n\n%s\n%s", message->signed_headers,
-                  message->request->expires_s ? "UNSIGNED-PAYLOAD" : message->payload_hash);
+                  message->request->presigned_lifetime_s ? "UNSIGNED-PAYLOAD"
+                                                         : message->payload_hash);
     /*
      * Check the size once, here: the URL and each header line are at most as long as the canonical
      * request plus the signature.
@@ -435,7 +443,7 @@ static int sign_request(struct message *message, struct err *err)
     if (buf.length + sizeof(message->signature) + sizeof("https://?&X-Amz-Signature=") > buf.size)
         return err_set(err, E2BIG, "the S3 request is too long");
     digest_compute(buf.data, buf.length, hash);
-    sign_hash(message, hash);
+    compute_signature(message, hash);
     return 0;
 }
 
@@ -446,20 +454,20 @@ static int sign_request(struct message *message, struct err *err)
 
 static bool set_url(CURL *easy, struct message *message)
 {
-    struct strbuf buf = strbuf_from_buffer(message->text, sizeof(message->text));
+    struct strbuf buf = strbuf_from_buffer(message->scratch, sizeof(message->scratch));
 
     strbuf_format(&buf, "%s://%s", message->target.is_tls ? "https" : "http", message->authority);
-    add_path(&buf, message);
+    append_encoded_path(&buf, message);
     strbuf_add(&buf, message->query.count > 0 ? "?" : "");
-    add_query(&buf, &message->query);
-    if (message->request->expires_s)
+    append_encoded_query(&buf, &message->query);
+    if (message->request->presigned_lifetime_s)
         strbuf_format(&buf, "&X-Amz-Signature=%s", message->signature);
     /* Do not normalize the path: "a/../b" is a valid object key. */
     curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
     return curl_easy_setopt(easy, CURLOPT_URL, buf.data) == CURLE_OK;
 }
 
-static bool append_line(struct curl_slist **headers, const char *line)
+static bool append_header_line(struct curl_slist **headers, const char *line)
 {
     struct curl_slist *const new_list = curl_slist_append(*headers, line);
 
@@ -476,16 +484,17 @@ static bool set_headers(CURL *easy, struct message *message, struct curl_slist *
     curl_slist_free_all(*headers);
     *headers = NULL;
     for (size_t i = 0; i < message->headers.count; i++) {
-        buf = strbuf_from_buffer(message->text, sizeof(message->text));
+        buf = strbuf_from_buffer(message->scratch, sizeof(message->scratch));
         strbuf_format(&buf, "%s: ", message->headers.items[i].name);
-        add_header_value(&buf, message->headers.items[i].value);
-        if (!append_line(headers, buf.data))
+        append_header_value(&buf, message->headers.items[i].value);
+        if (!append_header_line(headers, buf.data))
             return false;
     }
-    snprintf(message->text, sizeof(message->text),
+    snprintf(message->scratch, sizeof(message->scratch),
              "Authorization: " SIGV4_ALGORITHM " Credential=%s, SignedHeaders=%s, Signature=%s",
              message->credential, message->signed_headers, message->signature);
-    return (message->request->expires_s || append_line(headers, message->text)) &&
+    return (message->request->presigned_lifetime_s ||
+            append_header_line(headers, message->scratch)) &&
            curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers) == CURLE_OK;
 }
 
@@ -517,7 +526,7 @@ static int validate_proxy(const char *proxy, struct err *err)
 {
     const struct url_parts url = url_split(proxy);
 
-    if (!proxy[0] || (url.name.length > 0 && !strchr(url.rest, '@') &&
+    if (!proxy[0] || (url.unbracketed_host.length > 0 && !strchr(url.path_and_query, '@') &&
                       (url.port.length == 0 || url_parse_port(url.port.start, url.port.length))))
         return 0;
     return err_set(err, EINVAL,
@@ -540,7 +549,7 @@ static bool set_proxy(CURL *easy, const char *proxy)
     char server[S3_URL_BYTES], credentials[S3_URL_BYTES];
 
     snprintf(server, sizeof(server), "%s%.*s", is_tls ? "https://" : "",
-             (int)(url.rest - url.host.start), url.host.start);
+             (int)(url.path_and_query - url.host.start), url.host.start);
     snprintf(credentials, sizeof(credentials), "%.*s", user_length, url.authority.start);
     /*
      * Behave like Go's HTTP client, which the registry uses: the same default proxy ports, and a
@@ -550,12 +559,12 @@ static bool set_proxy(CURL *easy, const char *proxy)
     curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
                      (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));
     curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-    const bool are_options_set =
+    const bool is_proxy_set =
         curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_PROXY, server) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, url.has_user ? credentials : NULL) == CURLE_OK;
     explicit_bzero(credentials, sizeof(credentials));
-    return are_options_set;
+    return is_proxy_set;
 }
 
 /*
@@ -575,7 +584,7 @@ static void set_ca_directory(CURL *easy, const struct s3_config *config)
     curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directories);
 }
 
-static void set_tls_trust(CURL *easy, const struct s3_config *config)
+static void set_tls_verification(CURL *easy, const struct s3_config *config)
 {
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skip_tls_verify ? 0L : 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, config->skip_tls_verify ? 0L : 2L);
@@ -604,7 +613,7 @@ int s3_prepare_request(void *easy, const struct s3_config *config, const struct 
         return r;
     set_credential_scope(&message);
     collect_headers(&message);
-    collect_query(&message);
+    collect_query_parameters(&message);
     r = validate_headers(&message, err);
     if (r == 0)
         r = validate_proxy(select_proxy(config, &message.target), err);
@@ -612,7 +621,7 @@ int s3_prepare_request(void *easy, const struct s3_config *config, const struct 
         r = sign_request(&message, err);
     if (r < 0)
         return r;
-    set_tls_trust(easy, config);
+    set_tls_verification(easy, config);
     if (!set_url(easy, &message) || !set_headers(easy, &message, headers) ||
         !set_method(easy, request) || !set_proxy(easy, select_proxy(config, &message.target)))
         return err_set(err, ENOMEM, "out of memory");

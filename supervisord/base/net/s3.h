@@ -16,11 +16,11 @@
 
 #include "base/err.h"
 
-#define S3_URL_BYTES        1024
-#define S3_NAME_BYTES       256
-#define S3_PATH_BYTES       1024
-#define S3_CREDENTIAL_BYTES 512
-#define S3_TOKEN_BYTES      8192
+#define S3_URL_BYTES           1024
+#define S3_NAME_BYTES          256
+#define S3_PATH_BYTES          1024
+#define S3_CREDENTIAL_BYTES    512
+#define S3_SESSION_TOKEN_BYTES 8192
 /* Size of the NO_PROXY list; as large as a whole environment file. */
 #define S3_NO_PROXY_BYTES 8192
 
@@ -39,11 +39,11 @@ struct s3_config {
      */
     char root_directory[S3_PATH_BYTES];
     /* Set by `secure: false` in config.yml; a scheme in `endpoint` overrides it. */
-    bool plain_http;
+    bool use_plain_http;
     /* Use BUCKET.HOST URLs if the bucket name allows it; false means path-style URLs. */
     bool use_virtual_hosted_style;
     /* Select the accelerated, dual-stack or FIPS variant of the AWS endpoint (Distribution 3). */
-    bool use_acceleration, dual_stack, fips;
+    bool use_transfer_acceleration, use_dual_stack_endpoint, use_fips_endpoint;
 
     bool skip_tls_verify;
     /* Value of AWS_CA_BUNDLE or SSL_CERT_FILE in the registry's environment. */
@@ -57,7 +57,7 @@ struct s3_config {
 
     char access_key[S3_CREDENTIAL_BYTES];
     char secret_key[S3_CREDENTIAL_BYTES];
-    char session_token[S3_TOKEN_BYTES];
+    char session_token[S3_SESSION_TOKEN_BYTES];
 
     /* The following settings are sent as headers when an object is written. */
     bool server_side_encryption;
@@ -80,23 +80,24 @@ struct s3_parameter {
 
 struct s3_request {
     const char *method;
-    const char *key; /* Full object key, not percent-encoded; NULL addresses the bucket itself. */
+    const char
+        *object_key; /* Full object key, not percent-encoded; NULL addresses the bucket itself. */
     /* Query parameters in any order; unused entries are zero. */
     struct s3_parameter query[S3_QUERY_PARAMETERS_MAX];
     /* Request body, or NULL. The string must stay valid until the response arrives. */
     const char *body;
-    const char *header; /* An additional header such as "If-Match: VALUE", or NULL. */
+    const char *extra_header; /* An additional header such as "If-Match: VALUE", or NULL. */
     /*
      * Tests write access without writing: the request has a wrong Content-MD5, so a server that
      * would accept the write responds with BadDigest.
      */
-    bool is_dry_run;
+    bool is_dry_run_write;
     int64_t signing_time_s; /* Unix time of the signature; 0 means the current time. */
     /*
      * If not 0, the request is presigned, and the S3 server rejects it this many seconds after
      * `signing_time_s`.
      */
-    unsigned expires_s;
+    unsigned presigned_lifetime_s;
 };
 
 struct curl_slist;

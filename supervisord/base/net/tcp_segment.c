@@ -51,21 +51,22 @@ size_t tcp_segment_encode(const struct segment *segment,
                           uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX])
 {
     const size_t ip_header_bytes = write_ip_header(segment, bytes);
-    const size_t addresses_bytes = 2 * address_size_bytes(&segment->from);
-    uint8_t *const tcp = bytes + ip_header_bytes;
+    const size_t address_pair_bytes = 2 * address_size_bytes(&segment->from);
+    uint8_t *const tcp_header = bytes + ip_header_bytes;
 
-    memset(tcp, 0, TCP_HEADER_BYTES);
-    put_big_endian(tcp, 2, segment->from_port);
-    put_big_endian(tcp + 2, 2, segment->to_port);
-    put_big_endian(tcp + 4, 4, segment->sequence);
-    put_big_endian(tcp + 8, 4, segment->ack_number);
-    tcp[12] = TCP_HEADER_BYTES / 4 << 4;
-    tcp[13] = segment->flags;
-    put_big_endian(tcp + 14, 2, segment->window);
+    memset(tcp_header, 0, TCP_HEADER_BYTES);
+    put_big_endian(tcp_header, 2, segment->from_port);
+    put_big_endian(tcp_header + 2, 2, segment->to_port);
+    put_big_endian(tcp_header + 4, 4, segment->sequence_number);
+    put_big_endian(tcp_header + 8, 4, segment->ack_number);
+    tcp_header[12] = TCP_HEADER_BYTES / 4 << 4;
+    tcp_header[13] = segment->flags;
+    put_big_endian(tcp_header + 14, 2, segment->window_size);
     /* The checksum includes the pseudo-header: both addresses, the protocol and the length. */
-    put_big_endian(tcp + 16, 2,
-                   checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp - addresses_bytes,
-                                              addresses_bytes + TCP_HEADER_BYTES)));
+    put_big_endian(
+        tcp_header + 16, 2,
+        checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp_header - address_pair_bytes,
+                                   address_pair_bytes + TCP_HEADER_BYTES)));
     return ip_header_bytes + TCP_HEADER_BYTES;
 }
 
@@ -99,16 +100,16 @@ bool tcp_segment_parse(const uint8_t *bytes, size_t length_bytes, struct segment
     const size_t ip_header_bytes = read_ip_header(bytes, ret_segment, &total_bytes);
     if (ip_header_bytes < IPV4_HEADER_BYTES || ip_header_bytes + TCP_HEADER_BYTES > length_bytes)
         return false;
-    const uint8_t *const tcp = bytes + ip_header_bytes;
-    const size_t tcp_header_bytes = 4 * (size_t)(tcp[12] >> 4);
+    const uint8_t *const tcp_header = bytes + ip_header_bytes;
+    const size_t tcp_header_bytes = 4 * (size_t)(tcp_header[12] >> 4);
     if (tcp_header_bytes < TCP_HEADER_BYTES || ip_header_bytes + tcp_header_bytes > total_bytes)
         return false;
-    ret_segment->from_port = (uint16_t)get_big_endian(tcp, 2);
-    ret_segment->to_port = (uint16_t)get_big_endian(tcp + 2, 2);
-    ret_segment->sequence = get_big_endian(tcp + 4, 4);
-    ret_segment->ack_number = get_big_endian(tcp + 8, 4);
-    ret_segment->flags = tcp[13];
-    ret_segment->window = (uint16_t)get_big_endian(tcp + 14, 2);
+    ret_segment->from_port = (uint16_t)get_big_endian(tcp_header, 2);
+    ret_segment->to_port = (uint16_t)get_big_endian(tcp_header + 2, 2);
+    ret_segment->sequence_number = get_big_endian(tcp_header + 4, 4);
+    ret_segment->ack_number = get_big_endian(tcp_header + 8, 4);
+    ret_segment->flags = tcp_header[13];
+    ret_segment->window_size = (uint16_t)get_big_endian(tcp_header + 14, 2);
     ret_segment->data_bytes = (uint16_t)(total_bytes - ip_header_bytes - tcp_header_bytes);
     return true;
 }

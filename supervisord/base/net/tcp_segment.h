@@ -29,9 +29,9 @@ enum tcp_segment_flag {
 struct segment {
     struct address from, to; /* Source and destination address, of the same family. */
     uint16_t from_port, to_port;
-    uint32_t sequence, ack_number;
+    uint32_t sequence_number, ack_number;
     uint8_t flags;
-    uint16_t window;
+    uint16_t window_size;
     /* Payload length according to the parsed headers; segments are built without payload. */
     uint16_t data_bytes;
 };

@@ -14,9 +14,9 @@ static const struct scheme {
 
 #define SCHEME_COUNT ARRAY_SIZE(schemes)
 
-static struct url_span make_span(const char *start, const char *end)
+static struct url_substring make_substring(const char *start, const char *end)
 {
-    return (struct url_span){start, (size_t)(end - start)};
+    return (struct url_substring){start, (size_t)(end - start)};
 }
 
 struct url_parts url_split(const char *text)
@@ -27,22 +27,24 @@ struct url_parts url_split(const char *text)
     const char *const end = authority + strcspn(authority, "/?#");
     const char *const at_sign = memrchr(authority, '@', (size_t)(end - authority));
     const char *const host = at_sign ? at_sign + 1 : authority;
-    const char *const bracket = *host == '[' ? memchr(host, ']', (size_t)(end - host)) : NULL;
-    const char *const port_search_start = bracket ? bracket : host;
+    const char *const closing_bracket =
+        *host == '[' ? memchr(host, ']', (size_t)(end - host)) : NULL;
+    const char *const port_search_start = closing_bracket ? closing_bracket : host;
     const char *const colon = memchr(port_search_start, ':', (size_t)(end - port_search_start));
     struct url_parts parts = {
-        .authority = make_span(authority, end),
+        .authority = make_substring(authority, end),
         .has_user = at_sign != NULL,
-        .host = make_span(host, colon ? colon : end),
-        .has_brackets = bracket != NULL,
-        .rest = end,
+        .host = make_substring(host, colon ? colon : end),
+        .has_brackets = closing_bracket != NULL,
+        .path_and_query = end,
     };
 
-    parts.name = bracket ? make_span(host + 1, bracket) : parts.host;
+    parts.unbracketed_host =
+        closing_bracket ? make_substring(host + 1, closing_bracket) : parts.host;
     if (has_scheme)
-        parts.scheme = make_span(text, separator);
+        parts.scheme = make_substring(text, separator);
     if (colon)
-        parts.port = make_span(colon + 1, end);
+        parts.port = make_substring(colon + 1, end);
     return parts;
 }
 
@@ -94,10 +96,11 @@ static enum url_error parse_authority(const struct url_parts *parts, struct url 
     if (parts->has_user)
         return URL_HAS_USER;
     url->is_ipv6 = parts->has_brackets;
-    const enum url_error parse_error = parse_host(parts->name.start, parts->name.length, url);
+    const enum url_error parse_error =
+        parse_host(parts->unbracketed_host.start, parts->unbracketed_host.length, url);
     if (parse_error != URL_OK)
         return parse_error;
-    if (parts->has_brackets && parts->host.length > parts->name.length + strlen("[]"))
+    if (parts->has_brackets && parts->host.length > parts->unbracketed_host.length + strlen("[]"))
         return URL_BAD_PORT;
     if (!parts->port.start)
         return URL_OK;
@@ -130,9 +133,9 @@ enum url_error url_parse(const char *text, struct url *ret_url)
         parse_error = parse_authority(&parts, &url);
     if (parse_error != URL_OK)
         return parse_error;
-    if (strpbrk(parts.rest, "?#"))
+    if (strpbrk(parts.path_and_query, "?#"))
         return URL_HAS_QUERY;
-    url.has_path = strlen(parts.rest) > 1;
+    url.has_path = strlen(parts.path_and_query) > 1;
     *ret_url = url;
     return URL_OK;
 }

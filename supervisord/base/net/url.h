@@ -15,22 +15,22 @@
 #define URL_HOST_BYTES   128
 
 /* A part of a string. It is not NUL-terminated. */
-struct url_span {
+struct url_substring {
     const char *start;
     size_t length;
 };
 
 /* The parts of a URL of the form [SCHEME://][USER@]HOST[:PORT][REST]. */
 struct url_parts {
-    struct url_span scheme;    /* The scheme; its `start` is NULL if the URL has no "://". */
-    struct url_span authority; /* [USER@]HOST[:PORT] */
+    struct url_substring scheme;    /* The scheme; its `start` is NULL if the URL has no "://". */
+    struct url_substring authority; /* [USER@]HOST[:PORT] */
     bool has_user;
-    struct url_span host; /* The host as written, including any brackets. */
-    struct url_span name; /* The host without the brackets of an IPv6 address. */
-    bool has_brackets;    /* The host is enclosed in square brackets. */
+    struct url_substring host;             /* The host as written, including any brackets. */
+    struct url_substring unbracketed_host; /* The host without the brackets of an IPv6 address. */
+    bool has_brackets;                     /* The host is enclosed in square brackets. */
     /* The text after the host's colon; `start` is NULL if there is no colon. */
-    struct url_span port;
-    const char *rest; /* The rest of the URL: path, query and fragment. */
+    struct url_substring port;
+    const char *path_and_query; /* The rest of the URL: path, query and fragment. */
 };
 
 /* Splits a URL without validating it. The result points into `text`. */

@@ -10,12 +10,12 @@
 
 static int reap_child(struct child_job *child_job)
 {
-    const int fd = child_job->child.fd;
+    const int fd = child_job->child_exit_io.fd;
 
-    loop_io_stop(child_job->loop, &child_job->child);
+    loop_io_stop(child_job->loop, &child_job->child_exit_io);
     loop_timer_cancel(child_job->loop, &child_job->timeout_timer);
-    child_job->child.fd = -1;
-    return process_child_reap(fd);
+    child_job->child_exit_io.fd = -1;
+    return process_reap_child(fd);
 }
 
 static void handle_child_exit(struct loop_io *io, unsigned events, struct monotime now)
@@ -27,21 +27,21 @@ static void handle_child_exit(struct loop_io *io, unsigned events, struct monoti
     child_job->on_done(child_job->argument, status, now);
 }
 
-static void handle_time_limit(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     const struct child_job *child_job = timer->owner;
 
     (void)now;
     /* Kill the child; handle_child_exit() reaps it and reports the result. */
-    (void)pidfd_send_signal(child_job->child.fd, SIGKILL, NULL, 0);
+    (void)pidfd_send_signal(child_job->child_exit_io.fd, SIGKILL, NULL, 0);
 }
 
 void child_job_init(struct child_job *child_job, struct loop *loop, const char *name)
 {
     *child_job = (struct child_job){.loop = loop};
-    child_job->child =
+    child_job->child_exit_io =
         (struct loop_io){.name = name, .fd = -1, .handler = handle_child_exit, .owner = child_job};
-    loop_timer_init(&child_job->timeout_timer, name, handle_time_limit, child_job);
+    loop_timer_init(&child_job->timeout_timer, name, handle_timeout, child_job);
 }
 
 void child_job_fini(struct child_job *child_job)
@@ -52,27 +52,27 @@ void child_job_fini(struct child_job *child_job)
         (void)reap_child(child_job);
         return;
     }
-    (void)pidfd_send_signal(child_job->child.fd, SIGKILL, NULL, 0);
-    loop_io_stop(child_job->loop, &child_job->child);
+    (void)pidfd_send_signal(child_job->child_exit_io.fd, SIGKILL, NULL, 0);
+    loop_io_stop(child_job->loop, &child_job->child_exit_io);
     loop_timer_cancel(child_job->loop, &child_job->timeout_timer);
-    close(child_job->child.fd); /* Do not wait for the killed child; init reaps it. */
-    child_job->child.fd = -1;
+    close(child_job->child_exit_io.fd); /* Do not wait for the killed child; init reaps it. */
+    child_job->child_exit_io.fd = -1;
 }
 
 bool child_job_is_busy(const struct child_job *child_job)
 {
-    return child_job->child.fd >= 0;
+    return child_job->child_exit_io.fd >= 0;
 }
 
 int child_job_start(struct child_job *child_job, struct monotime now)
 {
     assert(!child_job_is_busy(child_job));
-    const int fd = process_child_start(child_job->run, child_job->argument);
+    const int fd = process_start_child(child_job->run, child_job->argument);
 
     if (fd < 0)
         return fd;
-    child_job->child.fd = fd;
-    int r = loop_io_start(child_job->loop, &child_job->child, LOOP_READ);
+    child_job->child_exit_io.fd = fd;
+    int r = loop_io_start(child_job->loop, &child_job->child_exit_io, LOOP_READ);
     if (r == 0 && child_job->timeout_ns != CHILD_JOB_NO_TIMEOUT)
         r = loop_timer_set(child_job->loop, &child_job->timeout_timer,
                            monotime_add(now, child_job->timeout_ns));

@@ -16,8 +16,8 @@
 #define CHILD_JOB_NO_TIMEOUT 0
 
 struct child_job {
-    struct loop *loop;    /* NULL until initialised. */
-    struct loop_io child; /* A pidfd; fd is -1 while no job is running. */
+    struct loop *loop;            /* NULL until initialised. */
+    struct loop_io child_exit_io; /* A pidfd; fd is -1 while no job is running. */
     struct loop_timer timeout_timer;
     int64_t timeout_ns;
     int (*run)(void *argument); /* Runs in the child; the result (0 to 255) is its exit status. */

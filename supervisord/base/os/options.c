@@ -18,7 +18,7 @@ static void print_help(const char *program, const char *description)
            program, description);
 }
 
-static int parse_level(const char *program, enum log_level *ret_level)
+static int parse_log_level(const char *program, enum log_level *ret_level)
 {
     if (log_level_parse(optarg, ret_level) == 0)
         return 0;
@@ -41,7 +41,7 @@ int options_parse(int argc, char **argv, const char *program, const char *descri
     *ret_level = LOG_LEVEL_INFO;
     while (r == 0 && (option = getopt_long(argc, argv, "hV", long_options, NULL)) != -1) {
         if (option == OPTION_LOG_LEVEL) {
-            r = parse_level(program, ret_level);
+            r = parse_log_level(program, ret_level);
         } else if (option == 'h') {
             print_help(program, description);
             return OPTIONS_EXIT_SUCCESSFULLY;

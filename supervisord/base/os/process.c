@@ -19,25 +19,26 @@
 #include "base/os/system.h"
 
 static const struct wire_field process_stall_fields[] = {
-    WIRE_TEXT(process_stall, name),
-    WIRE_INT(process_stall, count),
-    WIRE_END,
+    WIRE_TEXT_FIELD(process_callback_stall_count, name),
+    WIRE_INT_FIELD(process_callback_stall_count, count),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_field process_stats_fields[] = {
-    WIRE_INT(process_stats, pid),
-    WIRE_INT(process_stats, started_ns),
-    WIRE_BYTES(process_stats, timer_lag_buckets),
-    WIRE_INT(process_stats, timer_lag_count),
-    WIRE_INT(process_stats, timer_lag_sum_ns),
-    WIRE_INT(process_stats, stall_count),
-    WIRE_ARRAY(process_stats, stalled_callbacks, stalled_callback_count, process_stall_fields),
-    WIRE_TEXT(process_stats, longest_stall_handler),
-    WIRE_INT(process_stats, longest_stall_ns),
-    WIRE_INT(process_stats, cpu_ns),
-    WIRE_INT(process_stats, resident_bytes),
-    WIRE_TEXT(process_stats, version),
-    WIRE_END,
+    WIRE_INT_FIELD(process_stats, pid),
+    WIRE_INT_FIELD(process_stats, started_at_ns),
+    WIRE_BYTES_FIELD(process_stats, timer_lateness_buckets),
+    WIRE_INT_FIELD(process_stats, timer_lateness_count),
+    WIRE_INT_FIELD(process_stats, timer_lateness_sum_ns),
+    WIRE_INT_FIELD(process_stats, loop_stall_count),
+    WIRE_ARRAY_FIELD(process_stats, stalled_callbacks, stalled_callback_count,
+                     process_stall_fields),
+    WIRE_TEXT_FIELD(process_stats, longest_stall_handler),
+    WIRE_INT_FIELD(process_stats, longest_stall_ns),
+    WIRE_INT_FIELD(process_stats, cpu_time_ns),
+    WIRE_INT_FIELD(process_stats, resident_memory_bytes),
+    WIRE_TEXT_FIELD(process_stats, version),
+    WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout process_stats_layout = {
@@ -48,12 +49,12 @@ const struct wire_layout process_stats_layout = {
     .name = "process_state",
 };
 
-#define PROC_FILE_BYTES  1024
-#define OPEN_FILES_MAX   65536
-#define POLL_INTERVAL_MS 20
+#define PROC_FILE_BYTES       1024
+#define OPEN_FILES_MAX        65536
+#define EXIT_POLL_INTERVAL_MS 20
 
 /* Returns whether anything was read. `text` is always NUL-terminated. */
-static bool read_text(const char *path, char text[PROC_FILE_BYTES])
+static bool read_proc_file(const char *path, char text[PROC_FILE_BYTES])
 {
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -75,7 +76,7 @@ static int64_t read_clock_ns(clockid_t clock)
  * Returns the process's start time in ticks (field 22 of /proc/PID/stat), or -1. `ret_state`
  * receives the state letter (field 3). See proc(5).
  */
-static int64_t read_stat(pid_t pid, char *ret_state)
+static int64_t read_proc_stat(pid_t pid, char *ret_state)
 {
     char path[64] = "/proc/self/stat";
     char text[PROC_FILE_BYTES];
@@ -83,7 +84,7 @@ static int64_t read_stat(pid_t pid, char *ret_state)
 
     if (pid != 0)
         snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-    if (!read_text(path, text))
+    if (!read_proc_file(path, text))
         return -1;
     /* The name in parentheses may contain anything, including parentheses. */
     const char *fields = strrchr(text, ')');
@@ -95,35 +96,35 @@ static int64_t read_stat(pid_t pid, char *ret_state)
     return ticks;
 }
 
-int64_t process_read_start_ticks(pid_t pid)
+int64_t process_read_start_time_ticks(pid_t pid)
 {
     char state;
 
-    return read_stat(pid, &state);
+    return read_proc_stat(pid, &state);
 }
 
 /*
  * Returns this process's start time on CLOCK_MONOTONIC. The start time in /proc includes time spent
  * in suspend, which is subtracted in whole ticks so that every call gives the same result.
  */
-static int64_t started_ns(void)
+static int64_t read_own_start_time_ns(void)
 {
     const int64_t tick_ns = NS_PER_S / sysconf(_SC_CLK_TCK);
     const int64_t suspended_ns = read_clock_ns(CLOCK_BOOTTIME) - read_clock_ns(CLOCK_MONOTONIC);
-    const int64_t ticks = process_read_start_ticks(0);
+    const int64_t ticks = process_read_start_time_ticks(0);
 
     return ticks < 0 ? 0 : (ticks - (suspended_ns + tick_ns / 2) / tick_ns) * tick_ns;
 }
 
 /* The second number in /proc/PID/statm is the count of resident pages; see proc(5). */
-static uint64_t resident_bytes(void)
+static uint64_t read_resident_memory_bytes(void)
 {
     char text[PROC_FILE_BYTES];
-    unsigned long long pages;
+    unsigned long long resident_pages;
 
-    if (!read_text("/proc/self/statm", text) || sscanf(text, "%*u %llu", &pages) != 1)
+    if (!read_proc_file("/proc/self/statm", text) || sscanf(text, "%*u %llu", &resident_pages) != 1)
         return 0;
-    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    return resident_pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 static uint64_t timeval_to_ns(struct timeval duration)
@@ -131,7 +132,7 @@ static uint64_t timeval_to_ns(struct timeval duration)
     return (uint64_t)(duration.tv_sec * NS_PER_S + duration.tv_usec * NS_PER_US);
 }
 
-static uint64_t cpu_ns(void)
+static uint64_t read_cpu_time_ns(void)
 {
     struct rusage usage;
 
@@ -140,39 +141,40 @@ static uint64_t cpu_ns(void)
     return timeval_to_ns(usage.ru_utime) + timeval_to_ns(usage.ru_stime);
 }
 
-void process_read_stats(const struct loop *loop, struct process_stats *ret_state)
+void process_read_stats(const struct loop *loop, struct process_stats *ret_stats)
 {
-    const struct histogram *lag = loop_get_timer_lag(loop);
+    const struct histogram *timer_lateness = loop_get_timer_lateness(loop);
     const struct loop_stalls *stalls = loop_stalls(loop);
 
-    *ret_state = (struct process_stats){
+    *ret_stats = (struct process_stats){
         .pid = getpid(),
-        .started_ns = started_ns(),
-        .timer_lag_count = lag->count,
-        .timer_lag_sum_ns = lag->sum_ns,
-        .stall_count = stalls->count,
-        .longest_stall_ns = stalls->longest_ns,
-        .cpu_ns = cpu_ns(),
-        .resident_bytes = resident_bytes(),
+        .started_at_ns = read_own_start_time_ns(),
+        .timer_lateness_count = timer_lateness->count,
+        .timer_lateness_sum_ns = timer_lateness->sum_ns,
+        .loop_stall_count = stalls->count,
+        .longest_stall_ns = stalls->longest_stall_ns,
+        .cpu_time_ns = read_cpu_time_ns(),
+        .resident_memory_bytes = read_resident_memory_bytes(),
         .version = REGHA_VERSION,
     };
-    memcpy(ret_state->timer_lag_buckets, lag->bucket_counts, sizeof(ret_state->timer_lag_buckets));
-    ret_state->stalled_callback_count = stalls->handler_count;
+    memcpy(ret_stats->timer_lateness_buckets, timer_lateness->bucket_counts,
+           sizeof(ret_stats->timer_lateness_buckets));
+    ret_stats->stalled_callback_count = stalls->handler_count;
     for (uint8_t i = 0; i < stalls->handler_count; i++) {
-        struct process_stall *stall = &ret_state->stalled_callbacks[i];
-        snprintf(stall->name, sizeof(stall->name), "%s", stalls->by_handler[i].name);
-        stall->count = stalls->by_handler[i].count;
+        struct process_callback_stall_count *stall = &ret_stats->stalled_callbacks[i];
+        snprintf(stall->name, sizeof(stall->name), "%s", stalls->per_handler_counts[i].name);
+        stall->count = stalls->per_handler_counts[i].count;
     }
-    if (stalls->longest_handler_name != NULL)
-        snprintf(ret_state->longest_stall_handler, sizeof(ret_state->longest_stall_handler), "%s",
-                 stalls->longest_handler_name);
+    if (stalls->slowest_handler_name != NULL)
+        snprintf(ret_stats->longest_stall_handler, sizeof(ret_stats->longest_stall_handler), "%s",
+                 stalls->slowest_handler_name);
 }
 
 /*
  * Finds the directory of the running executable. This works even if an upgrade has replaced the
  * file.
  */
-static int find_own_dir(char dir[PATH_MAX], struct err *err)
+static int find_executable_dir(char dir[PATH_MAX], struct err *err)
 {
     const ssize_t length = readlink("/proc/self/exe", dir, PATH_MAX - 1);
 
@@ -186,15 +188,17 @@ static int find_own_dir(char dir[PATH_MAX], struct err *err)
 int process_find_program(const char *dir, const char *name, char ret_path[PATH_MAX],
                          struct err *err)
 {
-    static const char *const subdirs[] = {"", "/../lib/regha", "/../../sbin", "/../../bin"};
-    char own_dir[PATH_MAX], path[PATH_MAX];
-    const int r = dir[0] == '\0' ? find_own_dir(own_dir, err) : 0;
+    static const char *const relative_search_dirs[] = {"", "/../lib/regha", "/../../sbin",
+                                                       "/../../bin"};
+    char executable_dir[PATH_MAX], path[PATH_MAX];
+    const int r = dir[0] == '\0' ? find_executable_dir(executable_dir, err) : 0;
 
     if (r < 0)
         return r;
-    dir = dir[0] == '\0' ? own_dir : dir;
-    for (size_t i = 0; i < ARRAY_SIZE(subdirs); i++) {
-        const int length = snprintf(path, sizeof(path), "%s%s/%s", dir, subdirs[i], name);
+    dir = dir[0] == '\0' ? executable_dir : dir;
+    for (size_t i = 0; i < ARRAY_SIZE(relative_search_dirs); i++) {
+        const int length =
+            snprintf(path, sizeof(path), "%s%s/%s", dir, relative_search_dirs[i], name);
         if (length > 0 && length < PATH_MAX && access(path, X_OK) == 0) {
             memcpy(ret_path, path, (size_t)length + 1);
             return 0;
@@ -203,10 +207,10 @@ int process_find_program(const char *dir, const char *name, char ret_path[PATH_M
     return err_set(err, ENOENT, "there is no program %s in %s", name, dir);
 }
 
-void process_raise_priority(int nice)
+void process_raise_priority(int nice_value)
 {
-    if (getpriority(PRIO_PROCESS, 0) > nice)
-        (void)setpriority(PRIO_PROCESS, 0, nice);
+    if (getpriority(PRIO_PROCESS, 0) > nice_value)
+        (void)setpriority(PRIO_PROCESS, 0, nice_value);
 }
 
 static void exit_immediately(int signal)
@@ -222,7 +226,7 @@ void process_exit_on_signal(int signal)
     (void)sigaction(signal, &action, NULL); /* Cannot fail for a catchable signal. */
 }
 
-void process_raise_file_limit(void)
+void process_raise_open_file_limit(void)
 {
     struct rlimit file_limit;
 
@@ -233,7 +237,7 @@ void process_raise_file_limit(void)
     (void)setrlimit(RLIMIT_NOFILE, &file_limit);
 }
 
-bool process_has_pidfd(void)
+bool process_is_pidfd_supported(void)
 {
     const int pidfd = pidfd_open(getpid(), 0);
 
@@ -242,11 +246,11 @@ bool process_has_pidfd(void)
     return pidfd >= 0;
 }
 
-static bool has_exited(pid_t pid, int64_t start_ticks)
+static bool has_exited(pid_t pid, int64_t start_time_ticks)
 {
     char state = 0;
 
-    return read_stat(pid, &state) != start_ticks || state == 'Z' || state == 'X';
+    return read_proc_stat(pid, &state) != start_time_ticks || state == 'Z' || state == 'X';
 }
 
 /*
@@ -267,7 +271,7 @@ static void close_other_fds(int fd)
  * has exited, it writes `pid` to the pipe `fd`. It exits early if the read end of the pipe is
  * closed.
  */
-static void run_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
+static void run_exit_watcher(int fd, pid_t pid, int64_t start_time_ticks)
 {
     static const int ignored_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     const struct sigaction ignore_action = {.sa_handler = SIG_IGN};
@@ -277,14 +281,14 @@ static void run_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
     for (size_t i = 0; i < ARRAY_SIZE(ignored_signals); i++)
         (void)sigaction(ignored_signals[i], &ignore_action, NULL);
     close_other_fds(fd);
-    while (!has_exited(pid, start_ticks))
-        if (poll(&pipe_poll_fd, 1, POLL_INTERVAL_MS) > 0)
+    while (!has_exited(pid, start_time_ticks))
+        if (poll(&pipe_poll_fd, 1, EXIT_POLL_INTERVAL_MS) > 0)
             _exit(0);
     _exit(write(STDIN_FILENO, &pid, sizeof(pid)) != sizeof(pid));
 }
 
 /* Double-forks so that init reaps the watcher. Returns whether it was started. */
-static bool start_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
+static bool start_exit_watcher(int fd, pid_t pid, int64_t start_time_ticks)
 {
     const pid_t child = fork();
     int status = 1;
@@ -293,7 +297,7 @@ static bool start_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
         const pid_t watcher = fork();
 
         if (watcher == 0)
-            run_exit_watcher(fd, pid, start_ticks);
+            run_exit_watcher(fd, pid, start_time_ticks);
         _exit(watcher < 0);
     }
     if (child > 0)
@@ -303,16 +307,16 @@ static bool start_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
 
 static int open_exit_watcher_pipe(pid_t pid)
 {
-    const int64_t start_ticks = process_read_start_ticks(pid);
+    const int64_t start_time_ticks = process_read_start_time_ticks(pid);
     int pipe_fds[2];
 
-    if (start_ticks < 0)
+    if (start_time_ticks < 0)
         return -ESRCH;
     if (pipe2(pipe_fds, O_CLOEXEC) < 0)
         return -errno;
-    const bool is_watched = has_exited(pid, start_ticks)
+    const bool is_watched = has_exited(pid, start_time_ticks)
                                 ? write(pipe_fds[1], &pid, sizeof(pid)) == sizeof(pid)
-                                : start_exit_watcher(pipe_fds[1], pid, start_ticks);
+                                : start_exit_watcher(pipe_fds[1], pid, start_time_ticks);
     close(pipe_fds[1]);
     if (is_watched)
         return pipe_fds[0];
@@ -320,7 +324,7 @@ static int open_exit_watcher_pipe(pid_t pid)
     return -EAGAIN;
 }
 
-int process_watch_open(pid_t pid)
+int process_open_exit_fd(pid_t pid)
 {
     const int pidfd = pidfd_open(pid, 0);
 
@@ -329,16 +333,16 @@ int process_watch_open(pid_t pid)
     return errno == ENOSYS || errno == EPERM ? open_exit_watcher_pipe(pid) : -errno;
 }
 
-int process_watch_send_signal(int fd, pid_t pid, int64_t start_ticks, int signal)
+int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal)
 {
     if (pidfd_send_signal(fd, signal, NULL, 0) == 0)
         return 0;
-    if (errno == ESRCH || process_read_start_ticks(pid) != start_ticks)
+    if (errno == ESRCH || process_read_start_time_ticks(pid) != start_time_ticks)
         return -ESRCH;
     return kill(pid, signal) < 0 ? -errno : 0;
 }
 
-int process_child_start(int (*run)(void *argument), void *argument)
+int process_start_child(int (*run)(void *argument), void *argument)
 {
     const pid_t pid = fork();
 
@@ -346,14 +350,14 @@ int process_child_start(int (*run)(void *argument), void *argument)
         _exit(run(argument));
     if (pid < 0)
         return -errno;
-    const int fd = process_watch_open(pid);
+    const int fd = process_open_exit_fd(pid);
     /* Wait for the child now, because without a descriptor its exit could not be detected later. */
     if (fd < 0)
         (void)waitpid(pid, NULL, 0);
     return fd;
 }
 
-int process_child_reap(int fd)
+int process_reap_child(int fd)
 {
     siginfo_t info = {0};
     pid_t pid;

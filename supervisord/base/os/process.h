@@ -15,18 +15,18 @@
 
 #define PROCESS_RUNTIME_DIR "/run/regha"
 /* Directory from which the registries read their replicated configuration files. */
-#define PROCESS_BUNDLE_DIR      "/run/regha/bundle"
-#define PROCESS_STATE_DIR       "/var/lib/regha" /* reghad's persistent state. */
-#define PROCESS_VRRP_SOCKET     "/run/regha/vrrp/goals.sock"
-#define PROCESS_NET_SOCKET      "/run/regha/net/goals.sock"
-#define PROCESS_LAUNCHER_SOCKET "/run/regha/launcher/goals.sock"
+#define PROCESS_CONFIG_BUNDLE_DIR  "/run/regha/bundle"
+#define PROCESS_STATE_DIR          "/var/lib/regha" /* reghad's persistent state. */
+#define PROCESS_VRRP_DAEMON_SOCKET "/run/regha/vrrp/goals.sock"
+#define PROCESS_NET_DAEMON_SOCKET  "/run/regha/net/goals.sock"
+#define PROCESS_LAUNCHER_SOCKET    "/run/regha/launcher/goals.sock"
 
 /* Members of this group may connect to the sockets above. The four users below are members. */
-#define PROCESS_SOCKET_GROUP  "regha"
-#define PROCESS_REGHAD_USER   "regha"
-#define PROCESS_VRRP_USER     "regha-vrrp"
-#define PROCESS_NET_USER      "regha-net"
-#define PROCESS_LAUNCHER_USER "regha-launcher"
+#define PROCESS_SOCKET_GROUP     "regha"
+#define PROCESS_REGHAD_USER      "regha"
+#define PROCESS_VRRP_DAEMON_USER "regha-vrrp"
+#define PROCESS_NET_DAEMON_USER  "regha-net"
+#define PROCESS_LAUNCHER_USER    "regha-launcher"
 
 /*
  * Statistics of a daemon's process and event loop. The daemon sends them to each IPC client as its
@@ -34,20 +34,20 @@
  */
 struct process_stats {
     int64_t pid;
-    int64_t started_ns; /* Start time of the process on CLOCK_MONOTONIC. */
-    uint64_t timer_lag_buckets[HISTOGRAM_BUCKETS + 1];
-    uint64_t timer_lag_count;
-    int64_t timer_lag_sum_ns;
-    uint64_t stall_count;
+    int64_t started_at_ns; /* Start time of the process on CLOCK_MONOTONIC. */
+    uint64_t timer_lateness_buckets[HISTOGRAM_BUCKET_COUNT + 1];
+    uint64_t timer_lateness_count;
+    int64_t timer_lateness_sum_ns;
+    uint64_t loop_stall_count;
     uint8_t stalled_callback_count;
-    struct process_stall {
+    struct process_callback_stall_count {
         char name[32]; /* Name of the callback. */
         uint64_t count;
     } stalled_callbacks[LOOP_STALLED_HANDLERS_MAX];
     char longest_stall_handler[32];
     int64_t longest_stall_ns;
-    uint64_t cpu_ns; /* User and system time used. */
-    uint64_t resident_bytes;
+    uint64_t cpu_time_ns; /* User and system time used. */
+    uint64_t resident_memory_bytes;
     char version[32];
 };
 
@@ -59,14 +59,14 @@ extern const struct wire_layout process_stats_layout;
  * such process. With the PID it identifies a process uniquely. See proc(5), /proc/PID/stat field
  * 22.
  */
-int64_t process_read_start_ticks(pid_t pid);
+int64_t process_read_start_time_ticks(pid_t pid);
 
 /*
  * Sets the nice value to `nice` (-20 to -1), unless the priority is already that high. Call it
  * while still root. Failure is ignored, because a container may forbid the change and a systemd
  * unit has already made it.
  */
-void process_raise_priority(int nice);
+void process_raise_priority(int nice_value);
 
 /*
  * Makes `signal` exit the process immediately with status 0. As after kill -9, nothing is cleaned
@@ -75,36 +75,36 @@ void process_raise_priority(int nice);
 void process_exit_on_signal(int signal);
 
 /* Raises the open file limit, usually 1,024, as far as allowed. Children inherit it. */
-void process_raise_file_limit(void);
+void process_raise_open_file_limit(void);
 
 /*
  * Returns a descriptor that becomes readable when the process exits, or a negative errno (-ESRCH if
  * it does not exist). It is normally a pidfd. If pidfds are unavailable (Linux before 5.3, or older
  * container engines' filters), it is a pipe from a helper process that polls every 20 ms.
  */
-int process_watch_open(pid_t pid);
+int process_open_exit_fd(pid_t pid);
 
 /* Whether pidfds are available. */
-bool process_has_pidfd(void);
+bool process_is_pidfd_supported(void);
 
 /*
  * Signals the process watched by `fd`. Without a pidfd it uses `pid`, if that process still has the
  * given start time. Returns 0, -ESRCH or another negative errno.
  */
-int process_watch_send_signal(int fd, pid_t pid, int64_t start_ticks, int signal);
+int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal);
 
 /*
  * Runs `run` in a child process, for work that may block, such as disk I/O. The return value of
  * `run` is the child's exit status. Returns a descriptor for process_child_reap() that becomes
  * readable when the child exits, or a negative errno.
  */
-int process_child_start(int (*run)(void *argument), void *argument);
+int process_start_child(int (*run)(void *argument), void *argument);
 
 /*
  * Reaps the child, blocking if necessary, and closes `fd`. Returns its exit status, or a negative
  * errno.
  */
-int process_child_reap(int fd);
+int process_reap_child(int fd);
 
 /*
  * Finds the executable `name` in `dir` ("" means the running program's directory), or in the
@@ -114,6 +114,6 @@ int process_find_program(const char *dir, const char *name, char ret_path[PATH_M
                          struct err *err);
 
 /* Collects this process's current statistics. */
-void process_read_stats(const struct loop *loop, struct process_stats *ret_state);
+void process_read_stats(const struct loop *loop, struct process_stats *ret_stats);
 
 #endif

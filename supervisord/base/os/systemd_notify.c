@@ -60,7 +60,8 @@ static int send_notification(const char *state)
  * Sends a notification, and retries later if systemd's queue is full. It replaces any earlier
  * notification that is still unsent.
  */
-static void notify_state_change(struct systemd_notifier *systemd_notifier, const char *state)
+static void send_notification_with_retry(struct systemd_notifier *systemd_notifier,
+                                         const char *state)
 {
     systemd_notifier->pending_notification[0] = '\0';
     if (send_notification(state) == 0)
@@ -106,7 +107,7 @@ void systemd_notify_init(struct systemd_notifier *systemd_notifier, struct loop 
 
 void systemd_notify_ready(struct systemd_notifier *systemd_notifier)
 {
-    notify_state_change(systemd_notifier, "READY=1");
+    send_notification_with_retry(systemd_notifier, "READY=1");
 }
 
 void systemd_notify_status(struct systemd_notifier *systemd_notifier, const char *format, ...)
@@ -132,10 +133,10 @@ void systemd_notify_reloading(struct systemd_notifier *systemd_notifier, struct 
 
     snprintf(state, sizeof(state), "RELOADING=1\nMONOTONIC_USEC=%lld",
              (long long)(now.ns / NS_PER_US));
-    notify_state_change(systemd_notifier, state);
+    send_notification_with_retry(systemd_notifier, state);
 }
 
 void systemd_notify_stopping(struct systemd_notifier *systemd_notifier)
 {
-    notify_state_change(systemd_notifier, "STOPPING=1");
+    send_notification_with_retry(systemd_notifier, "STOPPING=1");
 }

@@ -94,7 +94,7 @@ static const struct error_source {
                                           VRRP_HEARTBEAT_DROP_COUNT)}}},
     {"process", &process_field_table,
      .counters = {{"restarted", FIELD_MEMBER(NUMBER, world_process, restart_count)},
-                  {"stalled", FIELD_MEMBER(NUMBER, world_process, state.stall_count)}}},
+                  {"stalled", FIELD_MEMBER(NUMBER, world_process, state.loop_stall_count)}}},
     {"reload", &node_info_field_table, write_empty_name,
      .counters = {{"refused", FIELD_MEMBER(NUMBER, world, reload.failure_count)}}},
     {"command", &node_info_field_table, write_empty_name,

@@ -27,10 +27,10 @@ static void add_process_label(const struct field_context *ctx, struct metric_lab
 static struct histogram build_loop_lag_histogram(const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
-    struct histogram histogram = {.count = process->state.timer_lag_count,
-                                  .sum_ns = process->state.timer_lag_sum_ns};
+    struct histogram histogram = {.count = process->state.timer_lateness_count,
+                                  .sum_ns = process->state.timer_lateness_sum_ns};
 
-    memcpy(histogram.bucket_counts, process->state.timer_lag_buckets,
+    memcpy(histogram.bucket_counts, process->state.timer_lateness_buckets,
            sizeof(histogram.bucket_counts));
     return histogram;
 }
@@ -67,21 +67,21 @@ static const struct field process_fields[] = {
     {"connected", "CONNECTED", FIELD_MEMBER(FLAG, world_process, is_connected),
      FIELD_GAUGE("regha_process_up"), .help = "Whether reghad is connected to the process."},
     {"pid", "PID", FIELD_MEMBER(NUMBER, world_process, state.pid), .help = "Process ID."},
-    {"run_seconds", "FOR", FIELD_MEMBER(ELAPSED, world_process, state.started_ns),
+    {"run_seconds", "FOR", FIELD_MEMBER(ELAPSED, world_process, state.started_at_ns),
      .help = "Time since the process was started."},
     {"restarts", "RESTARTS", FIELD_MEMBER(NUMBER, world_process, restart_count),
      FIELD_COUNTER("regha_process_restarts_total"),
      .help = "Times that the process was started again."},
-    {"cpu_seconds", "CPU", FIELD_MEMBER(DURATION, world_process, state.cpu_ns),
+    {"cpu_seconds", "CPU", FIELD_MEMBER(DURATION, world_process, state.cpu_time_ns),
      FIELD_COUNTER("regha_process_cpu_seconds_total"),
      .help = "User and system time of the process."},
     {"resident_kibibytes", "RESIDENT KIB",
-     FIELD_MEMBER(KIBIBYTES, world_process, state.resident_bytes),
+     FIELD_MEMBER(KIBIBYTES, world_process, state.resident_memory_bytes),
      FIELD_GAUGE("regha_process_resident_memory_bytes"), .help = "Resident memory of the process."},
     {"lag_p99_seconds", "LAG 99 %", FIELD_FROM_GETTER(DURATION, get_loop_lag_p99_ns),
      FIELD_HISTOGRAM_METRIC("regha_loop_lag_seconds", .write_samples = write_loop_lag_samples),
      .help = "Delay of timers in the event loop of the process."},
-    {"stalls", "STALLS", FIELD_MEMBER(NUMBER, world_process, state.stall_count),
+    {"stalls", "STALLS", FIELD_MEMBER(NUMBER, world_process, state.loop_stall_count),
      FIELD_COUNTER("regha_loop_stalls_total"),
      .help = "Callbacks that blocked the event loop for too long."},
     {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback",

@@ -121,7 +121,7 @@ const struct histogram *field_get_histogram(const struct field_context *ctx,
 
 int64_t field_get_percentile_ns(const struct histogram *histogram, int percent)
 {
-    const int64_t quantile_ns = histogram_quantile_ns(histogram, percent);
+    const int64_t quantile_ns = histogram_get_percentile_ns(histogram, percent);
 
     return histogram->count == 0 || quantile_ns == INT64_MAX ? FIELD_NO_VALUE : quantile_ns;
 }

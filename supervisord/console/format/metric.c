@@ -186,7 +186,7 @@ void metric_write_histogram(const struct metric *metric, const struct metric_lab
 {
     uint64_t cumulative_count = 0;
 
-    for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
+    for (int i = 0; i < HISTOGRAM_BUCKET_COUNT; i++) {
         cumulative_count += histogram->bucket_counts[i];
         write_histogram_bucket(metric, labels, histogram_bounds_ns[i], cumulative_count);
     }

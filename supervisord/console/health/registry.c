@@ -387,7 +387,7 @@ static void check_certificate(struct health_report *report, const struct world_r
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRES_SOON_S)
+    if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRY_WARNING_S)
         return;
     if (remaining_s < 0)
         health_report_add(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
@@ -396,7 +396,8 @@ static void check_certificate(struct health_report *report, const struct world_r
                           display_format_duration(-remaining_s * NS_PER_S, duration));
     else
         health_report_add(
-            report, remaining_s < CERTIFICATE_EXPIRES_VERY_SOON_S ? HEALTH_DEGRADED : HEALTH_NOTICE,
+            report,
+            remaining_s < CERTIFICATE_EXPIRY_URGENT_WARNING_S ? HEALTH_DEGRADED : HEALTH_NOTICE,
             registry->settings.params.config_path, "the certificate of registry %s ends in %s",
             name, display_format_duration(remaining_s * NS_PER_S, duration));
 }

@@ -396,7 +396,7 @@ void health_router_check_lb_port(struct health_report *report, const struct worl
                           "%s is not shared out here, so this node serves it only while it is "
                           "Active, and alone: %s",
                           port, failure_reason);
-    if (!monotime_reached(lb_port->syn_backoff.ends_at, report->now))
+    if (!monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, report->now))
         health_report_add(report, HEALTH_NOTICE,
                           "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
                           "this node takes no connections of %s for a while: the last %llu that it "

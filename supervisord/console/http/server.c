@@ -227,7 +227,7 @@ static struct monotime shut_down_expired_connections(struct listener *listener, 
 
         if (client->fd < 0)
             continue;
-        if (monotime_reached(client->deadline, now)) {
+        if (monotime_is_deadline_reached(client->deadline, now)) {
             /* Libmicrohttpd then sees EOF and closes the socket. */
             (void)shutdown(client->fd, SHUT_RDWR);
             client->deadline = MONOTIME_NEVER;

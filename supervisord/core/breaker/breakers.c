@@ -291,7 +291,7 @@ static bool is_probe_due(const struct monitored_storage_peer *peer,
 
     return last_attempt.ns == 0 || verdict->peers[i].probe_now || verdict->has_reghad_stalled ||
            (peer->heartbeat_missed_at.ns != 0 && last_attempt.ns < peer->heartbeat_missed_at.ns) ||
-           monotime_reached(
+           monotime_is_deadline_reached(
                monotime_add(last_attempt, choose_probe_interval_ns(peer, verdict, i, now)), now);
 }
 
@@ -397,10 +397,12 @@ static bool should_send_breaker_goal(const struct breakers *breakers, size_t ope
 
     if (open_count > 0 &&
         (breakers->has_unsent_goal ||
-         monotime_reached(monotime_add(breakers->goal_sent_at, RULE_RENEWAL_INTERVAL_NS), now)))
+         monotime_is_deadline_reached(
+             monotime_add(breakers->goal_sent_at, RULE_RENEWAL_INTERVAL_NS), now)))
         return true;
     return breakers->has_unsent_goal &&
-           monotime_reached(monotime_add(core->probes_started_at, STARTUP_SEND_DELAY_NS), now);
+           monotime_is_deadline_reached(
+               monotime_add(core->probes_started_at, STARTUP_SEND_DELAY_NS), now);
 }
 
 static void send_breaker_goal(struct breakers *breakers, size_t open_count, struct monotime now)
@@ -419,7 +421,7 @@ static void send_breaker_goal(struct breakers *breakers, size_t open_count, stru
             .is_breaker_open = breakers->policy_state.peers[i].state == BREAKER_OPEN,
         };
     if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
-        channel_client_commit(client, false) < 0)
+        channel_client_commit_goals(client, false) < 0)
         return;
     breakers->goal_sent_at = now;
     breakers->has_unsent_goal = false;

@@ -15,8 +15,10 @@
 /* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_or_remove_marker_file(void *argument)
 {
-    static const struct file_replace_params target = {
-        .path = PAUSE_MARKER_FILE_NAME, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
+    static const struct file_replace_params target = {.path = PAUSE_MARKER_FILE_NAME,
+                                                      .mode = 0600,
+                                                      .flags = FILE_REPLACE_FSYNC_FILE |
+                                                               FILE_REPLACE_FSYNC_DIRECTORY};
     const struct gc_marker *marker = argument;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&gc_message_request_layout, &marker->request_being_written,

@@ -207,7 +207,7 @@ void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
     struct world *world = &fsm->core->world;
     struct world_registry *registry = world_find_registry(world, fsm->pause_request.registry);
 
-    if (is_pause_in_effect(fsm) && monotime_reached(world->gc_pause.expires_at, now))
+    if (is_pause_in_effect(fsm) && monotime_is_deadline_reached(world->gc_pause.expires_at, now))
         handle_pause_deadline(fsm, now);
     else if (fsm->state == GC_PAUSE_FSM_HOLDING_SYNS)
         step_syn_hold_state(fsm, now);

@@ -253,8 +253,8 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
     struct handover *handover = &router->handover;
     const bool is_out_of_service =
         core->world.overrides.mode != OPERATOR_MODE_READY && !core->world.is_override_forced;
-    const bool may_retry =
-        handover->phase != HANDOVER_FAILED || monotime_reached(handover_retry_time(handover), now);
+    const bool may_retry = handover->phase != HANDOVER_FAILED ||
+                           monotime_is_deadline_reached(handover_retry_time(handover), now);
 
     if (is_out_of_service && router->status.state == VRRP_ACTIVE &&
         !handover_is_in_progress(handover) && may_retry) {
@@ -318,7 +318,8 @@ static void update_forced_handover_pin(struct core *core, struct world_router *r
             monotime_add(now, core->world.settings->policy.failure_lifetime_ns);
     else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
         group_leader->pinned_until = (struct monotime){0};
-    gathered_inputs->inputs.is_forced_active = !monotime_reached(group_leader->pinned_until, now);
+    gathered_inputs->inputs.is_forced_active =
+        !monotime_is_deadline_reached(group_leader->pinned_until, now);
     if (gathered_inputs->inputs.is_forced_active)
         (void)loop_timer_set(
             core->loop, &core->evaluation_timer,

@@ -68,10 +68,11 @@ static bool may_start_preemption_handover(const struct core *core,
     return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
            world->overrides.mode == OPERATOR_MODE_READY &&
            !operator_is_paused(&world->overrides, world->wall_ns) &&
-           monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
+           monotime_is_deadline_reached(router->pinned_until, now) &&
+           !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED ||
             handover->phase_started_at.ns < router->status.state_changed_ns ||
-            monotime_reached(failure_expiry, now));
+            monotime_is_deadline_reached(failure_expiry, now));
 }
 
 /*
@@ -122,7 +123,7 @@ void core_preempt_evaluate(struct core *core, struct world_router *router, struc
     if (preferred_since->ns == 0)
         *preferred_since = now;
     const struct monotime handover_due_at = monotime_add(*preferred_since, delay_ns);
-    if (monotime_reached(handover_due_at, now))
+    if (monotime_is_deadline_reached(handover_due_at, now))
         start_handover(core, router, node, now);
     else
         (void)loop_timer_set(core->loop, &core->evaluation_timer,

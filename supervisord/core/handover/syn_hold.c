@@ -156,10 +156,10 @@ void syn_hold_send_goal(struct core *core, struct monotime now)
         *syn_hold = (struct syn_hold_state){.sent_at = {0}};
         return;
     }
-    if (has_changed || monotime_reached(compute_next_send_time(core), now)) {
+    if (has_changed || monotime_is_deadline_reached(compute_next_send_time(core), now)) {
         goal.serial = syn_hold->sent_goal.serial + 1;
         if (channel_client_send_goal(client, &kernel_message_syn_hold_goal, &goal) < 0 ||
-            channel_client_commit(client, true) < 0)
+            channel_client_commit_goals(client, true) < 0)
             return;
         syn_hold->sent_goal = goal;
         syn_hold->sent_at = now;

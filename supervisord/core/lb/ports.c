@@ -120,7 +120,7 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
                                               NET_PROCESS_RESTART_MAX_NS) &&
             world->overrides.mode == OPERATOR_MODE_READY &&
             can_accept_connections(world, lb_port) &&
-            monotime_reached(lb_port->syn_backoff.ends_at, now),
+            monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, now),
         .address = lb_port->status.state <= KERNEL_LB_INSTALLED ? lb_port->status.address
                                                                 : (struct address){0},
         .is_fallback_only = should_be_fallback_only(lb_port, now),
@@ -497,7 +497,7 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
         lb_port->drain.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
             lb_port->status.state <= KERNEL_LB_INSTALLED && !world->is_override_forced &&
-            !monotime_reached(lb_drain_deadline(&lb_port->drain), now);
+            !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain), now);
         if (lb_port->is_finishing_connections)
             schedule_recheck(core, lb_drain_deadline(&lb_port->drain));
     }
@@ -552,7 +552,7 @@ static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
                                      world->lb_count > 0 ? &world->lb_ports[i].last_goal
                                                          : &empty_goal) < 0)
             return;
-    (void)channel_client_commit(client, true);
+    (void)channel_client_commit_goals(client, true);
 }
 
 /*

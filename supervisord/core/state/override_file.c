@@ -199,8 +199,10 @@ static size_t format_overrides(const struct operator_overrides *state, char *tex
 
 int override_file_write(const char *path, const struct operator_overrides *state, struct err *err)
 {
-    const struct file_replace_params target = {
-        .path = path, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
+    const struct file_replace_params target = {.path = path,
+                                               .mode = 0600,
+                                               .flags = FILE_REPLACE_FSYNC_FILE |
+                                                        FILE_REPLACE_FSYNC_DIRECTORY};
     char text[FILE_BYTES_MAX];
     const int r =
         file_replace(AT_FDCWD, &target, text, format_overrides(state, text, sizeof(text)));

@@ -18,7 +18,7 @@ static void warn_cert_expiry(struct derive_context *derive,
     if (remaining_s < 0)
         derive_warn(derive, config, "the certificate %s has ended %lld days ago: clients refuse it",
                     path, (long long)(-remaining_s / SECONDS_PER_DAY));
-    else if (remaining_s < CERTIFICATE_EXPIRES_SOON_S)
+    else if (remaining_s < CERTIFICATE_EXPIRY_WARNING_S)
         derive_warn(derive, config, "the certificate %s ends in %lld days", path,
                     (long long)(remaining_s / SECONDS_PER_DAY));
 }

@@ -25,7 +25,7 @@ bool probe_retarget_to_address(const struct probe_params *source, const struct a
     if (source->type == PROBE_TYPE_EXEC || source->type == PROBE_TYPE_FILE ||
         url_parse(source->url, &url) != URL_OK || url.port == 0)
         return false;
-    const char *path = url_split(source->url).rest;
+    const char *path = url_split(source->url).path_and_query;
     address_format_host(address, host);
     const int length = snprintf(params.url, sizeof(params.url),
                                 address->family == AF_INET6 ? "%s://[%s]:%u%s" : "%s://%s:%u%s",

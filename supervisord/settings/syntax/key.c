@@ -182,7 +182,7 @@ static bool store_numeric(const struct config_key *key, const char *text, void *
 
     if (value < key->min || value > key->max)
         return false;
-    integer_store(field, key->size_bytes, (uint64_t)value);
+    integer_store_native(field, key->size_bytes, (uint64_t)value);
     return true;
 }
 
@@ -232,7 +232,7 @@ static void write_number(const struct config_key *key, int64_t value, FILE *out)
 
 static void write_numeric_field(const struct config_key *key, const void *field, FILE *out)
 {
-    write_number(key, (int64_t)integer_load(field, key->size_bytes), out);
+    write_number(key, (int64_t)integer_load_native(field, key->size_bytes), out);
 }
 
 static void write_address(const struct config_key *key, const void *field, FILE *out)
@@ -279,12 +279,13 @@ bool key_parse_and_store(const struct config_key *key, const char *text, void *b
  */
 static size_t read_list_count_field(const struct config_key *key, const void *base)
 {
-    return (size_t)integer_load((const char *)base + key->count_offset, key->count_field_bytes);
+    return (size_t)integer_load_native((const char *)base + key->count_offset,
+                                       key->count_field_bytes);
 }
 
 void key_list_set_length(const struct config_key *key, size_t count, void *base)
 {
-    integer_store((char *)base + key->count_offset, key->count_field_bytes, count);
+    integer_store_native((char *)base + key->count_offset, key->count_field_bytes, count);
 }
 
 bool key_list_has_space(const struct config_key *key, size_t text_bytes, const void *base)

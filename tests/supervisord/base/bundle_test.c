@@ -48,7 +48,7 @@ static size_t encode(const struct bundle *bundle, uint8_t *bytes, size_t size_by
     const int64_t length = bundle_encode(bundle, bytes, size_bytes);
 
     assert_true(length > 0);
-    assert_int_equal(length, bundle_encoded_bytes(bundle));
+    assert_int_equal(length, bundle_get_encoded_size(bundle));
     return (size_t)length;
 }
 

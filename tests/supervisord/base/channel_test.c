@@ -30,8 +30,8 @@ struct payload {
     char text[1024];
 };
 
-static const struct wire_field payload_fields[] = {WIRE_INT(payload, number),
-                                                   WIRE_TEXT(payload, text), WIRE_END};
+static const struct wire_field payload_fields[] = {
+    WIRE_INT_FIELD(payload, number), WIRE_TEXT_FIELD(payload, text), WIRE_END_OF_FIELDS};
 static const struct wire_layout goal_layout = {32, 1, sizeof(struct payload), payload_fields,
                                                "goal"};
 static const struct wire_layout state_layout = {33, 1, sizeof(struct payload), payload_fields,
@@ -76,8 +76,8 @@ static void handle_connected(void *owner, struct channel_peer *peer)
     stop_if_done(fixture);
 }
 
-static void handle_goals(void *owner, struct channel_peer *peer, const struct channel_goals *goals,
-                         struct monotime now)
+static void handle_goals(void *owner, struct channel_peer *peer,
+                         const struct channel_desired_state *goals, struct monotime now)
 {
     struct fixture *fixture = owner;
 
@@ -126,7 +126,7 @@ static void handle_ready(void *owner, struct monotime now)
         const struct payload payload = {.number = 1};
         assert_int_equal(channel_client_send_goal(fixture->client, fixture->newer_layout, &payload),
                          0);
-        assert_int_equal(channel_client_commit(fixture->client, false), 0);
+        assert_int_equal(channel_client_commit_goals(fixture->client, false), 0);
     }
     stop_if_done(fixture);
 }
@@ -153,10 +153,10 @@ static void open_server(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .goal_layouts = goal_layouts,
+        .desired_state_layouts = goal_layouts,
         .owner = fixture,
         .on_connected = handle_connected,
-        .on_goals_received = handle_goals,
+        .on_desired_state_received = handle_goals,
         .on_disconnected = handle_closed,
     };
     struct err err;
@@ -170,9 +170,9 @@ static void open_client(struct fixture *fixture, uid_t server_user)
     const struct channel_client_params params = {
         .path = fixture->path,
         .server_uid = server_user,
-        .state_layouts = state_layouts,
+        .actual_state_layouts = state_layouts,
         .owner = fixture,
-        .on_state_received = handle_state,
+        .on_actual_state_received = handle_state,
         .on_ready = handle_ready,
         .on_disconnected = handle_lost,
     };
@@ -256,7 +256,7 @@ static void the_whole_snapshot_comes_before_ready(void **state)
     fixture->snapshot_size = 2000;
     open_server(fixture);
     open_client(fixture, getuid());
-    assert_int_equal(channel_client_commit(fixture->client, false), -ENOTCONN);
+    assert_int_equal(channel_client_commit_goals(fixture->client, false), -ENOTCONN);
     run_until(fixture, is_ready);
     assert_int_equal(fixture->states, 2000);
 }
@@ -272,7 +272,7 @@ static void goals_are_applied_together(void **state)
     for (payload.number = 1; payload.number <= 500; payload.number++)
         assert_int_equal(channel_client_send_goal(fixture->client, &goal_layout, &payload), 0);
     assert_int_equal(fixture->goal_set_count, 0);
-    assert_int_equal(channel_client_commit(fixture->client, true), 0);
+    assert_int_equal(channel_client_commit_goals(fixture->client, true), 0);
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->goals, 500);
     assert_int_equal(fixture->sum, 500 * 501 / 2);
@@ -339,10 +339,10 @@ static void passes_file_descriptor(void **state)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .goal_layouts = goal_layouts,
+        .desired_state_layouts = goal_layouts,
         .owner = fixture,
         .on_connected = handle_connected_with_descriptor,
-        .on_goals_received = handle_goals,
+        .on_desired_state_received = handle_goals,
     };
     struct err err;
 
@@ -410,7 +410,7 @@ static void disconnects_peer_that_never_reads(void **state)
     for (int i = 0; i < 8000; i++)
         channel_broadcast(fixture->server, &state_layout, &payload);
     run_until(fixture, has_one_close);
-    assert_int_equal(channel_server_peer_count(fixture->server), 0);
+    assert_int_equal(channel_server_count_clients(fixture->server), 0);
     close(fd);
 }
 
@@ -446,8 +446,8 @@ static void rejects_second_server_on_same_path(void **state)
     struct fixture *fixture = *state;
     const struct channel_server_params params = {.path = fixture->path,
                                                  .group = (gid_t)-1,
-                                                 .goal_layouts = goal_layouts,
-                                                 .on_goals_received = handle_goals};
+                                                 .desired_state_layouts = goal_layouts,
+                                                 .on_desired_state_received = handle_goals};
     struct channel_server *second;
     struct err err;
 

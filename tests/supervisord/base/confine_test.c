@@ -20,7 +20,7 @@
 #include <cap-ng.h>
 #include <cmocka.h>
 
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 
 /* This user and group exist on every Debian system. */
 #define USER  "daemon"
@@ -79,7 +79,7 @@ static void read_child_state(struct child_state *child_state)
 
 struct scenario {
     void (*prepare)(void); /* Runs in the child before confine_self(); may be NULL. */
-    struct confine_params params;
+    struct privileges_params params;
 };
 
 /* The child kills itself, so that the test's exit handlers and checks do not run twice. */
@@ -93,7 +93,7 @@ static void confine_in_child(const struct scenario *scenario, struct child_state
     if (pid == 0) {
         if (scenario->prepare != NULL)
             scenario->prepare();
-        child_state->result = confine_self(&scenario->params, &child_state->err);
+        child_state->result = privileges_drop(&scenario->params, &child_state->err);
         read_child_state(child_state);
         raise(SIGKILL);
     }
@@ -116,7 +116,7 @@ static void check_confined(const struct child_state *child_state)
     gid_t gid;
     struct err err;
 
-    assert_int_equal(confine_lookup_user(USER, &uid, &gid, &err), 0);
+    assert_int_equal(privileges_lookup_user(USER, &uid, &gid, &err), 0);
     if (child_state->result != 0)
         fail_msg("refused: %s", child_state->err.text);
     assert_int_equal(child_state->uid, uid);
@@ -187,7 +187,7 @@ static void simulate_systemd_start(void)
     gid_t gid;
     struct err err;
 
-    confine_lookup_user(USER, &uid, &gid, &err);
+    privileges_lookup_user(USER, &uid, &gid, &err);
     capng_clear(CAPNG_SELECT_ALL);
     capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED | CAPNG_INHERITABLE, CAP_NET_RAW);
     setgroups(0, NULL);

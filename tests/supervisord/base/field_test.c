@@ -48,7 +48,7 @@ static void converts_pairs_to_journal_fields(void **state)
         char field[JOURNALD_FIELD_BYTES];
         size_t used = 0;
 
-        while (journald_field_next(&pairs, field))
+        while (journald_field_convert_next_pair(&pairs, field))
             used += (size_t)snprintf(fields + used, sizeof(fields) - used, "%s", field);
         if (strcmp(fields, rows[i].fields) != 0)
             fail_msg("%s: \"%s\", want \"%s\"", rows[i].description, fields, rows[i].fields);
@@ -64,10 +64,10 @@ static void truncated_value_keeps_its_newline(void **state)
     (void)state;
     memset(pairs + 2, 'x', JOURNALD_FIELD_BYTES);
     pairs[2 + JOURNALD_FIELD_BYTES] = '\0';
-    assert_true(journald_field_next(&cursor, field));
+    assert_true(journald_field_convert_next_pair(&cursor, field));
     assert_int_equal(strlen(field), JOURNALD_FIELD_BYTES - 1);
     assert_string_equal(field + JOURNALD_FIELD_BYTES - 3, "x\n");
-    assert_false(journald_field_next(&cursor, field));
+    assert_false(journald_field_convert_next_pair(&cursor, field));
 }
 
 int main(void)

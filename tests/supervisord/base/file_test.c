@@ -85,8 +85,10 @@ static void expect_file(const char *path, const char *text, mode_t mode)
 static void test_replace(void **state)
 {
     char directory[] = "/tmp/regha-file-XXXXXX";
-    struct file_replace_params target = {
-        .path = "file", .mode = 0664, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
+    struct file_replace_params target = {.path = "file",
+                                         .mode = 0664,
+                                         .flags = FILE_REPLACE_FSYNC_FILE |
+                                                  FILE_REPLACE_FSYNC_DIRECTORY};
     struct rlimit limit;
 
     (void)state;
@@ -98,7 +100,7 @@ static void test_replace(void **state)
     assert_int_equal(file_replace(AT_FDCWD, &target, "one", 3), 0);
     expect_file("file", "one", 0600);
     expect_file("other", "other", 0600);
-    target.flags = FILE_IGNORE_UMASK;
+    target.flags = FILE_REPLACE_IGNORE_UMASK;
     assert_int_equal(file_replace(AT_FDCWD, &target, "two", 3), 0);
     expect_file("file", "two", 0664);
 

@@ -20,7 +20,7 @@ static struct monotime earliest_of(const struct loop_timer *timers)
     struct monotime earliest = MONOTIME_NEVER;
 
     for (size_t i = 0; i < TIMERS; i++)
-        if (timers[i].heap_index != HEAP_NO_SLOT && timers[i].deadline.ns < earliest.ns)
+        if (timers[i].heap_index != HEAP_INDEX_NONE && timers[i].deadline.ns < earliest.ns)
             earliest = timers[i].deadline;
     return earliest;
 }
@@ -38,13 +38,13 @@ static void earliest_deadline_is_always_first(void **unused)
     for (size_t step = 0; step < STEPS; step++) {
         struct loop_timer *timer = &timers[rand() % TIMERS];
 
-        if (rand() % 4 == 0 && timer->heap_index != HEAP_NO_SLOT) {
+        if (rand() % 4 == 0 && timer->heap_index != HEAP_INDEX_NONE) {
             heap_remove(&heap, timer);
         } else {
             timer->deadline = (struct monotime){rand() % DEADLINE_RANGE};
             heap_insert_or_update(&heap, timer);
         }
-        const struct loop_timer *first = heap_first(&heap);
+        const struct loop_timer *first = heap_peek_earliest(&heap);
         assert_int_equal(first ? first->deadline.ns : MONOTIME_NEVER.ns, earliest_of(timers).ns);
     }
     assert_true(heap.count > 0);

@@ -84,7 +84,7 @@ static void timers_run_in_deadline_order(void **unused)
         assert_true(rank > last);
         last = rank;
     }
-    assert_int_equal(loop_get_timer_lag(fixture->loop)->count, TIMERS);
+    assert_int_equal(loop_get_timer_lateness(fixture->loop)->count, TIMERS);
     fixture_free(fixture);
 }
 
@@ -251,10 +251,10 @@ static void a_slow_handler_is_counted_by_name(void **unused)
     loop_timer_set(fixture->loop, &fixture->timers[0], monotime_now());
     loop_run(fixture->loop);
     assert_true(loop_stalls(fixture->loop)->count >= 1);
-    assert_string_equal(loop_stalls(fixture->loop)->longest_handler_name, "slow one");
-    assert_true(loop_stalls(fixture->loop)->longest_ns >= 2 * NS_PER_MS);
+    assert_string_equal(loop_stalls(fixture->loop)->slowest_handler_name, "slow one");
+    assert_true(loop_stalls(fixture->loop)->longest_stall_ns >= 2 * NS_PER_MS);
     assert_true(loop_stalls(fixture->loop)->handler_count >= 1);
-    assert_non_null(loop_stalls(fixture->loop)->by_handler[0].name);
+    assert_non_null(loop_stalls(fixture->loop)->per_handler_counts[0].name);
     fixture_free(fixture);
 }
 

@@ -29,15 +29,15 @@ static void reports_own_process_statistics(void **state)
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     process_read_stats(loop, &current);
     assert_int_equal(current.pid, getpid());
-    assert_in_range(current.resident_bytes, 256 * 1024, INT64_C(4) << 30);
+    assert_in_range(current.resident_memory_bytes, 256 * 1024, INT64_C(4) << 30);
     assert_string_equal(current.version, REGHA_VERSION);
     assert_string_equal(current.longest_stall_handler, "");
     /* The start time is in the past, but not by more than the test's maximum run time. */
-    const int64_t age_ns = monotime_now().ns - current.started_ns;
+    const int64_t age_ns = monotime_now().ns - current.started_at_ns;
     assert_in_range(age_ns + NS_PER_S, 0, 120 * NS_PER_S);
     process_read_stats(loop, &later);
-    assert_int_equal(later.started_ns, current.started_ns);
-    assert_true(later.cpu_ns >= current.cpu_ns);
+    assert_int_equal(later.started_at_ns, current.started_at_ns);
+    assert_true(later.cpu_time_ns >= current.cpu_time_ns);
     loop_free(loop);
 }
 
@@ -53,7 +53,7 @@ static void parses_stat_with_parentheses_in_name(void **state)
     process_read_stats(loop, &before);
     prctl(PR_SET_NAME, ") 1 (2");
     process_read_stats(loop, &after);
-    assert_int_equal(after.started_ns, before.started_ns);
+    assert_int_equal(after.started_at_ns, before.started_at_ns);
     loop_free(loop);
 }
 
@@ -65,7 +65,7 @@ static void raises_open_file_limit(void **state)
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &file_limit), 0);
     file_limit.rlim_cur = 64;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &file_limit), 0);
-    process_raise_file_limit();
+    process_raise_open_file_limit();
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &file_limit), 0);
     assert_int_equal(file_limit.rlim_cur, MIN(file_limit.rlim_max, 65536));
 }
@@ -74,10 +74,10 @@ static void state_survives_round_trip(void **state)
 {
     struct process_stats sent = {
         .pid = 7,
-        .started_ns = INT64_C(1) << 40,
-        .timer_lag_buckets = {1, 2, 3},
-        .timer_lag_count = 6,
-        .stall_count = 2,
+        .started_at_ns = INT64_C(1) << 40,
+        .timer_lateness_buckets = {1, 2, 3},
+        .timer_lateness_count = 6,
+        .loop_stall_count = 2,
         .stalled_callback_count = 1,
         .stalled_callbacks = {{"netlink", 2}},
         .longest_stall_handler = "watchdog",
@@ -129,12 +129,12 @@ static int return_seven(void *argument)
 
 static void reports_child_exit_status(void **state)
 {
-    struct pollfd exit_poll = {.fd = process_child_start(return_seven, NULL), .events = POLLIN};
+    struct pollfd exit_poll = {.fd = process_start_child(return_seven, NULL), .events = POLLIN};
 
     (void)state;
     assert_true(exit_poll.fd >= 0);
     assert_int_equal(poll(&exit_poll, 1, 30000), 1);
-    assert_int_equal(process_child_reap(exit_poll.fd), 7);
+    assert_int_equal(process_reap_child(exit_poll.fd), 7);
 }
 
 int main(void)

@@ -64,10 +64,11 @@ static const struct {
      "FIRST=here"},
     {"CR inside a line", "A=1\r\nB=2\rC=3\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 2, NULL},
     {"a NUL byte", "A=1\0B=2\n", 8, REGISTRY_ENVIRONMENT_BAD_LINE, 1, NULL},
-    {"twice", "A=1\nB=2\nA=3\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE, 3, NULL},
+    {"twice", "A=1\nB=2\nA=3\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE, 3, NULL},
     {"what the goal says already is replaced", "FIRST=there\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=there"},
-    {"replaced twice", "FIRST=there\nFIRST=again\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE, 2, NULL},
+    {"replaced twice", "FIRST=there\nFIRST=again\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE, 2,
+     NULL},
     {"what only a start says", "REGISTRY_STORAGE_MAINTENANCE_READONLY={}\n", 0,
      REGISTRY_ENVIRONMENT_RESERVED_NAME, 1, NULL},
     {"a longer name is another one", "FIRST1=x\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
@@ -112,16 +113,16 @@ static void parses_environment_files(void **state)
 static void limits_variable_count(void **state)
 {
     struct registry_environment environment = {.count = 0};
-    char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     size_t used = 0, line = 0;
 
     (void)state;
-    for (int i = 0; i <= REGISTRY_STRING_LIST_MAX; i++)
+    for (int i = 0; i <= REGISTRY_STRING_LIST_ITEMS_MAX; i++)
         used += (size_t)snprintf(bytes + used, sizeof(bytes) - used, "A%d=\n", i);
     assert_int_equal(registry_environment_add_file(&environment, bytes, used, &line),
                      REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES);
-    assert_int_equal(line, REGISTRY_STRING_LIST_MAX + 1);
-    assert_int_equal(environment.count, REGISTRY_STRING_LIST_MAX);
+    assert_int_equal(line, REGISTRY_STRING_LIST_ITEMS_MAX + 1);
+    assert_int_equal(environment.count, REGISTRY_STRING_LIST_ITEMS_MAX);
 }
 
 /* Any variable with the OTEL_ prefix counts as a tracing setting. */
@@ -131,9 +132,11 @@ static void finds_variable_by_prefix(void **state)
 
     (void)state;
     assert_int_equal(registry_environment_add(&environment, "A_OTEL_=x"), 0);
-    assert_false(registry_environment_has_prefix(&environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX));
+    assert_false(
+        registry_environment_has_name_with_prefix(&environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX));
     assert_int_equal(registry_environment_add(&environment, "OTEL_SDK_DISABLED=true"), 0);
-    assert_true(registry_environment_has_prefix(&environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX));
+    assert_true(
+        registry_environment_has_name_with_prefix(&environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX));
 }
 
 static void disabling_the_cache_replaces_its_variables(void **state)

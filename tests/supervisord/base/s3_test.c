@@ -56,8 +56,8 @@ static void test_matches_the_published_signatures(void **unused)
 {
     (void)unused;
     expect(render(&example, (struct s3_request){.method = "GET",
-                                                .key = "test.txt",
-                                                .header = "Range: bytes=0-9"}),
+                                                .object_key = "test.txt",
+                                                .extra_header = "Range: bytes=0-9"}),
            "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41\n");
     expect(render(&example, (struct s3_request){.method = "GET", .query = {{"lifecycle", ""}}}),
            "Signature=fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543\n");
@@ -66,8 +66,9 @@ static void test_matches_the_published_signatures(void **unused)
                       .method = "GET",
                       .query = {{"prefix", "J"}, {"marker", NULL}, {"max-keys", "2"}}}),
            "Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7\n");
-    expect(render(&example,
-                  (struct s3_request){.method = "GET", .key = "test.txt", .expires_s = 86400}),
+    expect(render(&example, (struct s3_request){.method = "GET",
+                                                .object_key = "test.txt",
+                                                .presigned_lifetime_s = 86400}),
            "Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404\n");
 }
 
@@ -102,15 +103,16 @@ static void test_addresses_the_bucket_as_the_sdk_does(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct s3_config config = {.use_virtual_hosted_style = strchr(rows[i].flags, 'v'),
-                                   .plain_http = strchr(rows[i].flags, 'p'),
-                                   .use_acceleration = strchr(rows[i].flags, 'a'),
-                                   .dual_stack = strchr(rows[i].flags, 'd'),
-                                   .fips = strchr(rows[i].flags, 'f')};
+                                   .use_plain_http = strchr(rows[i].flags, 'p'),
+                                   .use_transfer_acceleration = strchr(rows[i].flags, 'a'),
+                                   .use_dual_stack_endpoint = strchr(rows[i].flags, 'd'),
+                                   .use_fips_endpoint = strchr(rows[i].flags, 'f')};
 
         strcpy(config.endpoint, rows[i].endpoint);
         strcpy(config.region, rows[i].region);
         strcpy(config.bucket, rows[i].bucket);
-        expect(render(&config, (struct s3_request){.method = "GET", .key = "k"}), rows[i].expected);
+        expect(render(&config, (struct s3_request){.method = "GET", .object_key = "k"}),
+               rows[i].expected);
     }
 }
 
@@ -118,14 +120,14 @@ static void test_encodes_keys_and_queries(void **unused)
 {
     (void)unused;
     expect(render(&example, (struct s3_request){.method = "DELETE",
-                                                .key = "a//../b +%?\xc3\xa4~",
+                                                .object_key = "a//../b +%?\xc3\xa4~",
                                                 .query = {{"versionId", "a/b+="}}}),
            ".com/a//../b%20%2B%25%3F%C3%A4~?versionId=a%2Fb%2B%3D\n");
 }
 
 static void test_sends_the_write_headers_only_with_objects(void **unused)
 {
-    const struct s3_request put = {.method = "PUT", .key = "k", .body = "abc"};
+    const struct s3_request put = {.method = "PUT", .object_key = "k", .body = "abc"};
     struct s3_config config = example;
 
     (void)unused;
@@ -141,8 +143,8 @@ static void test_sends_the_write_headers_only_with_objects(void **unused)
     expect(render(&config, put), "x-amz-server-side-encryption: aws:kms\n"
                                  "x-amz-server-side-encryption-aws-kms-key-id: key\n"
                                  "x-amz-storage-class: STANDARD\n");
-    assert_null(
-        strstr(render(&config, (struct s3_request){.method = "GET", .key = "k"}), "x-amz-s"));
+    assert_null(strstr(render(&config, (struct s3_request){.method = "GET", .object_key = "k"}),
+                       "x-amz-s"));
     assert_null(strstr(render(&config, (struct s3_request){.method = "PUT"}), "x-amz-s"));
 }
 
@@ -154,10 +156,10 @@ static void test_handles_long_and_malformed_values(void **unused)
     (void)unused;
     memset(config.session_token, '+', sizeof(config.session_token) - 1);
     expect(render(&config, (struct s3_request){.method = "GET"}), config.session_token);
-    expect(render(&config, (struct s3_request){.method = "GET", .expires_s = 1}),
+    expect(render(&config, (struct s3_request){.method = "GET", .presigned_lifetime_s = 1}),
            "%2B%2B&X-Amz-Signed");
     memset(key, ' ', sizeof(key) - 1);
-    expect(render(&config, (struct s3_request){.method = "GET", .key = key}), "too long");
+    expect(render(&config, (struct s3_request){.method = "GET", .object_key = key}), "too long");
     strcpy(config.session_token, "token\r\nx-amz-acl: public-read");
     expect(render(&config, (struct s3_request){.method = "GET"}), "contains a line break");
 }

@@ -99,8 +99,8 @@ static void test_splits_without_validating(void **unused)
 
         snprintf(got, sizeof(got), "%.*s|%s|%.*s|%.*s|%.*s|%s", (int)url.scheme.length, rows[i][0],
                  url.has_user ? "user" : "", (int)url.host.length, url.host.start,
-                 (int)url.name.length, url.name.start, (int)url.port.length,
-                 url.port.start ? url.port.start : "", url.rest);
+                 (int)url.unbracketed_host.length, url.unbracketed_host.start, (int)url.port.length,
+                 url.port.start ? url.port.start : "", url.path_and_query);
         assert_string_equal(got, rows[i][1]);
     }
 }

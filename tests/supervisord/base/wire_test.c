@@ -30,16 +30,16 @@ struct sample {
 };
 
 static const struct wire_field sample_fields[] = {
-    WIRE_BOOL(sample, flag),
-    WIRE_BOUNDED_INT(sample, small, 9),
-    WIRE_INT(sample, medium),
-    WIRE_INT(sample, large),
-    WIRE_INT(sample, signed_value),
-    WIRE_TEXT(sample, text),
-    WIRE_BYTES(sample, bytes),
-    WIRE_ARRAY(sample, addresses, address_count, wire_address_fields),
-    WIRE_VARIABLE_BYTES(sample, block, block_bytes),
-    WIRE_END,
+    WIRE_BOOL_FIELD(sample, flag),
+    WIRE_BOUNDED_INT_FIELD(sample, small, 9),
+    WIRE_INT_FIELD(sample, medium),
+    WIRE_INT_FIELD(sample, large),
+    WIRE_INT_FIELD(sample, signed_value),
+    WIRE_TEXT_FIELD(sample, text),
+    WIRE_BYTES_FIELD(sample, bytes),
+    WIRE_ARRAY_FIELD(sample, addresses, address_count, wire_address_fields),
+    WIRE_VARIABLE_BYTES_FIELD(sample, block, block_bytes),
+    WIRE_END_OF_FIELDS,
 };
 
 static const struct wire_layout sample_layout = {40, 3, sizeof(struct sample), sample_fields,
@@ -153,19 +153,21 @@ struct extensible {
     char added[8];
 };
 
-static const struct wire_field member_fields[] = {WIRE_INT(member, number), WIRE_END};
-static const struct wire_field added_member_fields[] = {WIRE_INT(member, added), WIRE_END};
+static const struct wire_field member_fields[] = {WIRE_INT_FIELD(member, number),
+                                                  WIRE_END_OF_FIELDS};
+static const struct wire_field added_member_fields[] = {WIRE_INT_FIELD(member, added),
+                                                        WIRE_END_OF_FIELDS};
 static const struct wire_field older_fields[] = {
-    WIRE_INT(extensible, number),
-    WIRE_ARRAY(extensible, members, member_count, member_fields),
-    WIRE_END_EXTENSIBLE,
+    WIRE_INT_FIELD(extensible, number),
+    WIRE_ARRAY_FIELD(extensible, members, member_count, member_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 static const struct wire_field newer_fields[] = {
-    WIRE_INT(extensible, number),
-    WIRE_ARRAY(extensible, members, member_count, member_fields),
-    WIRE_TEXT(extensible, added),
-    WIRE_ARRAY(extensible, members, member_count, added_member_fields),
-    WIRE_END_EXTENSIBLE,
+    WIRE_INT_FIELD(extensible, number),
+    WIRE_ARRAY_FIELD(extensible, members, member_count, member_fields),
+    WIRE_TEXT_FIELD(extensible, added),
+    WIRE_ARRAY_FIELD(extensible, members, member_count, added_member_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 static const struct wire_layout older_layout = {41, 1, sizeof(struct extensible), older_fields,
                                                 "older"};

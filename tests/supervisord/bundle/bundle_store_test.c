@@ -114,20 +114,20 @@ static void test_state_and_bundle_round_trip(void **test_state)
 static void test_reads_state_of_older_version(void **test_state)
 {
     static const struct wire_field entry_fields[] = {
-        WIRE_INT(world_bundle_history_entry, generation),
-        WIRE_TEXT(world_bundle_history_entry, digest),
-        WIRE_INT(world_bundle_history_entry, wall_ns),
-        WIRE_TEXT(world_bundle_history_entry, node),
-        WIRE_END,
+        WIRE_INT_FIELD(world_bundle_history_entry, generation),
+        WIRE_TEXT_FIELD(world_bundle_history_entry, digest),
+        WIRE_INT_FIELD(world_bundle_history_entry, wall_ns),
+        WIRE_TEXT_FIELD(world_bundle_history_entry, node),
+        WIRE_END_OF_FIELDS,
     };
     static const struct wire_field fields[] = {
-        WIRE_INT(bundle_store_state, own_report.last_vote.generation),
-        WIRE_TEXT(bundle_store_state, own_report.last_vote.digest),
-        WIRE_INT(bundle_store_state, own_report.current.generation),
-        WIRE_TEXT(bundle_store_state, own_report.current.digest),
-        WIRE_ARRAY(bundle_store_state, history, history_count, entry_fields),
-        WIRE_INT(bundle_store_state, own_report.vote_record_id),
-        WIRE_END,
+        WIRE_INT_FIELD(bundle_store_state, own_report.last_vote.generation),
+        WIRE_TEXT_FIELD(bundle_store_state, own_report.last_vote.digest),
+        WIRE_INT_FIELD(bundle_store_state, own_report.current.generation),
+        WIRE_TEXT_FIELD(bundle_store_state, own_report.current.digest),
+        WIRE_ARRAY_FIELD(bundle_store_state, history, history_count, entry_fields),
+        WIRE_INT_FIELD(bundle_store_state, own_report.vote_record_id),
+        WIRE_END_OF_FIELDS,
     };
     static const struct wire_layout layout = {49, 2, sizeof(struct bundle_store_state), fields, ""};
     struct fixture *fixture = *test_state;

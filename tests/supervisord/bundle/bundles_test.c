@@ -208,7 +208,7 @@ static void handle_step(struct loop_timer *timer, struct monotime now)
             (void)loop_timer_set(fixture->loop, &fixture->nodes[i].bundles->poll_timer, now);
     if (fixture->is_done(fixture))
         loop_stop(fixture->loop, 0);
-    else if (monotime_reached(fixture->deadline, now))
+    else if (monotime_is_deadline_reached(fixture->deadline, now))
         loop_stop(fixture->loop, 1);
     else
         (void)loop_timer_set(fixture->loop, timer, monotime_add(now, 5 * NS_PER_MS));
@@ -343,7 +343,8 @@ static void identical_files_are_published_automatically(void **state)
 
 static bool one_second_elapsed(struct fixture *fixture)
 {
-    return monotime_reached(fixture->deadline, monotime_add(monotime_now(), TIMEOUT_NS - NS_PER_S));
+    return monotime_is_deadline_reached(fixture->deadline,
+                                        monotime_add(monotime_now(), TIMEOUT_NS - NS_PER_S));
 }
 
 /*

@@ -108,7 +108,7 @@ static void handle_step(struct loop_timer *timer, struct monotime now)
         fixture->result = command_poll(&fixture->call, now);
         waits = fixture->result == COMMAND_PENDING;
     }
-    if (!waits || monotime_reached(fixture->deadline, now))
+    if (!waits || monotime_is_deadline_reached(fixture->deadline, now))
         loop_stop(fixture->loop, 0);
     else
         (void)loop_timer_set(fixture->loop, timer, monotime_add(now, NS_PER_MS));

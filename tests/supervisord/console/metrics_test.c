@@ -193,14 +193,15 @@ DEFINE_CHANGE(unknown_command,
 DEFINE_CHANGE(lost, LAUNCHER.is_connected = false)
 DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_PROCESS_VRRP].is_connected = false)
 DEFINE_CHANGE(restarted, LAUNCHER.restart_count++)
-DEFINE_CHANGE(cpu, LAUNCHER.state.cpu_ns += 1000)
-DEFINE_CHANGE(resident, LAUNCHER.state.resident_bytes++)
-DEFINE_CHANGE(lag, LAUNCHER.state.timer_lag_count++)
-DEFINE_CHANGE(stalled, LAUNCHER.state.stall_count++)
+DEFINE_CHANGE(cpu, LAUNCHER.state.cpu_time_ns += 1000)
+DEFINE_CHANGE(resident, LAUNCHER.state.resident_memory_bytes++)
+DEFINE_CHANGE(lag, LAUNCHER.state.timer_lateness_count++)
+DEFINE_CHANGE(stalled, LAUNCHER.state.loop_stall_count++)
 DEFINE_CHANGE(stalled_callback,
               fixture.world.processes[WORLD_PROCESS_NET].state.stalled_callbacks[0].count++)
-DEFINE_CHANGE(own_cpu, fixture.world.processes[WORLD_PROCESS_REGHAD].state.cpu_ns += NS_PER_S)
-DEFINE_CHANGE(own_resident, fixture.world.processes[WORLD_PROCESS_REGHAD].state.resident_bytes++)
+DEFINE_CHANGE(own_cpu, fixture.world.processes[WORLD_PROCESS_REGHAD].state.cpu_time_ns += NS_PER_S)
+DEFINE_CHANGE(own_resident,
+              fixture.world.processes[WORLD_PROCESS_REGHAD].state.resident_memory_bytes++)
 DEFINE_CHANGE(open_files, input.open_fd_count++)
 DEFINE_CHANGE(max_files, input.max_open_fds++)
 DEFINE_CHANGE(requests_sent,

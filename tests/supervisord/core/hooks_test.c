@@ -13,10 +13,11 @@
 #include "supervisord/core/state/state.h"
 #include "tests/supervisord/replace.h"
 
-REPLACE(channel_client_send_goal_fd);
+REPLACE(channel_client_send_goal_with_fd);
 
-int __wrap_channel_client_send_goal_fd(struct channel_client *client,
-                                       const struct wire_layout *layout, const void *goal, int fd)
+int __wrap_channel_client_send_goal_with_fd(struct channel_client *client,
+                                            const struct wire_layout *layout, const void *goal,
+                                            int fd)
 {
     (void)client;
     (void)layout;

@@ -64,7 +64,8 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
 
-    if (fixture->answer.kind != MINIO_MAINT_PENDING || monotime_reached(fixture->deadline, now))
+    if (fixture->answer.kind != MINIO_MAINT_PENDING ||
+        monotime_is_deadline_reached(fixture->deadline, now))
         loop_stop(fixture->loop, 0);
     else
         (void)loop_timer_set(fixture->loop, timer, monotime_add(now, NS_PER_MS));

@@ -54,8 +54,8 @@ static void handle_connected(void *owner, struct channel_peer *peer)
         channel_send(peer, &registry_message_status_layout, &fixture->launcher_status, -1), 0);
 }
 
-static void handle_wanted(void *owner, struct channel_peer *peer, const struct channel_goals *goals,
-                          struct monotime now)
+static void handle_wanted(void *owner, struct channel_peer *peer,
+                          const struct channel_desired_state *goals, struct monotime now)
 {
     struct fixture *fixture = owner;
 
@@ -114,10 +114,10 @@ static void open_server(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .goal_layouts = goals,
+        .desired_state_layouts = goals,
         .owner = fixture,
         .on_connected = handle_connected,
-        .on_goals_received = handle_wanted,
+        .on_desired_state_received = handle_wanted,
     };
     struct err err;
 
@@ -129,9 +129,9 @@ static void open_client(struct fixture *fixture, enum world_process_kind kind, c
     const struct channel_client_params params = {
         .path = path,
         .server_uid = geteuid(),
-        .state_layouts = reports_launcher_message_layouts,
+        .actual_state_layouts = reports_launcher_message_layouts,
         .owner = fixture,
-        .on_state_received = handle_received,
+        .on_actual_state_received = handle_received,
         .on_ready = handle_ready,
     };
     struct err err;

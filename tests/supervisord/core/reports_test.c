@@ -176,12 +176,12 @@ static void net_disconnect_invalidates_address_status(void **test_state)
 static void new_start_time_counts_as_restart(void **test_state)
 {
     struct fixture *fixture = *test_state;
-    struct process_stats state = {.pid = 10, .started_ns = 1};
+    struct process_stats state = {.pid = 10, .started_at_ns = 1};
 
     report_from_vrrp(fixture, &process_stats_layout, &state);
     report_from_vrrp(fixture, &process_stats_layout, &state);
     assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restart_count, 0);
-    state.started_ns = 2; /* A PID can be reused. */
+    state.started_at_ns = 2; /* A PID can be reused. */
     report_from_vrrp(fixture, &process_stats_layout, &state);
     assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restart_count, 1);
     assert_string_equal(last_event(fixture)->object_name, "regha-vrrp");

@@ -246,7 +246,8 @@ static enum probe_outcome outcome_of(bool fails)
 /* Whether storage reads fail for this node. */
 static bool cannot_read(const struct model *model, const struct node *node)
 {
-    return model->reads_fail || node->is_cut || !monotime_reached(node->recovers_at, model->now);
+    return model->reads_fail || node->is_cut ||
+           !monotime_is_deadline_reached(node->recovers_at, model->now);
 }
 
 static void probe_store(struct model *model, struct node *node)

@@ -33,7 +33,7 @@ static const char *render_registry_config(const struct setup_answers *answers)
     struct strbuf text = strbuf_from_buffer(output, sizeof(output));
 
     setup_config_format_registry(answers, &text);
-    assert_false(text.truncated);
+    assert_false(text.is_truncated);
     return output;
 }
 
@@ -133,8 +133,8 @@ static void test_prints_join_and_client_instructions(void **state)
     assert_null(strstr(output, "insecure"));
     assert_non_null(strstr(output, "docker pull [fd00::100]:5000/library/debian"));
     text = strbuf_from_buffer(output, 8);
-    strbuf_add_all(&text, "seven b", "x", NULL);
-    assert_true(text.truncated);
+    strbuf_add_strings(&text, "seven b", "x", NULL);
+    assert_true(text.is_truncated);
     assert_string_equal(output, "seven b");
 }
 

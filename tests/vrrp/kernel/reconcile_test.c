@@ -288,7 +288,7 @@ static void renews_orphans_only_during_grace_period(void **state)
     observe_address(&scenario.observed, TAGGED, (struct monotime){0}); /* Found at startup. */
     for (struct monotime now = NOW; now.ns != MONOTIME_NEVER.ns; now = scenario.next)
         if (next_change(&scenario, now) == KERNEL_CHANGE_RENEW_LIFETIME) {
-            assert_false(monotime_reached(end, now));
+            assert_false(monotime_is_deadline_reached(end, now));
             report_result(&scenario, 0, now);
             assert_int_equal(next_change(&scenario, now), NO_CHANGE);
             renewals++;

@@ -197,8 +197,8 @@ static void announce_if_due(struct batch *batch, uint32_t desired_index)
      * Check that the kernel has the address only if its announcement is due, because this function
      * runs for thousands of addresses per batch.
      */
-    const bool is_due =
-        monotime_reached(kernel_announce_rate_next_send_time(schedule, limits), batch->now);
+    const bool is_due = monotime_is_deadline_reached(
+        kernel_announce_rate_next_send_time(schedule, limits), batch->now);
     if (!desired_address->should_own ||
         (is_due &&
          !kernel_reconcile_is_in_desired_state(&batch->state->reconciler, desired_address))) {

@@ -76,7 +76,7 @@ bool kernel_announce_rate_try_send(struct kernel_announce_schedule *schedule,
                                    struct kernel_announce_rate_limits *limits, struct monotime now)
 {
     if (!schedule->is_running ||
-        !monotime_reached(kernel_announce_rate_next_send_time(schedule, limits), now))
+        !monotime_is_deadline_reached(kernel_announce_rate_next_send_time(schedule, limits), now))
         return false;
     if (schedule->sent_count == 0)
         consume_token(&limits->initial_bucket, NS_PER_S / KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S,

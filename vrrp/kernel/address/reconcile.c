@@ -96,8 +96,8 @@ static uint32_t current_mark(const struct kernel_reconciler *reconciler,
 static struct monotime earliest_add_time(struct kernel_desired_address *desired_address,
                                          struct monotime now)
 {
-    if (monotime_reached(monotime_add(desired_address->add_window_start, ADD_RATE_LIMIT_WINDOW_NS),
-                         now)) {
+    if (monotime_is_deadline_reached(
+            monotime_add(desired_address->add_window_start, ADD_RATE_LIMIT_WINDOW_NS), now)) {
         desired_address->add_window_start = now;
         desired_address->adds_in_window = 0;
     }
@@ -139,7 +139,7 @@ static void request_add(struct kernel_desired_address *desired_address, uint32_t
         find_conflicting_ipv6_address(output->reconciler, desired_address);
     const struct monotime earliest_at = earliest_add_time(desired_address, output->now);
 
-    if (!monotime_reached(earliest_at, output->now)) {
+    if (!monotime_is_deadline_reached(earliest_at, output->now)) {
         schedule_next_call(output, earliest_at);
         return;
     }
@@ -229,7 +229,7 @@ static void ensure_address_absent(struct kernel_reconciler *reconciler, uint32_t
         is_still_present |= entry->has_regha_tag;
         if (!entry->has_regha_tag)
             continue;
-        if (monotime_reached(desired_address->retry_not_before, output->now))
+        if (monotime_is_deadline_reached(desired_address->retry_not_before, output->now))
             emit_change(output, KERNEL_CHANGE_REMOVE, entry, desired_index);
         else
             schedule_next_call(output, desired_address->retry_not_before);
@@ -283,9 +283,9 @@ static void renew_if_due(const struct kernel_observed_address *entry, uint32_t d
     const struct monotime renew_if_due_before =
         monotime_add(output->now, renewal_jitter_slot_ns(output->reconciler, desired_index));
 
-    if (!monotime_reached(entry->renew_not_before, output->now))
+    if (!monotime_is_deadline_reached(entry->renew_not_before, output->now))
         schedule_next_call(output, entry->renew_not_before);
-    else if (monotime_reached(due_at, renew_if_due_before))
+    else if (monotime_is_deadline_reached(due_at, renew_if_due_before))
         emit_change(output, KERNEL_CHANGE_RENEW_LIFETIME, entry, desired_index);
     else
         schedule_next_call(output, due_at);
@@ -317,7 +317,7 @@ static void reconcile_observed_address(const struct kernel_reconciler *reconcile
         renew_if_due(entry, KERNEL_RECONCILE_NO_INDEX, output);
     else if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_ABSENT))
         return;
-    else if (monotime_reached(reconciler->leftover_removal_not_before, output->now))
+    else if (monotime_is_deadline_reached(reconciler->leftover_removal_not_before, output->now))
         emit_change(output, KERNEL_CHANGE_REMOVE, entry, KERNEL_RECONCILE_NO_INDEX);
     else
         schedule_next_call(output, reconciler->leftover_removal_not_before);
@@ -364,7 +364,8 @@ size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monoti
                              struct kernel_address_change *changes, size_t max_changes,
                              struct monotime *ret_next_call_at)
 {
-    const bool is_keepalive_overdue = monotime_reached(reconciler->keepalive_deadline, now);
+    const bool is_keepalive_overdue =
+        monotime_is_deadline_reached(reconciler->keepalive_deadline, now);
     /*
      * Without keepalives from regha-vrrp no changes are allowed. The comparison still runs, because
      * it marks the addresses for kernel_reconcile_is_virtual_address().

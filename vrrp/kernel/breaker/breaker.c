@@ -55,7 +55,7 @@ static void report_status(struct kernel_breaker *breaker, struct monotime now)
 {
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         breaker->status.peers[i].is_breaker_open =
-            !monotime_reached(breaker->blocked_until[i], now);
+            !monotime_is_deadline_reached(breaker->blocked_until[i], now);
     if (memcmp(&breaker->status, &breaker->last_sent_status, sizeof(breaker->status)) == 0)
         return;
     breaker->last_sent_status = breaker->status;
@@ -146,7 +146,8 @@ static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struc
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
         breaker->is_counting_sockets[i] =
-            breaker->is_newly_blocked[i] || monotime_reached(breaker->blocked_until[i], now);
+            breaker->is_newly_blocked[i] ||
+            monotime_is_deadline_reached(breaker->blocked_until[i], now);
         if (breaker->is_counting_sockets[i])
             breaker->status.peers[i].socket_count = 0;
     }
@@ -289,7 +290,7 @@ static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
     struct monotime earliest_expiry = MONOTIME_NEVER;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        if (!monotime_reached(breaker->blocked_until[i], now))
+        if (!monotime_is_deadline_reached(breaker->blocked_until[i], now))
             earliest_expiry = monotime_min(earliest_expiry, breaker->blocked_until[i]);
     /* If the timer cannot be set (-ENOMEM), the status is updated later. */
     (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, earliest_expiry);
@@ -369,7 +370,7 @@ static bool update_block_deadlines(struct kernel_breaker *breaker, struct monoti
     bool is_any_blocked = false;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
-        const bool was_blocked = !monotime_reached(breaker->blocked_until[i], now);
+        const bool was_blocked = !monotime_is_deadline_reached(breaker->blocked_until[i], now);
         const bool is_breaker_open = breaker->goal.peers[i].is_breaker_open &&
                                      kernel_breaker_rules_can_block(&breaker->goal.peers[i]);
 
@@ -471,7 +472,8 @@ static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
     struct kernel_breaker *breaker = timer->owner;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
-        if (breaker->blocked_until[i].ns != 0 && monotime_reached(breaker->blocked_until[i], now)) {
+        if (breaker->blocked_until[i].ns != 0 &&
+            monotime_is_deadline_reached(breaker->blocked_until[i], now)) {
             breaker->blocked_until[i] = (struct monotime){0};
             log_peer_unblocked(&breaker->goal.peers[i]);
         }

@@ -427,7 +427,7 @@ static void install_routes(struct kernel_load_balancer *lb, const struct kernel_
 static void install_tables(struct kernel_load_balancer *lb, bool is_provisional,
                            struct monotime now)
 {
-    const bool is_renewal_due = monotime_reached(lb->renew_rules_at, now);
+    const bool is_renewal_due = monotime_is_deadline_reached(lb->renew_rules_at, now);
 
     for (size_t i = 0; i < FAMILY_COUNT; i++) {
         struct kernel_lb_table *tables = lb->tables[i];

@@ -145,8 +145,9 @@ void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
         if (table_exists(table))
             (void)replace_table(table, text, now);
         kernel_lb_table_close(table);
-    } else if (table->installed_rules != NULL ? strcmp(table->installed_rules, text) != 0
-                                              : monotime_reached(table->retry_at, now)) {
+    } else if (table->installed_rules != NULL
+                   ? strcmp(table->installed_rules, text) != 0
+                   : monotime_is_deadline_reached(table->retry_at, now)) {
         install_table(table, text, now);
         return;
     }

@@ -631,10 +631,10 @@ static void reconcile_devices(struct kernel_macvlan_manager *macvlan,
 
         if (!desired_goal->goal.virtual_mac)
             continue;
-        if (monotime_reached(desired_goal->device_retry_at, macvlan->now) &&
+        if (monotime_is_deadline_reached(desired_goal->device_retry_at, macvlan->now) &&
             reconcile_device(macvlan, state, &desired_goal->goal, &err) < 0)
             desired_goal->device_retry_at = log_and_get_retry_time(macvlan, &err);
-        if (!monotime_reached(desired_goal->device_retry_at, macvlan->now))
+        if (!monotime_is_deadline_reached(desired_goal->device_retry_at, macvlan->now))
             macvlan->retry_at = monotime_min(macvlan->retry_at, desired_goal->device_retry_at);
     }
 }
@@ -644,11 +644,11 @@ static void clean_up_unused_devices(struct kernel_macvlan_manager *macvlan,
 {
     struct err err;
 
-    if (monotime_reached(macvlan->cleanup_not_before, macvlan->now) &&
+    if (monotime_is_deadline_reached(macvlan->cleanup_not_before, macvlan->now) &&
         (remove_unused_devices(macvlan, state, false, &err) < 0 ||
          restore_unused_parent_sysctls(macvlan, state, false, &err) < 0))
         macvlan->cleanup_not_before = log_and_get_retry_time(macvlan, &err);
-    if (!monotime_reached(macvlan->cleanup_not_before, macvlan->now))
+    if (!monotime_is_deadline_reached(macvlan->cleanup_not_before, macvlan->now))
         macvlan->retry_at = monotime_min(macvlan->retry_at, macvlan->cleanup_not_before);
 }
 
@@ -658,7 +658,7 @@ struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *macvlan,
     const struct kernel_state *state = macvlan->params.state;
 
     macvlan->now = now;
-    macvlan->is_outdated |= monotime_reached(macvlan->retry_at, now);
+    macvlan->is_outdated |= monotime_is_deadline_reached(macvlan->retry_at, now);
     for (int round = 0; round < RECONCILE_ROUNDS_MAX; round++) {
         if (!macvlan->is_outdated)
             return macvlan->retry_at;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/os/confine.h"
+#include "base/os/privileges.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -18,7 +18,7 @@
  */
 #define SELECT_ALL_CAPABILITY_SETS ((capng_select_t)(CAPNG_SELECT_BOTH | 64))
 
-int confine_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err)
+int privileges_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err)
 {
     errno = 0;
     const struct passwd *entry = getpwnam(user);
@@ -56,29 +56,29 @@ static bool has_any_capability(void)
     return false;
 }
 
-static bool is_permitted(int capability)
+static bool is_capability_permitted(int capability)
 {
     return capng_have_capability(CAPNG_PERMITTED, (unsigned)capability) == 1;
 }
 
 /* Selects the capabilities to keep in libcap-ng's state, without applying them yet. */
-static int choose_capabilities(const struct confine_params *params, struct err *err)
+static int select_capabilities_to_keep(const struct privileges_params *params, struct err *err)
 {
-    bool has_optional[CONFINE_CAPABILITIES_MAX];
+    bool has_optional_capability[PRIVILEGES_CAPABILITIES_MAX];
 
     for (size_t i = 0; i < params->capability_count; i++)
-        if (!is_permitted(params->capabilities[i]))
+        if (!is_capability_permitted(params->capabilities[i]))
             return err_set(err, EPERM, "the capability %s is missing: start as root or by the unit",
                            capng_capability_to_name((unsigned)params->capabilities[i]));
     for (size_t i = 0; i < params->optional_capability_count; i++)
-        has_optional[i] = is_permitted(params->optional_capabilities[i]);
+        has_optional_capability[i] = is_capability_permitted(params->optional_capabilities[i]);
 
     capng_clear(SELECT_ALL_CAPABILITY_SETS);
     for (size_t i = 0; i < params->capability_count; i++)
         capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED,
                      (unsigned)params->capabilities[i]);
     for (size_t i = 0; i < params->optional_capability_count; i++)
-        if (has_optional[i])
+        if (has_optional_capability[i])
             capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED,
                          (unsigned)params->optional_capabilities[i]);
     return 0;
@@ -88,14 +88,14 @@ static int choose_capabilities(const struct confine_params *params, struct err *
  * Changes user and groups. Also clears the bounding set, so that programs executed later inherit no
  * capabilities.
  */
-static int switch_user(const struct confine_params *params, struct err *err)
+static int switch_user(const struct privileges_params *params, struct err *err)
 {
     uid_t uid;
     gid_t gid;
     gid_t group;
     size_t group_count = 0;
 
-    int r = confine_lookup_user(params->user, &uid, &gid, err);
+    int r = privileges_lookup_user(params->user, &uid, &gid, err);
     if (r == 0 && !IS_EMPTY(params->group)) {
         r = find_group(params->group, &group, err);
         group_count = 1;
@@ -104,10 +104,10 @@ static int switch_user(const struct confine_params *params, struct err *err)
         return r;
     if (setgroups(group_count, &group) < 0)
         return err_set_from_errno(err, "cannot change the supplementary groups");
-    const int change_result = capng_change_id((int)uid, (int)gid, CAPNG_CLEAR_BOUNDING);
-    if (change_result < 0)
+    const int change_id_result = capng_change_id((int)uid, (int)gid, CAPNG_CLEAR_BOUNDING);
+    if (change_id_result < 0)
         return err_set(err, EPERM, "cannot become the user %s: libcap-ng step %d", params->user,
-                       -change_result);
+                       -change_id_result);
     return 0;
 }
 
@@ -133,7 +133,7 @@ static int drop_capabilities(const struct capability_state *capability_state, st
     return 0;
 }
 
-static int apply_restrictions(const struct confine_params *params, struct err *err)
+static int harden_process(const struct privileges_params *params, struct err *err)
 {
     const struct rlimit zero_limit = {0, 0};
 
@@ -146,7 +146,7 @@ static int apply_restrictions(const struct confine_params *params, struct err *e
     return 0;
 }
 
-int confine_self(const struct confine_params *params, struct err *err)
+int privileges_drop(const struct privileges_params *params, struct err *err)
 {
     if (capng_get_caps_process() < 0)
         return err_set(err, EPERM, "cannot read the capabilities of this process");
@@ -154,12 +154,12 @@ int confine_self(const struct confine_params *params, struct err *err)
         .has_any_capability = has_any_capability(),
         .may_drop_bounding_set = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1,
     };
-    int r = choose_capabilities(params, err);
+    int r = select_capabilities_to_keep(params, err);
     if (r == 0 && geteuid() == 0 && !IS_EMPTY(params->user))
         r = switch_user(params, err);
     else if (r == 0)
         r = drop_capabilities(&capability_state, err);
     if (r == 0)
-        r = apply_restrictions(params, err);
+        r = harden_process(params, err);
     return r;
 }

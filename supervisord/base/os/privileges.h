@@ -5,8 +5,8 @@
  * It is called once at startup, before any untrusted input is read. Source: capabilities(7),
  * prctl(2).
  */
-#ifndef SUPERVISORD_BASE_OS_CONFINE_H
-#define SUPERVISORD_BASE_OS_CONFINE_H
+#ifndef SUPERVISORD_BASE_OS_PRIVILEGES_H
+#define SUPERVISORD_BASE_OS_PRIVILEGES_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,14 +14,14 @@
 
 #include "base/err.h"
 
-#define CONFINE_CAPABILITIES_MAX 8
+#define PRIVILEGES_CAPABILITIES_MAX 8
 
-struct confine_params {
-    const char *user;                           /* User to switch to if running as root. */
-    int capabilities[CONFINE_CAPABILITIES_MAX]; /* Required capabilities (CAP_*). */
+struct privileges_params {
+    const char *user;                              /* User to switch to if running as root. */
+    int capabilities[PRIVILEGES_CAPABILITIES_MAX]; /* Required capabilities (CAP_*). */
     size_t capability_count;
     int optional_capabilities
-        [CONFINE_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
+        [PRIVILEGES_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
     size_t optional_capability_count;
     const char *group; /* A supplementary group to keep, or NULL. */
     /*
@@ -41,12 +41,12 @@ struct confine_params {
  * It also works if systemd has already confined the process. Returns 0, or -EPERM if a required
  * capability is missing.
  */
-int confine_self(const struct confine_params *params, struct err *err);
+int privileges_drop(const struct privileges_params *params, struct err *err);
 
 /*
  * Looks up the IDs of `user`. Returns -ENOENT, with a message that names the package's sysusers
  * file, if there is no such user.
  */
-int confine_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err);
+int privileges_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err);
 
 #endif
