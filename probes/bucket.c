@@ -11,7 +11,7 @@
 #include "probes/http/tls.h"
 #include "probes/request.h"
 
-#define CANARY_CONTENT "regha canary\n"
+#define TEST_OBJECT_CONTENT "regha canary\n"
 
 static size_t length_without_trailing_slashes(const char *string)
 {
@@ -27,7 +27,8 @@ static size_t length_without_trailing_slashes(const char *string)
  * the probes that regha creates automatically. A probe defined in regha.conf may use the registry's
  * credentials with another server.
  */
-static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
+static bool uses_registry_s3_endpoint(const struct probe_params *params,
+                                      const struct s3_config *config)
 {
     const char *const scheme = config->use_plain_http ? "http://" : "https://";
     const size_t length = length_without_trailing_slashes(params->url);
@@ -47,18 +48,19 @@ static bool has_registry_endpoint(const struct probe_params *params, const struc
  * Clears the registry's encryption, ACL and storage class settings, which a different bucket may
  * reject.
  */
-static void clear_write_options(struct s3_config *config)
+static void clear_s3_write_options(struct s3_config *config)
 {
     config->server_side_encryption = false;
     config->kms_key_id[0] = config->object_acl[0] = config->storage_class[0] = '\0';
 }
 
 /* Points the S3 configuration at the probe's own URL, with path-style requests and no proxy. */
-static void use_probe_endpoint(struct s3_config *config, const struct probe_params *params)
+static void set_s3_endpoint_from_probe_url(struct s3_config *config,
+                                           const struct probe_params *params)
 {
     char url[PROBE_REQUEST_URL_BYTES];
 
-    probe_request_build_url(params, PROBE_STEP_INITIAL, url);
+    probe_request_build_url(params, PROBE_STEP_FIRST_REQUEST, url);
     (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
     (void)snprintf(config->region, sizeof(config->region), "%s", params->bucket.region);
     (void)snprintf(config->bucket, sizeof(config->bucket), "%s", params->bucket.name);
@@ -89,21 +91,21 @@ int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct p
 
     if (params->registry_config_path[0] == '\0')
         r = read_credentials(&config, params->credential_name, err);
-    else if (s3_config_source->find == NULL ||
-             s3_config_source->find(s3_config_source->owner, params->registry_config_path,
-                                    &config) < 0)
+    else if (s3_config_source->get_s3_config == NULL ||
+             s3_config_source->get_s3_config(s3_config_source->owner, params->registry_config_path,
+                                             &config) < 0)
         r = err_set(err, ENOENT, "%.80s names no keys of the store", params->registry_config_path);
     if (strcmp(params->bucket.name, config.bucket) != 0)
-        clear_write_options(&config);
-    if (!has_registry_endpoint(params, &config))
-        use_probe_endpoint(&config, params);
+        clear_s3_write_options(&config);
+    if (!uses_registry_s3_endpoint(params, &config))
+        set_s3_endpoint_from_probe_url(&config, params);
     if (params->ca_file[0] != '\0')
         config.ca_file[0] = config.ca_directory[0] = '\0';
     if (probe_http_tls_is_ca_file_redundant(config.ca_file))
         config.ca_file[0] = '\0';
     config.skip_tls_verify = !params->tls_verify;
     if (r == 0)
-        state->config = config;
+        state->s3_config = config;
     explicit_bzero(&config, sizeof(config));
     return r;
 }
@@ -111,15 +113,15 @@ int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct p
 struct s3_request probe_bucket_build_request(const struct probe_bucket_state *state,
                                              const struct probe_params *params, unsigned step)
 {
-    const char *const version =
-        state->undeleted_version[0] != '\0' ? state->undeleted_version : NULL;
+    const char *const version_id =
+        state->undeleted_version_id[0] != '\0' ? state->undeleted_version_id : NULL;
 
     if (step == PROBE_STEP_S3_WRITE)
-        return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY_CONTENT,
-                                   .is_dry_run_write = version != NULL};
+        return (struct s3_request){"PUT", params->bucket.write_key, .body = TEST_OBJECT_CONTENT,
+                                   .is_dry_run_write = version_id != NULL};
     if (step == PROBE_STEP_S3_DELETE)
         return (struct s3_request){"DELETE", params->bucket.write_key,
-                                   .query = {{"versionId", version}}};
+                                   .query = {{"versionId", version_id}}};
     return (struct s3_request){params->method == PROBE_METHOD_HEAD ? "HEAD" : "GET",
                                .object_key = params->bucket.read_key};
 }
@@ -127,13 +129,13 @@ struct s3_request probe_bucket_build_request(const struct probe_bucket_state *st
 void probe_bucket_record_write(struct probe_bucket_state *state, const struct probe_reply *reply)
 {
     if (reply->status == 200)
-        memcpy(state->undeleted_version, reply->version_id, sizeof(state->undeleted_version));
+        memcpy(state->undeleted_version_id, reply->version_id, sizeof(state->undeleted_version_id));
 }
 
 void probe_bucket_record_delete(struct probe_bucket_state *state, const struct probe_reply *reply)
 {
     if (reply->status / 100 == 2 || reply->status == 404)
-        state->undeleted_version[0] = '\0';
+        state->undeleted_version_id[0] = '\0';
 }
 
 void probe_bucket_free(struct probe_bucket_state *state)

@@ -17,9 +17,9 @@
 #include "probes/message.h"
 
 struct probe_bucket_state {
-    struct s3_config config;
+    struct s3_config s3_config;
     /* ID of the object version that the probe wrote and has not deleted yet; "" if none. */
-    char undeleted_version[PROBE_REPLY_VERSION_ID_BYTES];
+    char undeleted_version_id[PROBE_REPLY_VERSION_ID_BYTES];
 };
 
 /*

@@ -15,12 +15,12 @@
 #include "base/macro.h"
 #include "probes/message.h"
 
-#define FILE_BYTES_MAX 1024
+#define CREDENTIAL_FILE_BYTES_MAX 1024
 /*
  * Group read access is allowed: 0600 and 0640 pass, as do the 0400 and 0440 that a service manager
  * sets.
  */
-#define FORBIDDEN_MODE_BITS (S_IWGRP | S_IRWXO)
+#define FORBIDDEN_FILE_MODE_BITS (S_IWGRP | S_IRWXO)
 
 void probe_credential_wipe(struct probe_credential *credential)
 {
@@ -70,16 +70,17 @@ static bool split_user_password(const struct file *file, struct probe_credential
     return true;
 }
 
-static int read_file(const char *path, struct probe_credential *ret_credential, struct err *err)
+static int read_credential_file(const char *path, struct probe_credential *ret_credential,
+                                struct err *err)
 {
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
     struct err read_err;
-    int result = file_read(path, FILE_BYTES_MAX, &file, &read_err);
+    int result = file_read(path, CREDENTIAL_FILE_BYTES_MAX, &file, &read_err);
 
     if (result < 0)
         return err_set(err, -result, "%s %.120s", path, read_err.text);
-    if (file.stat.st_mode & FORBIDDEN_MODE_BITS)
+    if (file.stat.st_mode & FORBIDDEN_FILE_MODE_BITS)
         result = err_set(err, EPERM, "%s has mode 0%o, must be 0600 or 0640", path,
                          (unsigned)(file.stat.st_mode & 07777));
     else if (!split_user_password(&file, ret_credential))
@@ -91,11 +92,11 @@ static int read_file(const char *path, struct probe_credential *ret_credential, 
 /* Stores the first existing candidate path in `path`. Returns false if none exists. */
 static bool find_credential_file(const char *name, char path[PATH_MAX])
 {
-    static const char *const prefixes[] = {"", "probe_"};
+    static const char *const file_name_prefixes[] = {"", "probe_"};
     const char *const dir = getenv("CREDENTIALS_DIRECTORY");
 
-    for (size_t i = 0; dir != NULL && i < ARRAY_SIZE(prefixes); i++) {
-        const int length = snprintf(path, PATH_MAX, "%s/%s%s", dir, prefixes[i], name);
+    for (size_t i = 0; dir != NULL && i < ARRAY_SIZE(file_name_prefixes); i++) {
+        const int length = snprintf(path, PATH_MAX, "%s/%s%s", dir, file_name_prefixes[i], name);
 
         if (length > 0 && length < PATH_MAX && access(path, F_OK) == 0)
             return true;
@@ -117,7 +118,7 @@ int probe_credential_read(const char *name, struct probe_credential *ret_credent
         return err_set(err, EINVAL, "\"%s\" is no name of a credential", name);
     if (!find_credential_file(name, path))
         return err_set(err, ENOENT, "%s does not exist", path);
-    return read_file(path, ret_credential, err);
+    return read_credential_file(path, ret_credential, err);
 }
 
 int probe_credential_check(const char *name, struct err *err)

@@ -12,11 +12,11 @@
 #include "probes/verdict/verdict.h"
 
 /* Resets the health to unknown, or to not applicable. Statistics counters are kept. */
-void probe_health_reset(struct probe_state *state, bool applicable, struct monotime now);
+void probe_health_reset(struct probe_state *state, bool is_applicable, struct monotime now);
 
 /* Records an attempt that ran from `started` to `ended`. Returns whether the health changed. */
-bool probe_health_record(struct probe_state *state, const struct probe_verdict *verdict,
-                         struct monotime started, struct monotime ended);
+bool probe_health_record_attempt(struct probe_state *state, const struct probe_verdict *verdict,
+                                 struct monotime started_at, struct monotime ended_at);
 
 /*
  * Returns true if the latest results contradict the probe's health, but `rise` or `fall` has not

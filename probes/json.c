@@ -42,9 +42,9 @@ static json_object *parse_body(const char *body, size_t bytes)
     return json;
 }
 
-static void copy_printable(const char *text, char dest[PROBE_JSON_TEXT_BYTES])
+static void copy_printable(const char *text, char dest[PROBE_JSON_VALUE_TEXT_BYTES])
 {
-    const size_t length_bytes = strnlen(text, PROBE_JSON_TEXT_BYTES - 1);
+    const size_t length_bytes = strnlen(text, PROBE_JSON_VALUE_TEXT_BYTES - 1);
 
     for (size_t i = 0; i < length_bytes; i++)
         dest[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
@@ -59,22 +59,22 @@ static const char *get_value_text(json_object *json)
 }
 
 enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
-                                              const struct probe_expectation *expected,
-                                              char ret_found[PROBE_JSON_TEXT_BYTES])
+                                              const struct probe_expected_response *expectation,
+                                              char ret_found_value[PROBE_JSON_VALUE_TEXT_BYTES])
 {
-    json_object *found = NULL;
+    json_object *found_value = NULL;
     const char *text;
 
-    ret_found[0] = '\0';
+    ret_found_value[0] = '\0';
     CLEANUP(cleanup_json)
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
         return PROBE_JSON_INVALID;
-    if (json_pointer_get(json, expected->json_pointer, &found) < 0)
-        return PROBE_JSON_MISSING;
-    text = get_value_text(found);
-    copy_printable(text, ret_found);
-    return expected->json_value[0] == '\0' || strcmp(text, expected->json_value) == 0
+    if (json_pointer_get(json, expectation->json_pointer, &found_value) < 0)
+        return PROBE_JSON_VALUE_MISSING;
+    text = get_value_text(found_value);
+    copy_printable(text, ret_found_value);
+    return expectation->json_value[0] == '\0' || strcmp(text, expectation->json_value) == 0
                ? PROBE_JSON_MATCH
                : PROBE_JSON_MISMATCH;
 }
@@ -93,18 +93,19 @@ static const char *get_string_member(json_object *json, const char *name)
 
 static bool is_selected_component(const struct probe_params *params, const char *name)
 {
-    for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
-        if (strcmp(params->components + i, name) == 0)
+    for (size_t i = 0; i < params->harbor_components_bytes;
+         i += strlen(params->harbor_components + i) + 1)
+        if (strcmp(params->harbor_components + i, name) == 0)
             return true;
-    return params->components_bytes == 0;
+    return params->harbor_components_bytes == 0;
 }
 
-static bool has_component(json_object *list, const char *name)
+static bool has_component(json_object *components, const char *name)
 {
-    const size_t count = json_object_array_length(list);
+    const size_t count = json_object_array_length(components);
 
     for (size_t i = 0; i < count && i < HARBOR_COMPONENTS_MAX; i++)
-        if (strcmp(get_string_member(json_object_array_get_idx(list, i), "name"), name) == 0)
+        if (strcmp(get_string_member(json_object_array_get_idx(components, i), "name"), name) == 0)
             return true;
     return false;
 }
@@ -113,11 +114,13 @@ static bool has_component(json_object *list, const char *name)
  * Returns the first Harbor component that the probe requires but the response does not list, or
  * NULL.
  */
-static const char *find_missing_component(json_object *list, const struct probe_params *params)
+static const char *find_missing_component(json_object *components,
+                                          const struct probe_params *params)
 {
-    for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
-        if (!has_component(list, params->components + i))
-            return params->components + i;
+    for (size_t i = 0; i < params->harbor_components_bytes;
+         i += strlen(params->harbor_components + i) + 1)
+        if (!has_component(components, params->harbor_components + i))
+            return params->harbor_components + i;
     return NULL;
 }
 
@@ -130,45 +133,46 @@ static void append_unhealthy_component(char *text, json_object *component)
     const char *const error = get_string_member(component, "error");
     const char *const raw_name = get_string_member(component, "name");
     const char *const name = raw_name[0] != '\0' ? raw_name : "?";
-    const size_t used_bytes = strlen(text), free_bytes = PROBE_JSON_TEXT_BYTES - used_bytes;
-    const int name_max = 24;
+    const size_t used_bytes = strlen(text), free_bytes = PROBE_JSON_VALUE_TEXT_BYTES - used_bytes;
+    const int name_length_max = 24;
 
     if (used_bytes > 0 || error[0] == '\0')
         (void)snprintf(text + used_bytes, free_bytes, "%s%.*s", used_bytes > 0 ? ", " : "",
-                       name_max, name);
+                       name_length_max, name);
     else
-        (void)snprintf(text, free_bytes, "%.*s (%.40s)", name_max, name, error);
+        (void)snprintf(text, free_bytes, "%.*s (%.40s)", name_length_max, name, error);
 }
 
-enum probe_json_result probe_json_check_harbor_health(const char *body, size_t bytes,
-                                                      const struct probe_params *params,
-                                                      char ret_unhealthy[PROBE_JSON_TEXT_BYTES])
+enum probe_json_result
+probe_json_check_harbor_health(const char *body, size_t bytes, const struct probe_params *params,
+                               char ret_unhealthy_names[PROBE_JSON_VALUE_TEXT_BYTES])
 {
-    char unhealthy_names[PROBE_JSON_TEXT_BYTES] = "";
-    json_object *list = NULL;
+    char unhealthy_names[PROBE_JSON_VALUE_TEXT_BYTES] = "";
+    json_object *components = NULL;
     const char *missing_component;
 
-    ret_unhealthy[0] = '\0';
+    ret_unhealthy_names[0] = '\0';
     CLEANUP(cleanup_json)
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
         return PROBE_JSON_INVALID;
     if (!json_object_is_type(json, json_type_object) ||
-        !json_object_object_get_ex(json, "components", &list) ||
-        !json_object_is_type(list, json_type_array) || json_object_array_length(list) == 0)
-        return PROBE_JSON_MISSING;
-    missing_component = find_missing_component(list, params);
-    copy_printable(missing_component != NULL ? missing_component : "", ret_unhealthy);
+        !json_object_object_get_ex(json, "components", &components) ||
+        !json_object_is_type(components, json_type_array) ||
+        json_object_array_length(components) == 0)
+        return PROBE_JSON_VALUE_MISSING;
+    missing_component = find_missing_component(components, params);
+    copy_printable(missing_component != NULL ? missing_component : "", ret_unhealthy_names);
     if (missing_component != NULL)
-        return PROBE_JSON_MISSING;
-    for (size_t i = 0; i < json_object_array_length(list) && i < HARBOR_COMPONENTS_MAX; i++) {
-        json_object *const component = json_object_array_get_idx(list, i);
+        return PROBE_JSON_VALUE_MISSING;
+    for (size_t i = 0; i < json_object_array_length(components) && i < HARBOR_COMPONENTS_MAX; i++) {
+        json_object *const component = json_object_array_get_idx(components, i);
 
         if (is_selected_component(params, get_string_member(component, "name")) &&
             strcmp(get_string_member(component, "status"), "healthy") != 0)
             append_unhealthy_component(unhealthy_names, component);
     }
-    copy_printable(unhealthy_names, ret_unhealthy);
+    copy_printable(unhealthy_names, ret_unhealthy_names);
     return unhealthy_names[0] == '\0' ? PROBE_JSON_MATCH : PROBE_JSON_MISMATCH;
 }
 
@@ -178,7 +182,8 @@ static bool is_valid_bearer_token(const char *text)
     const size_t length_bytes = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                              "0123456789-._~+/=");
 
-    return length_bytes > 0 && length_bytes < PROBE_JSON_TOKEN_BYTES && text[length_bytes] == '\0';
+    return length_bytes > 0 && length_bytes < PROBE_JSON_BEARER_TOKEN_BYTES &&
+           text[length_bytes] == '\0';
 }
 
 static int get_token_lifetime_s(json_object *json)
@@ -198,8 +203,9 @@ static int get_token_lifetime_s(json_object *json)
  * json-c's copy of the bearer token cannot be wiped from memory. This is acceptable because tokens
  * are short-lived.
  */
-bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
-                            int *ret_lifetime_s)
+bool probe_json_parse_bearer_token(const char *body, size_t bytes,
+                                   char ret_token[PROBE_JSON_BEARER_TOKEN_BYTES],
+                                   int *ret_lifetime_s)
 {
     const char *token;
 
@@ -221,12 +227,12 @@ bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE
  * Copies the digest of the descriptor at the JSON pointer. Accepts sha256 and sha512 (OCI image
  * specification, "Registered algorithms").
  */
-static bool read_digest(json_object *json, const char *pointer,
-                        char digest[PROBE_JSON_DIGEST_BYTES])
+static bool read_descriptor_digest(json_object *json, const char *json_pointer,
+                                   char digest[PROBE_JSON_DIGEST_BYTES])
 {
     json_object *descriptor = NULL;
 
-    if (json_pointer_get(json, pointer, &descriptor) < 0)
+    if (json_pointer_get(json, json_pointer, &descriptor) < 0)
         return false;
     const char *const text = get_string_member(descriptor, "digest");
     const size_t prefix_bytes = strlen("sha256:");
@@ -241,16 +247,17 @@ static bool read_digest(json_object *json, const char *pointer,
     return true;
 }
 
-enum probe_json_pull_target probe_json_find_pull_target(const char *body, size_t bytes,
-                                                        char ret_digest[PROBE_JSON_DIGEST_BYTES])
+enum probe_json_next_pull_object
+probe_json_find_next_pull_object(const char *body, size_t bytes,
+                                 char ret_digest[PROBE_JSON_DIGEST_BYTES])
 {
     ret_digest[0] = '\0';
     CLEANUP(cleanup_json)
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
         return PROBE_JSON_PULL_NOTHING;
-    if (read_digest(json, "/config", ret_digest))
+    if (read_descriptor_digest(json, "/config", ret_digest))
         return PROBE_JSON_PULL_BLOB;
-    return read_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_PULL_MANIFEST
-                                                         : PROBE_JSON_PULL_NOTHING;
+    return read_descriptor_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_PULL_MANIFEST
+                                                                    : PROBE_JSON_PULL_NOTHING;
 }

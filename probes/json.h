@@ -13,16 +13,16 @@
 
 #include "probes/params.h"
 
-#define PROBE_JSON_TOKEN_BYTES     8192
-#define PROBE_JSON_TEXT_BYTES      96
-#define PROBE_JSON_DIGEST_BYTES    136   /* Large enough for a SHA-512 digest. */
-#define PROBE_JSON_INPUT_BYTES_MAX 65536 /* Longer input is not parsed. */
+#define PROBE_JSON_BEARER_TOKEN_BYTES 8192
+#define PROBE_JSON_VALUE_TEXT_BYTES   96
+#define PROBE_JSON_DIGEST_BYTES       136   /* Large enough for a SHA-512 digest. */
+#define PROBE_JSON_INPUT_BYTES_MAX    65536 /* Longer input is not parsed. */
 
 /* Result of looking up a JSON pointer (RFC 6901). */
 enum probe_json_result {
     PROBE_JSON_MATCH,
-    PROBE_JSON_INVALID, /* The body is not valid JSON, or is nested too deeply. */
-    PROBE_JSON_MISSING, /* The JSON pointer matches no value in the body. */
+    PROBE_JSON_INVALID,       /* The body is not valid JSON, or is nested too deeply. */
+    PROBE_JSON_VALUE_MISSING, /* The JSON pointer matches no value in the body. */
     PROBE_JSON_MISMATCH,
 };
 
@@ -32,8 +32,8 @@ enum probe_json_result {
  * the value, truncated and without control characters, or "" if there is none.
  */
 enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
-                                              const struct probe_expectation *expected,
-                                              char ret_found[PROBE_JSON_TEXT_BYTES]);
+                                              const struct probe_expected_response *expectation,
+                                              char ret_found_value[PROBE_JSON_VALUE_TEXT_BYTES]);
 
 /*
  * Evaluates Harbor's health response. Returns:
@@ -43,18 +43,19 @@ enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
  * - PROBE_JSON_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
  *   no list.
  */
-enum probe_json_result probe_json_check_harbor_health(const char *body, size_t bytes,
-                                                      const struct probe_params *params,
-                                                      char ret_unhealthy[PROBE_JSON_TEXT_BYTES]);
+enum probe_json_result
+probe_json_check_harbor_health(const char *body, size_t bytes, const struct probe_params *params,
+                               char ret_unhealthy_names[PROBE_JSON_VALUE_TEXT_BYTES]);
 
 /*
  * Extracts the token and its lifetime in seconds (default 60) from a token server's response.
  * Returns false if the token is missing, too long, or unsafe in a header line.
  */
-bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
-                            int *ret_lifetime_s);
+bool probe_json_parse_bearer_token(const char *body, size_t bytes,
+                                   char ret_token[PROBE_JSON_BEARER_TOKEN_BYTES],
+                                   int *ret_lifetime_s);
 
-enum probe_json_pull_target {
+enum probe_json_next_pull_object {
     PROBE_JSON_PULL_NOTHING,
     PROBE_JSON_PULL_MANIFEST, /* The first image manifest listed in an OCI image index. */
     PROBE_JSON_PULL_BLOB,     /* The configuration blob of an image, which is small. */
@@ -65,7 +66,8 @@ enum probe_json_pull_target {
  * blob. `ret_digest` receives its digest, which is safe to use in a URL, or "" if there is nothing
  * to fetch.
  */
-enum probe_json_pull_target probe_json_find_pull_target(const char *body, size_t bytes,
-                                                        char ret_digest[PROBE_JSON_DIGEST_BYTES]);
+enum probe_json_next_pull_object
+probe_json_find_next_pull_object(const char *body, size_t bytes,
+                                 char ret_digest[PROBE_JSON_DIGEST_BYTES]);
 
 #endif

@@ -30,11 +30,11 @@
 /* The health of a probe, debounced over several attempts. */
 
 enum probe_health {
-    PROBE_UNKNOWN,
-    PROBE_UP,
-    PROBE_DOWN,
+    PROBE_HEALTH_UNKNOWN,
+    PROBE_HEALTH_UP,
+    PROBE_HEALTH_DOWN,
     /* The probed service is currently not meant to run on this node, so the probe is ignored. */
-    PROBE_NOT_APPLICABLE,
+    PROBE_HEALTH_NOT_APPLICABLE,
     PROBE_HEALTH_COUNT,
 };
 
@@ -50,26 +50,26 @@ enum probe_outcome {
 enum probe_failure_reason {
     PROBE_REASON_NONE,
     PROBE_REASON_TIMEOUT,
-    PROBE_REASON_REFUSED,
+    PROBE_REASON_CONNECTION_REFUSED,
     PROBE_REASON_UNREACHABLE,
     PROBE_REASON_DNS_ERROR,
-    PROBE_REASON_TLS,
-    PROBE_REASON_RESET,       /* The connection broke before the response was complete. */
-    PROBE_REASON_BAD_STATUS,  /* Unexpected status code. */
-    PROBE_REASON_BAD_CONTENT, /* Expected status code, but a wrong header or body. */
-    PROBE_REASON_DENIED,      /* The credentials were rejected. */
+    PROBE_REASON_TLS_ERROR,
+    PROBE_REASON_CONNECTION_RESET, /* The connection broke before the response was complete. */
+    PROBE_REASON_BAD_STATUS,       /* Unexpected status code. */
+    PROBE_REASON_BAD_CONTENT,      /* Expected status code, but a wrong header or body. */
+    PROBE_REASON_ACCESS_DENIED,    /* The credentials were rejected. */
     PROBE_REASON_OTHER,
     PROBE_REASON_COUNT,
 };
 
 /* Where a registry's failure originates, as far as the registry's responses show. */
 enum probe_failure_origin {
-    PROBE_ORIGIN_UNKNOWN,
-    PROBE_ORIGIN_REGISTRY_SERVER, /* The registry fails even requests that need no storage. */
+    PROBE_FAILURE_ORIGIN_UNKNOWN,
+    PROBE_FAILURE_ORIGIN_REGISTRY_SERVER, /* The registry fails even requests that need no storage. */
     /* The registry responds, but reports that its storage or another dependency fails. */
-    PROBE_ORIGIN_STORAGE_ERROR,
+    PROBE_FAILURE_ORIGIN_STORAGE_ERROR,
     /* The registry responds to /v2/, but reading a manifest or blob from it times out. */
-    PROBE_ORIGIN_STORAGE_TIMEOUT,
+    PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT,
 };
 
 /*
@@ -78,19 +78,19 @@ enum probe_failure_origin {
  */
 enum probe_pull_error {
     PROBE_PULL_ERROR_NONE,
-    PROBE_PULL_ERROR_BLOB,     /* The registry does not serve the blob. */
-    PROBE_PULL_ERROR_REDIRECT, /* The server that the registry redirects to does not serve the blob. */
-    PROBE_PULL_ERROR_LOOPBACK, /* The registry redirects clients to a loopback address. */
-    PROBE_PULL_ERROR_CERT_NAME, /* The registry's certificate does not match the name that clients use. */
+    PROBE_PULL_ERROR_BLOB_UNAVAILABLE, /* The registry does not serve the blob. */
+    PROBE_PULL_ERROR_REDIRECT_FAILED, /* The server that the registry redirects to does not serve the blob. */
+    PROBE_PULL_ERROR_LOOPBACK_REDIRECT, /* The registry redirects clients to a loopback address. */
+    PROBE_PULL_ERROR_CERT_NAME_MISMATCH, /* The registry's certificate does not match the name that clients use. */
     PROBE_PULL_ERROR_TOKEN_SERVER, /* The token server is unreachable or fails. */
     PROBE_PULL_ERROR_COUNT,
 };
 
 /* Whether a probe found that a storage operation (reading or writing) works. */
 enum probe_storage_access {
-    PROBE_ACCESS_UNKNOWN,
-    PROBE_ACCESS_WORKS,
-    PROBE_ACCESS_FAILS,
+    PROBE_STORAGE_ACCESS_UNKNOWN,
+    PROBE_STORAGE_ACCESS_WORKS,
+    PROBE_STORAGE_ACCESS_FAILS,
 };
 
 /* Size of the message that describes a probe result. */
@@ -122,53 +122,53 @@ struct probe_state {
     /*
      * The probe could not authenticate to the registry, so it did not test the registry's storage.
      */
-    bool storage_untested;
+    bool storage_test_skipped;
     bool is_applicable;
     /*
      * Number of consecutive successes or consecutive failures. Inconclusive attempts neither add to
      * nor reset this count.
      */
-    unsigned consecutive_count;
+    unsigned streak_length;
     /*
      * The outcome, success or failure, that `consecutive_count` counts; UNKNOWN if there is none
      * yet.
      */
-    enum probe_outcome consecutive_outcome;
+    enum probe_outcome streak_outcome;
     /*
      * Consecutive attempts that were inconclusive because the probe is misconfigured, for example
      * with wrong credentials.
      */
     unsigned consecutive_config_errors;
-    struct monotime health_changed_at; /* When the health last changed; 0 if never. */
-    struct monotime started_at;        /* Start of the last completed attempt. */
-    struct monotime ended_at;
-    struct monotime success_started_at; /* Start of the last successful attempt; 0 if none. */
+    struct monotime health_changed_at;  /* When the health last changed; 0 if never. */
+    struct monotime attempt_started_at; /* Start of the last completed attempt. */
+    struct monotime attempt_ended_at;
+    struct monotime last_success_started_at; /* Start of the last successful attempt; 0 if none. */
     /* Start of the first failed attempt since the last success; 0 if none. */
-    struct monotime failure_started_at;
+    struct monotime first_failure_started_at;
     /* End of the startup grace period; see probe_set_start_grace_period(). */
-    struct monotime grace_until;
+    struct monotime grace_period_ends_at;
     int64_t duration_ns;
     int64_t start_delay_ns; /* How late the last attempt started, relative to its schedule. */
-    uint64_t attempts;
-    uint64_t failures[PROBE_REASON_COUNT];
+    uint64_t attempt_count;
+    uint64_t failure_counts[PROBE_REASON_COUNT];
     struct histogram duration_histogram;
     /* Number of drives that MinIO needs for writing and for reading; 0 if not reported. */
     int write_quorum, read_quorum;
-    int healing_drives;
-    char server_status[32]; /* Value of X-Minio-Server-Status, or "". */
+    int healing_drive_count;
+    char minio_server_status[32]; /* Value of X-Minio-Server-Status, or "". */
     /*
      * Whether the storage could be read and written when last tested by an s3 probe or a MinIO
      * cluster check. Storage that is only readable still serves pulls. Unlike `health`, these are
      * not debounced.
      */
-    enum probe_storage_access readable, writable;
+    enum probe_storage_access read_access, write_access;
     /* When `readable` last changed; meaningless while it is UNKNOWN. */
-    struct monotime readable_changed_at;
+    struct monotime read_access_changed_at;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY_LENGTH). */
     uint8_t outcome_history[PROBE_HISTORY_LENGTH];
-    unsigned history_next, history_count;
+    unsigned history_next_index, history_count;
 };
 
 /* How the command of an exec probe terminated. */
@@ -182,7 +182,7 @@ enum probe_exec_termination {
 
 struct probe_exec_result {
     enum probe_exec_termination termination;
-    int code;
+    int status_or_signal;
     char output[96]; /* First line of the command's output. */
 };
 
@@ -193,7 +193,7 @@ struct probe_exec_result {
  */
 struct probe_exec_runner {
     void *owner;
-    int (*run)(void *owner, const struct probe_params *params, uint32_t serial);
+    int (*run_command)(void *owner, const struct probe_params *params, uint32_t attempt_id);
 };
 
 /*
@@ -202,7 +202,7 @@ struct probe_exec_runner {
  */
 struct probe_s3_config_source {
     void *owner;
-    int (*find)(void *owner, const char *config, struct s3_config *ret_s3);
+    int (*get_s3_config)(void *owner, const char *config, struct s3_config *ret_s3_config);
 };
 
 struct probe_set;
@@ -211,11 +211,11 @@ struct probe_set;
  * Called after each probe attempt. The callback may call any probe_set function except
  * probe_set_free(). If it calls probe_set_apply_params(), removed probes are freed immediately.
  */
-typedef void probe_set_changed_fn(void *owner, const struct probe_state *state, bool health_changed,
-                                  struct monotime now);
+typedef void probe_set_attempt_done_fn(void *owner, const struct probe_state *state,
+                                       bool health_changed, struct monotime now);
 
 /* Creates an empty set. Also makes the process ignore SIGPIPE. */
-int probe_set_new(struct loop *loop, probe_set_changed_fn *on_changed, void *owner,
+int probe_set_new(struct loop *loop, probe_set_attempt_done_fn *on_changed, void *owner,
                   struct probe_set **ret_set, struct err *err);
 void probe_set_free(struct probe_set *set); /* Accepts NULL. */
 
@@ -224,8 +224,8 @@ void probe_set_free(struct probe_set *set); /* Accepts NULL. */
  * schedule and connection. New and changed probes start as UNKNOWN and run right away, slightly
  * staggered. Returns 0, or a negative errno with the set unchanged.
  */
-int probe_set_apply_params(struct probe_set *set, const struct probe_params *params, size_t count,
-                           struct err *err);
+int probe_set_reconfigure(struct probe_set *set, const struct probe_params *params, size_t count,
+                          struct err *err);
 
 /*
  * Sets whether the probed service is meant to run on this node. If not, the probe stops and its
@@ -233,21 +233,21 @@ int probe_set_apply_params(struct probe_set *set, const struct probe_params *par
  * at once. The on_changed() callback is not called. The probe is identified by index for speed,
  * because reghad calls this often.
  */
-void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool applicable,
-                               struct monotime now);
+void probe_set_update_applicability(struct probe_set *set, size_t probe_index, bool is_applicable,
+                                    struct monotime now);
 
 /*
  * Sets a grace period for a target that has just been started. Until the target has responded once,
  * failures of attempts that start before `until` are ignored.
  */
-void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime until);
+void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime ends_at);
 
 /*
  * Runs the probe ahead of schedule; call this when the probed service has changed state. If an
  * attempt is already running, its result may be outdated, so another attempt follows it. Cheap and
  * safe to call often.
  */
-void probe_set_run_now(struct probe_set *set, const char *name, struct monotime now);
+void probe_set_run_probe_now(struct probe_set *set, const char *name, struct monotime now);
 
 /*
  * Sets the callback that supplies S3 credentials at each attempt. Call this before
@@ -264,21 +264,21 @@ void probe_set_use_exec_runner(struct probe_set *set, struct probe_exec_runner r
  * Delivers the result of attempt `serial` of exec probe `name`. Ignored if that attempt is already
  * over.
  */
-void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t serial,
+void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t attempt_id,
                                    const struct probe_exec_result *result, struct monotime now);
 
 /*
  * Returns the serial number of the probe's running attempt, or 0 if it is idle or not an exec
  * probe.
  */
-uint32_t probe_set_get_exec_serial(const struct probe_set *set, size_t probe_index);
+uint32_t probe_set_get_exec_attempt_id(const struct probe_set *set, size_t probe_index);
 
 size_t probe_set_count(const struct probe_set *set);
 const struct probe_state *probe_set_get_state(const struct probe_set *set, size_t probe_index);
-const struct probe_state *probe_set_find(const struct probe_set *set, const char *name);
+const struct probe_state *probe_set_find_state(const struct probe_set *set, const char *name);
 
 /* Returns a histogram of how late attempts started, over all probes since the set was created. */
-const struct histogram *probe_set_get_start_delays(const struct probe_set *set);
+const struct histogram *probe_set_get_start_delay_histogram(const struct probe_set *set);
 
 const char *probe_health_name(enum probe_health health); /* For example "up". */
 const char *

@@ -12,16 +12,16 @@
     }
 
 /* Offsets of the string members, which are compared up to their NUL. */
-static const size_t string_offsets[] = {
+static const size_t string_member_offsets[] = {
     MEMBER_OFFSET(name),
     MEMBER_OFFSET(url),
-    MEMBER_OFFSET(read_reference),
+    MEMBER_OFFSET(image_reference),
     MEMBER_OFFSET(debug_url),
     MEMBER_OFFSET(expected.header),
     MEMBER_OFFSET(expected.body_pattern),
     MEMBER_OFFSET(expected.json_pointer),
     MEMBER_OFFSET(expected.json_value),
-    MEMBER_OFFSET(host),
+    MEMBER_OFFSET(host_header),
     MEMBER_OFFSET(bucket.name),
     MEMBER_OFFSET(bucket.region),
     MEMBER_OFFSET(bucket.read_key),
@@ -39,45 +39,45 @@ static const struct {
     size_t offset, size_bytes;
 } scalar_members[] = {
     SCALAR_MEMBER(type),
-    SCALAR_MEMBER(scope),
+    SCALAR_MEMBER(failure_scope),
     SCALAR_MEMBER(minio_check),
     SCALAR_MEMBER(method),
-    SCALAR_MEMBER(test_pull),
+    SCALAR_MEMBER(test_image_pull),
     SCALAR_MEMBER(tls_verify),
-    SCALAR_MEMBER(keep_system_cas),
+    SCALAR_MEMBER(also_trust_system_cas),
     SCALAR_MEMBER(interval_ns),
     SCALAR_MEMBER(timeout_ns),
     SCALAR_MEMBER(rise),
     SCALAR_MEMBER(fall),
     SCALAR_MEMBER(file.max_age_ns),
-    SCALAR_MEMBER(file.require_mount),
-    SCALAR_MEMBER(file.require_space),
+    SCALAR_MEMBER(file.require_mount_point),
+    SCALAR_MEMBER(file.require_free_space),
     SCALAR_MEMBER(status_range_count),
-    SCALAR_MEMBER(components_bytes),
+    SCALAR_MEMBER(harbor_components_bytes),
     SCALAR_MEMBER(arguments_bytes),
 };
 
 bool probe_params_are_equal(const struct probe_params *a, const struct probe_params *b)
 {
-    const char *const left = (const char *)a, *const right = (const char *)b;
+    const char *const a_bytes = (const char *)a, *const b_bytes = (const char *)b;
 
-    for (size_t i = 0; i < ARRAY_SIZE(string_offsets); i++)
-        if (strcmp(left + string_offsets[i], right + string_offsets[i]) != 0)
+    for (size_t i = 0; i < ARRAY_SIZE(string_member_offsets); i++)
+        if (strcmp(a_bytes + string_member_offsets[i], b_bytes + string_member_offsets[i]) != 0)
             return false;
     for (size_t i = 0; i < ARRAY_SIZE(scalar_members); i++)
-        if (memcmp(left + scalar_members[i].offset, right + scalar_members[i].offset,
+        if (memcmp(a_bytes + scalar_members[i].offset, b_bytes + scalar_members[i].offset,
                    scalar_members[i].size_bytes) != 0)
             return false;
     return memcmp(a->status_ranges, b->status_ranges,
                   a->status_range_count * sizeof(a->status_ranges[0])) == 0 &&
-           memcmp(a->components, b->components, a->components_bytes) == 0 &&
+           memcmp(a->harbor_components, b->harbor_components, a->harbor_components_bytes) == 0 &&
            memcmp(a->arguments, b->arguments, a->arguments_bytes) == 0;
 }
 
 bool probe_params_is_storage_probe(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_MINIO || params->type == PROBE_TYPE_S3 ||
-           (params->type == PROBE_TYPE_FILE && params->file.require_space);
+           (params->type == PROBE_TYPE_FILE && params->file.require_free_space);
 }
 
 const char *probe_params_type_name(enum probe_type type)
@@ -96,9 +96,9 @@ const char *probe_params_type_name(enum probe_type type)
 const char *probe_params_scope_name(enum probe_failure_scope scope)
 {
     switch (scope) {
-    case PROBE_SCOPE_LOCAL:
+    case PROBE_FAILURE_SCOPE_LOCAL:
         return "local";
-    case PROBE_SCOPE_SHARED:
+    case PROBE_FAILURE_SCOPE_SHARED:
         return "shared";
     }
     return "unknown";

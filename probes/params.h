@@ -41,8 +41,8 @@ enum probe_type {
  * causes no failover, because the other nodes would not serve clients any better.
  */
 enum probe_failure_scope {
-    PROBE_SCOPE_LOCAL,
-    PROBE_SCOPE_SHARED,
+    PROBE_FAILURE_SCOPE_LOCAL,
+    PROBE_FAILURE_SCOPE_SHARED,
 };
 
 enum probe_minio_check {
@@ -64,7 +64,7 @@ struct probe_status_range {
 };
 
 /* Additional conditions on the response to an http probe. An empty string disables a condition. */
-struct probe_expectation {
+struct probe_expected_response {
     char header[PROBE_PARAM_VALUE_BYTES]; /* Required header: "Name" or "Name: value". */
     char body_pattern
         [PROBE_PARAM_VALUE_BYTES]; /* Extended regular expression that the body must match. */
@@ -83,9 +83,9 @@ struct probe_bucket_params {
 
 /* Conditions that a file probe checks in addition to the existence of its path. */
 struct probe_file_params {
-    int64_t max_age_ns; /* Maximum time since the last modification; 0 means no limit. */
-    bool require_mount; /* The path must be a mount point. */
-    bool require_space; /* The file system must have free space and must not be read-only. */
+    int64_t max_age_ns;       /* Maximum time since the last modification; 0 means no limit. */
+    bool require_mount_point; /* The path must be a mount point. */
+    bool require_free_space;  /* The file system must have free space and must not be read-only. */
 };
 
 #define PROBE_CREDENTIAL_BYTES 256
@@ -99,7 +99,7 @@ struct probe_credential {
 struct probe_params {
     char name[PROBE_NAME_BYTES];
     uint8_t type;
-    uint8_t scope;
+    uint8_t failure_scope;
     uint8_t minio_check; /* minio probes: an enum probe_minio_check. */
     /* For example "http://127.0.0.1:9000", "tcp://host:port" or "file:///path". */
     char url[PROBE_URL_BYTES];
@@ -108,18 +108,18 @@ struct probe_params {
      * Registry probes: what to read, "repository:tag" for a manifest or "repository@digest" for a
      * blob.
      */
-    char read_reference[PROBE_IMAGE_REFERENCE_BYTES];
-    bool test_pull;                  /* Registry probes: also fetch a blob, as a client does. */
+    char image_reference[PROBE_IMAGE_REFERENCE_BYTES];
+    bool test_image_pull;            /* Registry probes: also fetch a blob, as a client does. */
     char debug_url[PROBE_URL_BYTES]; /* Registry probes: URL of the debug server; "" to skip it. */
     uint8_t
         status_range_count; /* http probes: number of accepted status ranges; 0 means 200 to 399. */
     struct probe_status_range status_ranges[PROBE_STATUS_RANGES_MAX];
-    struct probe_expectation expected;
-    char host[PROBE_HOST_BYTES]; /* http probes: overrides the Host header, unless "". */
+    struct probe_expected_response expected;
+    char host_header[PROBE_HOST_BYTES]; /* http probes: overrides the Host header, unless "". */
     struct probe_bucket_params bucket;
     /* Harbor probes: bytes used in `components`; 0 selects all components. */
-    size_t components_bytes;
-    char components[PROBE_PATH_BYTES]; /* Consecutive NUL-terminated names. */
+    size_t harbor_components_bytes;
+    char harbor_components[PROBE_PATH_BYTES]; /* Consecutive NUL-terminated names. */
     /* Name of the secret file that holds the credentials, or "". */
     char credential_name[PROBE_NAME_BYTES];
     /*
@@ -136,7 +136,7 @@ struct probe_params {
     char server_name[PROBE_HOST_BYTES];
     bool tls_verify;
     /* Trust `ca_file` in addition to the system's CAs instead of replacing them. */
-    bool keep_system_cas;
+    bool also_trust_system_cas;
     /*
      * Name of another probe, which checks the storage that the probed service depends on; "" if
      * none.
@@ -166,10 +166,11 @@ int probe_credential_check(const char *name, struct err *err);
 bool probe_params_are_equal(const struct probe_params *a, const struct probe_params *b);
 
 /* Returns the program of an exec probe: "/usr/bin/check" for "exec:///usr/bin/check". */
-const char *probe_target_url_program(const struct probe_params *params);
+const char *probe_target_url_get_program(const struct probe_params *params);
 
 /* Returns the worst-case time from now until `attempts` consecutive new attempts have completed. */
-int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts);
+int64_t probe_schedule_max_time_for_attempts_ns(const struct probe_params *params,
+                                                unsigned attempts);
 
 const char *probe_params_type_name(enum probe_type type);
 /* True if the probe checks a registry's storage. */

@@ -73,7 +73,7 @@ const char *probe_request_validate_url(const struct probe_params *params)
  * Accepts the characters of repository names, tags and digests, none of which needs escaping in a
  * URL.
  */
-static bool is_reference_char(char c)
+static bool is_image_reference_char(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
            c == '_' || c == '-' || c == '/' || c == ':' || c == '@';
@@ -83,7 +83,7 @@ static bool is_reference_char(char c)
  * Returns the separator in "repository:tag" or "repository@digest", or the end of the string if
  * there is none.
  */
-static const char *find_reference_separator(const char *reference)
+static const char *find_tag_or_digest_separator(const char *reference)
 {
     const char *const end = reference + strlen(reference);
     const char *const digest = strchr(reference, '@');
@@ -97,10 +97,10 @@ static const char *find_reference_separator(const char *reference)
 
 static const char *validate_image_reference(const char *reference)
 {
-    const char *const separator = find_reference_separator(reference);
+    const char *const separator = find_tag_or_digest_separator(reference);
 
     for (const char *p = reference; *p != '\0'; p++)
-        if (!is_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
+        if (!is_image_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
             return "its read is not \"repository:tag\"";
     if (*reference == '/' || (*reference != '\0' && separator == reference))
         return "its read names no repository";
@@ -116,7 +116,7 @@ static const char *validate_image_reference(const char *reference)
 static bool is_safe_object_name(const char *text)
 {
     for (const char *p = text; *p != '\0'; p++)
-        if (!is_reference_char(*p) || *p == ':' || *p == '@' || (p[0] == '/' && p[1] == '/'))
+        if (!is_image_reference_char(*p) || *p == ':' || *p == '@' || (p[0] == '/' && p[1] == '/'))
             return false;
     return text[0] != '/' && text[0] != '\0';
 }
@@ -154,14 +154,14 @@ static const char *validate_status_ranges(const struct probe_params *params)
     return NULL;
 }
 
-static const char *validate_type_params(const struct probe_params *params)
+static const char *validate_type_specific_params(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_MINIO && params->minio_check > PROBE_MINIO_CHECK_MAINTENANCE)
         return "its check is unknown";
     if (params->type == PROBE_TYPE_HTTP)
         return validate_status_ranges(params);
     if (params->type == PROBE_TYPE_REGISTRY)
-        return validate_image_reference(params->read_reference);
+        return validate_image_reference(params->image_reference);
     if (params->type == PROBE_TYPE_S3)
         return validate_bucket(params);
     return NULL;
@@ -177,14 +177,14 @@ const char *probe_request_validate_params(const struct probe_params *params)
         return "its interval or timeout is not greater than 0";
     if (params->rise == 0 || params->fall == 0)
         return "its rise or fall is not at least 1";
-    if (validate_type_params(params) != NULL)
-        return validate_type_params(params);
+    if (validate_type_specific_params(params) != NULL)
+        return validate_type_specific_params(params);
     return probe_request_validate_url(params);
 }
 
 bool probe_request_reads_blob(const struct probe_params *params)
 {
-    return params->type == PROBE_TYPE_REGISTRY && strchr(params->read_reference, '@') != NULL;
+    return params->type == PROBE_TYPE_REGISTRY && strchr(params->image_reference, '@') != NULL;
 }
 
 /* Appends `name`, or `host` if `name` is "". */
@@ -233,8 +233,8 @@ static void append_host_and_port(struct strbuf *out, const char *url, const char
         strbuf_add(out, string_has_prefix(url, "https") ? ":443" : ":80");
 }
 
-void probe_request_build_connect_to(const struct probe_params *params,
-                                    char text[PROBE_REQUEST_URL_BYTES])
+void probe_request_build_curl_connect_to(const struct probe_params *params,
+                                         char text[PROBE_REQUEST_URL_BYTES])
 {
     struct strbuf out = strbuf_from_buffer(text, PROBE_REQUEST_URL_BYTES);
 
@@ -247,70 +247,72 @@ void probe_request_build_connect_to(const struct probe_params *params,
 
 bool probe_request_is_same_server(const struct probe_params *params, const char *url)
 {
-    char own_server[PROBE_REQUEST_URL_BYTES], other_server[PROBE_REQUEST_URL_BYTES];
-    struct strbuf out = strbuf_from_buffer(own_server, sizeof(own_server));
+    char probe_host_port[PROBE_REQUEST_URL_BYTES], url_host_port[PROBE_REQUEST_URL_BYTES];
+    struct strbuf out = strbuf_from_buffer(probe_host_port, sizeof(probe_host_port));
 
     append_host_and_port(&out, params->url, params->server_name);
-    out = strbuf_from_buffer(other_server, sizeof(other_server));
+    out = strbuf_from_buffer(url_host_port, sizeof(url_host_port));
     append_host_and_port(&out, url, "");
-    return !url_split(url).has_user && strcmp(own_server, other_server) == 0;
+    return !url_split(url).has_user && strcmp(probe_host_port, url_host_port) == 0;
 }
 
 /*
  * By default the probe reads an image that does not exist, which still makes the registry query its
  * storage.
  */
-const char *probe_request_image_reference(const struct probe_params *params)
+const char *probe_request_get_image_reference(const struct probe_params *params)
 {
-    return params->read_reference[0] != '\0' ? params->read_reference : "regha/probe:latest";
+    return params->image_reference[0] != '\0' ? params->image_reference : "regha/probe:latest";
 }
 
 bool probe_request_build_token_url(const struct probe_params *params,
-                                   const struct probe_auth_challenge *challenge,
+                                   const struct probe_auth_challenge *auth_challenge,
                                    char url[PROBE_REQUEST_URL_BYTES])
 {
-    const char *const reference = probe_request_image_reference(params);
+    const char *const reference = probe_request_get_image_reference(params);
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
-    strbuf_format(&out, "%s%s", challenge->realm,
-                  strchr(challenge->realm, '?') != NULL ? "&" : "?");
-    if (challenge->service[0] != '\0') {
+    strbuf_format(&out, "%s%s", auth_challenge->realm,
+                  strchr(auth_challenge->realm, '?') != NULL ? "&" : "?");
+    if (auth_challenge->service[0] != '\0') {
         strbuf_add(&out, "service=");
-        strbuf_add_percent_encoded(&out, challenge->service, strlen(challenge->service), "");
+        strbuf_add_percent_encoded(&out, auth_challenge->service, strlen(auth_challenge->service),
+                                   "");
         strbuf_add(&out, "&");
     }
     strbuf_add(&out, "scope=repository%3A");
     strbuf_add_percent_encoded(&out, reference,
-                               (size_t)(find_reference_separator(reference) - reference), "");
+                               (size_t)(find_tag_or_digest_separator(reference) - reference), "");
     strbuf_add(&out, "%3Apull");
     return !out.is_truncated;
 }
 
-static void append_reference_path(struct strbuf *out, const struct probe_params *params)
+static void append_manifest_or_blob_path(struct strbuf *out, const struct probe_params *params)
 {
-    const char *const reference = probe_request_image_reference(params);
-    const char *const separator = find_reference_separator(reference);
+    const char *const reference = probe_request_get_image_reference(params);
+    const char *const separator = find_tag_or_digest_separator(reference);
 
     strbuf_add_bytes(out, reference, (size_t)(separator - reference));
     strbuf_format(out, "/%s/%s", probe_request_reads_blob(params) ? "blobs" : "manifests",
                   *separator != '\0' ? separator + 1 : "latest");
 }
 
-bool probe_request_is_pull_step(unsigned step)
+bool probe_request_is_image_pull_step(unsigned step)
 {
     return step == PROBE_STEP_PULL_MANIFEST || step == PROBE_STEP_PULL_BLOB ||
-           step == PROBE_STEP_PULL_REDIRECT;
+           step == PROBE_STEP_FOLLOW_BLOB_REDIRECT;
 }
 
 void probe_request_build_digest_url(const struct probe_params *params, unsigned step,
                                     const char *digest, char url[PROBE_REQUEST_URL_BYTES])
 {
-    const char *const reference = probe_request_image_reference(params);
+    const char *const reference = probe_request_get_image_reference(params);
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
     append_url(&out, params);
     append_path(&out, "/v2/");
-    strbuf_add_bytes(&out, reference, (size_t)(find_reference_separator(reference) - reference));
+    strbuf_add_bytes(&out, reference,
+                     (size_t)(find_tag_or_digest_separator(reference) - reference));
     strbuf_format(&out, "/%s/%s", step == PROBE_STEP_PULL_BLOB ? "blobs" : "manifests", digest);
 }
 
@@ -324,15 +326,15 @@ static void append_connect_only_url(struct strbuf *out, const struct probe_param
 static void append_registry_url(struct strbuf *out, const struct probe_params *params,
                                 unsigned step)
 {
-    if (step == PROBE_STEP_DEBUG_HEALTH) {
+    if (step == PROBE_STEP_GET_DEBUG_HEALTH) {
         strbuf_add(out, params->debug_url);
         append_path(out, "/debug/health");
         return;
     }
     append_url(out, params);
     append_path(out, "/v2/");
-    if (step != PROBE_STEP_INITIAL)
-        append_reference_path(out, params);
+    if (step != PROBE_STEP_FIRST_REQUEST)
+        append_manifest_or_blob_path(out, params);
 }
 
 void probe_request_build_url(const struct probe_params *params, unsigned step,

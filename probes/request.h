@@ -27,25 +27,25 @@ enum probe_request_step {
      * The first request. A registry probe requests /v2/ to check that the server is a registry; an
      * s3 probe reads an object.
      */
-    PROBE_STEP_INITIAL,
+    PROBE_STEP_FIRST_REQUEST,
     /* Registry probes: read a manifest or blob to check that the registry's storage responds. */
     PROBE_STEP_REGISTRY_READ,
     /* Registry probes: get a bearer token from the server named in the WWW-Authenticate header. */
     PROBE_STEP_GET_TOKEN,
     /* Registry probes: query the health endpoint of the registry's debug server. */
-    PROBE_STEP_DEBUG_HEALTH,
+    PROBE_STEP_GET_DEBUG_HEALTH,
     PROBE_STEP_S3_WRITE,      /* s3 probes: write the test object. */
     PROBE_STEP_S3_DELETE,     /* s3 probes: delete the test object. */
     PROBE_STEP_PULL_MANIFEST, /* Image pull: fetch a manifest that an image index refers to. */
     PROBE_STEP_PULL_BLOB,     /* Image pull: fetch a blob. */
-    PROBE_STEP_PULL_REDIRECT, /* Image pull: follow the registry's redirect to the blob. */
+    PROBE_STEP_FOLLOW_BLOB_REDIRECT, /* Image pull: follow the registry's redirect to the blob. */
     PROBE_STEP_COUNT,
 };
 
-bool probe_request_is_pull_step(unsigned step);
+bool probe_request_is_image_pull_step(unsigned step);
 
 /* Returns "repository:tag" or "repository@digest", or a default if the probe configures none. */
-const char *probe_request_image_reference(const struct probe_params *params);
+const char *probe_request_get_image_reference(const struct probe_params *params);
 
 /* Gets server_name if it is set, otherwise the host of the URL without brackets. */
 void probe_request_get_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
@@ -64,15 +64,15 @@ void probe_request_build_digest_url(const struct probe_params *params, unsigned 
 bool probe_request_reads_blob(const struct probe_params *params);
 
 /* Builds the CURLOPT_CONNECT_TO entry "NAME:PORT:HOST:PORT" if server_name is set, otherwise "". */
-void probe_request_build_connect_to(const struct probe_params *params,
-                                    char text[PROBE_REQUEST_URL_BYTES]);
+void probe_request_build_curl_connect_to(const struct probe_params *params,
+                                         char text[PROBE_REQUEST_URL_BYTES]);
 
 /*
  * Builds the URL for requesting a pull token from the server named in `challenge`, the parsed and
  * validated WWW-Authenticate header. Returns false if the URL is too long.
  */
 bool probe_request_build_token_url(const struct probe_params *params,
-                                   const struct probe_auth_challenge *challenge,
+                                   const struct probe_auth_challenge *auth_challenge,
                                    char url[PROBE_REQUEST_URL_BYTES]);
 
 /* Returns true if an http(s) URL has the same host and port as the probe's server. */

@@ -4,11 +4,11 @@
 #include "base/macro.h"
 #include "probes/message.h"
 
-#define FRACTION_SCALE            1024
-#define JITTER_FRACTION           102 /* 10 % of FRACTION_SCALE. */
+#define FIXED_POINT_ONE           1024
+#define JITTER_FIXED_POINT        102 /* 10 % of FRACTION_SCALE. */
 #define START_TIME_GRANULARITY_NS (4 * NS_PER_MS)
 /* The minimum pause between two attempts is the probe's interval divided by this number. */
-#define INTERVAL_TO_MIN_PAUSE_RATIO 20
+#define MIN_PAUSE_INTERVAL_DIVISOR 20
 
 /* SplitMix64 (Steele, Lea, Flood 2014): every input bit affects every output bit. */
 static uint64_t splitmix64(uint64_t state)
@@ -19,7 +19,7 @@ static uint64_t splitmix64(uint64_t state)
     return state ^ (state >> 31);
 }
 
-uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name)
+uint64_t probe_schedule_compute_jitter_seed(uint64_t process_seed, const char *name)
 {
     uint64_t seed = splitmix64(process_seed);
 
@@ -32,50 +32,51 @@ uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name)
  * Multiplies `duration_ns` by a random factor between `min_fraction` and `max_fraction`, which are
  * in units of 1/FRACTION_SCALE.
  */
-static int64_t scale_randomly(int64_t duration_ns, int64_t min_fraction, int64_t max_fraction,
+static int64_t scale_randomly(int64_t duration_ns, int64_t min_factor, int64_t max_factor,
                               uint64_t random_bits)
 {
-    const int64_t fraction =
-        min_fraction + (int64_t)(random_bits % (uint64_t)(max_fraction - min_fraction + 1));
+    const int64_t factor =
+        min_factor + (int64_t)(random_bits % (uint64_t)(max_factor - min_factor + 1));
 
-    return duration_ns / FRACTION_SCALE * fraction;
+    return duration_ns / FIXED_POINT_ONE * factor;
 }
 
 static int64_t attempt_period_ns(const struct probe_params *params, bool health_change_pending)
 {
     const int64_t half_interval_ns = params->interval_ns / 2;
-    int64_t min_ns = params->timeout_ns;
+    int64_t min_period_ns = params->timeout_ns;
 
     if (!health_change_pending)
         return params->interval_ns;
-    if (min_ns > params->interval_ns)
-        min_ns = params->interval_ns;
-    return MAX(half_interval_ns, min_ns);
+    if (min_period_ns > params->interval_ns)
+        min_period_ns = params->interval_ns;
+    return MAX(half_interval_ns, min_period_ns);
 }
 
 /*
  * Rounds a start time down to a multiple of 4 ms, so that probes due at almost the same time run in
  * one loop iteration.
  */
-static struct monotime round_start_time(struct monotime when)
+static struct monotime round_start_time(struct monotime start_time)
 {
-    return (struct monotime){when.ns - when.ns % START_TIME_GRANULARITY_NS};
+    return (struct monotime){start_time.ns - start_time.ns % START_TIME_GRANULARITY_NS};
 }
 
-struct monotime probe_schedule_next_start(const struct probe_params *params, uint64_t seed,
-                                          const struct probe_schedule_last_attempt *last_attempt)
+struct monotime
+probe_schedule_next_start_time(const struct probe_params *params, uint64_t seed,
+                               const struct probe_schedule_last_attempt *last_attempt)
 {
     const uint64_t random_bits = splitmix64(seed ^ last_attempt->attempt_number);
-    const int64_t nominal_ns = attempt_period_ns(params, last_attempt->health_change_pending);
+    const int64_t period_ns = attempt_period_ns(params, last_attempt->health_change_pending);
     const struct monotime earliest_start =
-        monotime_add(last_attempt->ended_at, params->interval_ns / INTERVAL_TO_MIN_PAUSE_RATIO);
+        monotime_add(last_attempt->ended_at, params->interval_ns / MIN_PAUSE_INTERVAL_DIVISOR);
     int64_t duration_ns;
 
     if (last_attempt->attempt_number == 1 && !last_attempt->health_change_pending)
-        duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE / 2, FRACTION_SCALE, random_bits);
+        duration_ns = scale_randomly(period_ns, FIXED_POINT_ONE / 2, FIXED_POINT_ONE, random_bits);
     else
-        duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE - JITTER_FRACTION,
-                                     FRACTION_SCALE + JITTER_FRACTION, random_bits);
+        duration_ns = scale_randomly(period_ns, FIXED_POINT_ONE - JITTER_FIXED_POINT,
+                                     FIXED_POINT_ONE + JITTER_FIXED_POINT, random_bits);
     return monotime_max(round_start_time(monotime_add(last_attempt->started_at, duration_ns)),
                         earliest_start);
 }
@@ -84,24 +85,26 @@ struct monotime probe_schedule_next_start(const struct probe_params *params, uin
  * Assumes that every attempt times out. All attempts but the first run at the faster rate that
  * applies while a probe is counting failures towards `fall`.
  */
-int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts)
+int64_t probe_schedule_max_time_for_attempts_ns(const struct probe_params *params,
+                                                unsigned attempts)
 {
     const int64_t period_after_timeout_ns =
-        params->timeout_ns + params->interval_ns / INTERVAL_TO_MIN_PAUSE_RATIO;
-    const int64_t max_fraction = FRACTION_SCALE + JITTER_FRACTION;
-    const int64_t normal_ns = MAX(attempt_period_ns(params, false) / FRACTION_SCALE * max_fraction,
+        params->timeout_ns + params->interval_ns / MIN_PAUSE_INTERVAL_DIVISOR;
+    const int64_t max_factor = FIXED_POINT_ONE + JITTER_FIXED_POINT;
+    const int64_t normal_ns = MAX(attempt_period_ns(params, false) / FIXED_POINT_ONE * max_factor,
                                   period_after_timeout_ns);
-    const int64_t pending_ns = MAX(attempt_period_ns(params, true) / FRACTION_SCALE * max_fraction,
+    const int64_t pending_ns = MAX(attempt_period_ns(params, true) / FIXED_POINT_ONE * max_factor,
                                    period_after_timeout_ns);
 
     return normal_ns + (int64_t)(attempts - 1) * pending_ns + params->timeout_ns;
 }
 
-struct monotime probe_schedule_earliest_start(const struct probe_params *params,
-                                              struct monotime last_ended, struct monotime now)
+struct monotime probe_schedule_earliest_start_time(const struct probe_params *params,
+                                                   struct monotime last_ended_at,
+                                                   struct monotime now)
 {
-    if (last_ended.ns == 0)
+    if (last_ended_at.ns == 0)
         return now;
-    return monotime_max(monotime_add(last_ended, params->interval_ns / INTERVAL_TO_MIN_PAUSE_RATIO),
-                        now);
+    return monotime_max(
+        monotime_add(last_ended_at, params->interval_ns / MIN_PAUSE_INTERVAL_DIVISOR), now);
 }

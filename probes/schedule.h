@@ -33,17 +33,19 @@ struct probe_schedule_last_attempt {
  * Returns the start time of the next attempt. It is always somewhat after the end of the last one,
  * so attempts never overlap.
  */
-struct monotime probe_schedule_next_start(const struct probe_params *params, uint64_t seed,
-                                          const struct probe_schedule_last_attempt *last_attempt);
+struct monotime
+probe_schedule_next_start_time(const struct probe_params *params, uint64_t seed,
+                               const struct probe_schedule_last_attempt *last_attempt);
 
 /*
  * Returns the start time of an unscheduled attempt: now, but at least 1/20 of the interval after
  * `last_ended`.
  */
-struct monotime probe_schedule_earliest_start(const struct probe_params *params,
-                                              struct monotime last_ended, struct monotime now);
+struct monotime probe_schedule_earliest_start_time(const struct probe_params *params,
+                                                   struct monotime last_ended_at,
+                                                   struct monotime now);
 
 /* Computes a probe's jitter seed from the process-wide random seed and the probe's name. */
-uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name);
+uint64_t probe_schedule_compute_jitter_seed(uint64_t process_seed, const char *name);
 
 #endif

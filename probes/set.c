@@ -9,7 +9,7 @@
 #include "probes/schedule.h"
 
 /* Delay between the first attempts of new probes, so that the loop can do other work in between. */
-#define START_STAGGER_NS (200 * NS_PER_US)
+#define FIRST_ATTEMPT_STAGGER_NS (200 * NS_PER_US)
 
 /*
  * A probe runs one attempt at a time. The attempt ends at its deadline, whatever the server does.
@@ -26,57 +26,58 @@ struct probe {
     bool rerun_requested; /* Run another attempt right after the current one. */
     unsigned step;
     struct monotime started_at;
-    struct monotime due_at; /* Time that the timer was last set to. */
+    struct monotime timer_due_at; /* Time that the timer was last set to. */
 };
 
 struct probe_set {
     struct loop *loop;
     struct probe_curl_loop *curl_loop;
-    probe_set_changed_fn *on_changed;
+    probe_set_attempt_done_fn *on_changed;
     void *owner;
     struct probe_exec_runner exec_runner;
     struct probe_s3_config_source s3_config_source;
-    struct histogram start_delays;
-    uint64_t process_seed; /* Random seed from which each probe's jitter seed is computed. */
+    struct histogram start_delay_histogram;
+    uint64_t base_jitter_seed; /* Random seed from which each probe's jitter seed is computed. */
     struct probe **probes;
     size_t count;
 };
 
 static void set_timer(struct probe *probe, struct monotime deadline)
 {
-    probe->due_at = deadline;
+    probe->timer_due_at = deadline;
     /* Cannot fail: start_probe() has already reserved the timer's slot in the loop. */
     (void)loop_timer_set(probe->set->loop, &probe->timer, deadline);
 }
 
 static struct monotime next_start_time(const struct probe *probe, struct monotime now)
 {
-    const struct probe_schedule_last_attempt last = {
+    const struct probe_schedule_last_attempt last_attempt = {
         .attempt_number = probe->attempt_count,
         .started_at = probe->started_at,
         .ended_at = now,
         .health_change_pending = probe_health_change_is_pending(&probe->state),
     };
     const struct monotime planned_start =
-        probe_schedule_next_start(&probe->state.params, probe->jitter_seed, &last);
+        probe_schedule_next_start_time(&probe->state.params, probe->jitter_seed, &last_attempt);
 
     if (!probe->rerun_requested)
         return planned_start;
     return monotime_min(planned_start,
-                        probe_schedule_earliest_start(&probe->state.params, now, now));
+                        probe_schedule_earliest_start_time(&probe->state.params, now, now));
 }
 
 /* Evaluates the result of a step. Returns true if the attempt is finished. */
-static bool end_step(struct probe *probe, enum probe_transfer_result transfer, struct monotime now)
+static bool end_step(struct probe *probe, enum probe_transfer_result transfer_result,
+                     struct monotime now)
 {
     struct probe_set *const set = probe->set;
     const int64_t elapsed_ns = monotime_since(probe->started_at, now);
     struct probe_observation observation = {
         .params = &probe->state.params,
         .step = probe->step,
-        .transfer = transfer,
+        .transfer = transfer_result,
         .elapsed_ns = elapsed_ns,
-        .timer_delay_ns = elapsed_ns - probe->state.params.timeout_ns,
+        .timeout_lateness_ns = elapsed_ns - probe->state.params.timeout_ns,
     };
     struct probe_verdict verdict;
 
@@ -87,9 +88,10 @@ static bool end_step(struct probe *probe, enum probe_transfer_result transfer, s
     }
     probe->prober->ops->stop(probe->prober, now);
     probe->attempt_running = false;
-    const bool has_changed = probe_health_record(&probe->state, &verdict, probe->started_at, now);
+    const bool health_changed =
+        probe_health_record_attempt(&probe->state, &verdict, probe->started_at, now);
     set_timer(probe, next_start_time(probe, now));
-    set->on_changed(set->owner, &probe->state, has_changed, now);
+    set->on_changed(set->owner, &probe->state, health_changed, now);
     return true; /* The callback may have freed `probe`. */
 }
 
@@ -107,8 +109,8 @@ static void begin_attempt(struct probe *probe, struct monotime now)
     probe->rerun_requested = false;
     probe->step = 0;
     probe->started_at = now;
-    probe->state.start_delay_ns = monotime_since(probe->due_at, now);
-    histogram_add(&probe->set->start_delays, probe->state.start_delay_ns);
+    probe->state.start_delay_ns = monotime_since(probe->timer_due_at, now);
+    histogram_add(&probe->set->start_delay_histogram, probe->state.start_delay_ns);
     set_timer(probe, monotime_add(now, probe->state.params.timeout_ns));
     begin_step(probe, now);
 }
@@ -124,9 +126,10 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
         begin_attempt(probe, now);
 }
 
-static void handle_step_done(void *owner, enum probe_transfer_result transfer, struct monotime now)
+static void handle_step_done(void *owner, enum probe_transfer_result transfer_result,
+                             struct monotime now)
 {
-    if (!end_step(owner, transfer, now))
+    if (!end_step(owner, transfer_result, now))
         begin_step(owner, now);
 }
 
@@ -146,15 +149,20 @@ static void free_probe(struct probe *probe, struct monotime now)
 static int create_prober(struct probe *probe)
 {
     static const struct probe_prober_ops *const ops_by_type[PROBE_TYPE_COUNT] = {
-        [PROBE_TYPE_EXEC] = &probe_exec_ops,   [PROBE_TYPE_FILE] = &probe_file_ops,
-        [PROBE_TYPE_HARBOR] = &probe_web_ops,  [PROBE_TYPE_HTTP] = &probe_web_ops,
-        [PROBE_TYPE_MINIO] = &probe_web_ops,   [PROBE_TYPE_PING] = &probe_ping_ops,
-        [PROBE_TYPE_REDIS] = &probe_redis_ops, [PROBE_TYPE_REGISTRY] = &probe_web_ops,
-        [PROBE_TYPE_S3] = &probe_web_ops,      [PROBE_TYPE_TCP] = &probe_web_ops,
+        [PROBE_TYPE_EXEC] = &probe_exec_prober_ops,
+        [PROBE_TYPE_FILE] = &probe_file_prober_ops,
+        [PROBE_TYPE_HARBOR] = &probe_http_prober_ops,
+        [PROBE_TYPE_HTTP] = &probe_http_prober_ops,
+        [PROBE_TYPE_MINIO] = &probe_http_prober_ops,
+        [PROBE_TYPE_PING] = &probe_ping_prober_ops,
+        [PROBE_TYPE_REDIS] = &probe_redis_prober_ops,
+        [PROBE_TYPE_REGISTRY] = &probe_http_prober_ops,
+        [PROBE_TYPE_S3] = &probe_http_prober_ops,
+        [PROBE_TYPE_TCP] = &probe_http_prober_ops,
     };
     const struct probe_prober_ops *const ops = ops_by_type[probe->state.params.type];
 
-    probe->prober = calloc(1, ops->size_bytes);
+    probe->prober = calloc(1, ops->prober_size_bytes);
     if (probe->prober == NULL)
         return -ENOMEM;
     *probe->prober = (struct probe_prober){.ops = ops,
@@ -169,16 +177,16 @@ static int create_prober(struct probe *probe)
 }
 
 /* Schedules the first attempt at `first_start`. Returns 0 or -ENOMEM. */
-static int start_probe(struct probe *probe, struct monotime first_start)
+static int start_probe(struct probe *probe, struct monotime first_start_at)
 {
     probe->attempt_count = 0;
-    probe->due_at = first_start;
-    probe_health_reset(&probe->state, true, first_start);
-    return loop_timer_set(probe->set->loop, &probe->timer, first_start);
+    probe->timer_due_at = first_start_at;
+    probe_health_reset(&probe->state, true, first_start_at);
+    return loop_timer_set(probe->set->loop, &probe->timer, first_start_at);
 }
 
 static int new_probe(struct probe_set *set, const struct probe_params *params,
-                     struct monotime first_start, struct probe **ret_probe)
+                     struct monotime first_start_at, struct probe **ret_probe)
 {
     struct probe *const probe = calloc(1, sizeof(*probe));
 
@@ -186,13 +194,13 @@ static int new_probe(struct probe_set *set, const struct probe_params *params,
         return -ENOMEM;
     probe->state.params = *params;
     probe->set = set;
-    probe->jitter_seed = probe_schedule_jitter_seed(set->process_seed, params->name);
+    probe->jitter_seed = probe_schedule_compute_jitter_seed(set->base_jitter_seed, params->name);
     loop_timer_init(&probe->timer, "probe", handle_timer, probe);
     *ret_probe = probe; /* Returned even if setup fails below; the caller frees it. */
-    return create_prober(probe) < 0 ? -ENOMEM : start_probe(probe, first_start);
+    return create_prober(probe) < 0 ? -ENOMEM : start_probe(probe, first_start_at);
 }
 
-int probe_set_new(struct loop *loop, probe_set_changed_fn *on_changed, void *owner,
+int probe_set_new(struct loop *loop, probe_set_attempt_done_fn *on_changed, void *owner,
                   struct probe_set **ret_set, struct err *err)
 {
     struct probe_set *const set = calloc(1, sizeof(*set));
@@ -206,7 +214,7 @@ int probe_set_new(struct loop *loop, probe_set_changed_fn *on_changed, void *own
      * If getrandom() fails, the seed stays 0. That is harmless, because it only affects the jitter
      * of the probe schedule.
      */
-    (void)!getrandom(&set->process_seed, sizeof(set->process_seed), GRND_NONBLOCK);
+    (void)!getrandom(&set->base_jitter_seed, sizeof(set->base_jitter_seed), GRND_NONBLOCK);
     const int r = probe_curl_loop_new(loop, &set->curl_loop, err);
     if (r < 0) {
         free(set);
@@ -258,8 +266,8 @@ static int validate_params(const struct probe_params *params, size_t count, stru
 
         if (error != NULL)
             return err_set(err, EINVAL, "probe \"%s\": %s", params[i].name, error);
-        for (size_t other = 0; other < i; other++)
-            if (strcmp(params[i].name, params[other].name) == 0)
+        for (size_t other_index = 0; other_index < i; other_index++)
+            if (strcmp(params[i].name, params[other_index].name) == 0)
                 return err_set(err, EEXIST, "there are two probes \"%s\"", params[i].name);
     }
     return 0;
@@ -279,8 +287,8 @@ static void move_unchanged_probes(struct probe_set *set, struct probe **probes,
         if (old_index == set->count)
             continue;
         probes[i] = set->probes[old_index];
-        if (probes[i]->prober->ops->reload != NULL)
-            probes[i]->prober->ops->reload(probes[i]->prober);
+        if (probes[i]->prober->ops->reload_credentials != NULL)
+            probes[i]->prober->ops->reload_credentials(probes[i]->prober);
         set->probes[old_index] = set->probes[--set->count];
     }
 }
@@ -293,22 +301,22 @@ static int create_probes(struct probe_set *set, const struct probe_params *param
      * Read the clock here, because the caller passes no current time and the first attempts are due
      * now.
      */
-    struct monotime first_start = monotime_now();
+    struct monotime first_start_at = monotime_now();
 
     for (size_t i = 0; i < count; i++) {
         const struct probe *const old_probe = find_probe(set, params[i].name);
 
         if (old_probe != NULL && probe_params_are_equal(&old_probe->state.params, &params[i]))
             continue;
-        if (new_probe(set, &params[i], first_start, &probes[i]) < 0)
+        if (new_probe(set, &params[i], first_start_at, &probes[i]) < 0)
             return -ENOMEM;
-        first_start = monotime_add(first_start, START_STAGGER_NS);
+        first_start_at = monotime_add(first_start_at, FIRST_ATTEMPT_STAGGER_NS);
     }
     return 0;
 }
 
-int probe_set_apply_params(struct probe_set *set, const struct probe_params *params, size_t count,
-                           struct err *err)
+int probe_set_reconfigure(struct probe_set *set, const struct probe_params *params, size_t count,
+                          struct err *err)
 {
     const int r = validate_params(params, count, err);
 
@@ -327,14 +335,14 @@ int probe_set_apply_params(struct probe_set *set, const struct probe_params *par
     return 0;
 }
 
-void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool applicable,
-                               struct monotime now)
+void probe_set_update_applicability(struct probe_set *set, size_t probe_index, bool is_applicable,
+                                    struct monotime now)
 {
     struct probe *const probe = set->probes[probe_index];
 
-    if (probe->state.is_applicable == applicable)
+    if (probe->state.is_applicable == is_applicable)
         return;
-    if (applicable) {
+    if (is_applicable) {
         (void)start_probe(probe, now); /* Cannot fail: the loop has capacity for the timer. */
         return;
     }
@@ -344,15 +352,15 @@ void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool a
     probe_health_reset(&probe->state, false, now);
 }
 
-void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime until)
+void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime ends_at)
 {
     struct probe *const probe = find_probe(set, name);
 
     if (probe != NULL)
-        probe->state.grace_until = until;
+        probe->state.grace_period_ends_at = ends_at;
 }
 
-void probe_set_run_now(struct probe_set *set, const char *name, struct monotime now)
+void probe_set_run_probe_now(struct probe_set *set, const char *name, struct monotime now)
 {
     struct probe *const probe = find_probe(set, name);
 
@@ -361,9 +369,10 @@ void probe_set_run_now(struct probe_set *set, const char *name, struct monotime 
     if (probe->attempt_running)
         probe->rerun_requested = true;
     else
-        set_timer(probe, monotime_min(probe->timer.deadline,
-                                      probe_schedule_earliest_start(&probe->state.params,
-                                                                    probe->state.ended_at, now)));
+        set_timer(probe,
+                  monotime_min(probe->timer.deadline,
+                               probe_schedule_earliest_start_time(
+                                   &probe->state.params, probe->state.attempt_ended_at, now)));
 }
 
 size_t probe_set_count(const struct probe_set *set)
@@ -376,16 +385,16 @@ const struct probe_state *probe_set_get_state(const struct probe_set *set, size_
     return &set->probes[probe_index]->state;
 }
 
-const struct probe_state *probe_set_find(const struct probe_set *set, const char *name)
+const struct probe_state *probe_set_find_state(const struct probe_set *set, const char *name)
 {
     const struct probe *const probe = find_probe(set, name);
 
     return probe != NULL ? &probe->state : NULL;
 }
 
-const struct histogram *probe_set_get_start_delays(const struct probe_set *set)
+const struct histogram *probe_set_get_start_delay_histogram(const struct probe_set *set)
 {
-    return &set->start_delays;
+    return &set->start_delay_histogram;
 }
 
 void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source)
@@ -398,18 +407,19 @@ void probe_set_use_exec_runner(struct probe_set *set, struct probe_exec_runner r
     set->exec_runner = runner;
 }
 
-void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t serial,
+void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t attempt_id,
                                    const struct probe_exec_result *result, struct monotime now)
 {
     struct probe *const probe = find_probe(set, name);
 
     if (probe != NULL && probe->state.params.type == PROBE_TYPE_EXEC)
-        probe_exec_handle_result(probe->prober, serial, result, now);
+        probe_exec_handle_result(probe->prober, attempt_id, result, now);
 }
 
-uint32_t probe_set_get_exec_serial(const struct probe_set *set, size_t probe_index)
+uint32_t probe_set_get_exec_attempt_id(const struct probe_set *set, size_t probe_index)
 {
     const struct probe *const probe = set->probes[probe_index];
 
-    return probe->state.params.type == PROBE_TYPE_EXEC ? probe_exec_serial(probe->prober) : 0;
+    return probe->state.params.type == PROBE_TYPE_EXEC ? probe_exec_get_attempt_id(probe->prober)
+                                                       : 0;
 }

@@ -43,16 +43,16 @@ static bool is_ipv6_zone_char(char byte)
  */
 static bool looks_like_ip_address(const char *text, size_t bytes, bool is_ipv6)
 {
-    size_t i = 0, dots = 0;
+    size_t i = 0, dot_count = 0;
 
     for (; i < bytes && is_ip_address_char(text[i]) && (is_ipv6 || text[i] != ':'); i++)
-        dots += text[i] == '.';
+        dot_count += text[i] == '.';
     /*
      * Require all four parts of an IPv4 address, because getaddrinfo() would expand "10.1" to
      * another address.
      */
     if (!is_ipv6)
-        return i == bytes && dots == IPV4_DOT_COUNT;
+        return i == bytes && dot_count == IPV4_DOT_COUNT;
     if (i == 0 || i == bytes)
         return i != 0;
     if (text[i] != '%' || i + 1 == bytes)
@@ -98,8 +98,8 @@ const char *probe_target_url_validate(const struct probe_params *params)
                                            : validate_ping_url(params->url);
 }
 
-void probe_target_url_host(const struct probe_params *params,
-                           char ret_host[PROBE_TARGET_URL_HOST_BYTES])
+void probe_target_url_get_ping_address(const struct probe_params *params,
+                                       char ret_host[PROBE_TARGET_URL_HOST_BYTES])
 {
     size_t bytes = 0;
     const char *const address = strip_brackets(params->url + strlen(PING_SCHEME), &bytes);
@@ -109,12 +109,12 @@ void probe_target_url_host(const struct probe_params *params,
         memcpy(ret_host, address, bytes);
 }
 
-const char *probe_target_url_path(const struct probe_params *params)
+const char *probe_target_url_get_file_path(const struct probe_params *params)
 {
     return params->url + strlen(FILE_SCHEME);
 }
 
-const char *probe_target_url_program(const struct probe_params *params)
+const char *probe_target_url_get_program(const struct probe_params *params)
 {
     return params->url + strlen(EXEC_SCHEME);
 }

@@ -20,10 +20,10 @@
 const char *probe_target_url_validate(const struct probe_params *params);
 
 /* Gets the address of a ping probe without brackets, such as "10.0.0.1" or "fe80::1%eth0". */
-void probe_target_url_host(const struct probe_params *params,
-                           char ret_host[PROBE_TARGET_URL_HOST_BYTES]);
+void probe_target_url_get_ping_address(const struct probe_params *params,
+                                       char ret_host[PROBE_TARGET_URL_HOST_BYTES]);
 
 /* Returns the path that a file probe checks. */
-const char *probe_target_url_path(const struct probe_params *params);
+const char *probe_target_url_get_file_path(const struct probe_params *params);
 
 #endif

@@ -7,7 +7,7 @@ enum probe_transfer_result probe_transfer_from_errno(int error)
 {
     switch (error) {
     case ECONNREFUSED:
-        return PROBE_TRANSFER_REFUSED;
+        return PROBE_TRANSFER_CONNECTION_REFUSED;
     case ENETUNREACH:
     case EHOSTUNREACH:
     case ENETDOWN:
@@ -20,7 +20,7 @@ enum probe_transfer_result probe_transfer_from_errno(int error)
         return PROBE_TRANSFER_TIMEOUT;
     case ECONNRESET:
     case EPIPE:
-        return PROBE_TRANSFER_RESET;
+        return PROBE_TRANSFER_CONNECTION_RESET;
     default:
         return PROBE_TRANSFER_OTHER_ERROR;
     }

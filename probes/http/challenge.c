@@ -13,10 +13,10 @@
  */
 struct header_item {
     const char *name;
-    size_t name_bytes;
+    size_t name_length;
     bool has_value;
     const char *value; /* The parameter's value, without its enclosing quotes. */
-    size_t value_bytes;
+    size_t value_length;
     bool is_quoted;
 };
 
@@ -42,10 +42,10 @@ static const char *skip_blanks(const char *text)
     return text;
 }
 
-static bool has_name(const struct header_item *header_item, const char *name)
+static bool item_has_name(const struct header_item *header_item, const char *name)
 {
-    return strlen(name) == header_item->name_bytes &&
-           strncasecmp(header_item->name, name, header_item->name_bytes) == 0;
+    return strlen(name) == header_item->name_length &&
+           strncasecmp(header_item->name, name, header_item->name_length) == 0;
 }
 
 /*
@@ -60,7 +60,7 @@ static const char *read_quoted_value(const char *text, struct header_item *heade
         text += text[0] == '\\' && text[1] != '\0' ? 2 : 1;
     if (*text == '\0')
         return NULL;
-    header_item->value_bytes = (size_t)(text - header_item->value);
+    header_item->value_length = (size_t)(text - header_item->value);
     return text + 1;
 }
 
@@ -68,16 +68,16 @@ static const char *read_quoted_value(const char *text, struct header_item *heade
  * Parses one item. Returns the position after it, or NULL at the end of the input or on a syntax
  * error.
  */
-static const char *read_item(const char *text, struct header_item *header_item)
+static const char *parse_header_item(const char *text, struct header_item *header_item)
 {
     const char *after_name;
 
     *header_item = (struct header_item){.name = text};
     while (is_token_char(*text))
         text++;
-    header_item->name_bytes = (size_t)(text - header_item->name);
+    header_item->name_length = (size_t)(text - header_item->name);
     after_name = skip_blanks(text);
-    if (header_item->name_bytes == 0)
+    if (header_item->name_length == 0)
         return NULL;
     if (*after_name != '=')
         return text;
@@ -88,7 +88,7 @@ static const char *read_item(const char *text, struct header_item *header_item)
     header_item->value = text;
     while (is_token_char(*text))
         text++;
-    header_item->value_bytes = (size_t)(text - header_item->value);
+    header_item->value_length = (size_t)(text - header_item->value);
     while (*text == '=') /* Skip the '=' padding of a token68 value (RFC 9110 section 11.2). */
         text++;
     return text;
@@ -100,18 +100,18 @@ static const char *read_item(const char *text, struct header_item *header_item)
  */
 static void copy_value(const struct header_item *header_item, char *dest, size_t capacity_bytes)
 {
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     dest[0] = '\0';
-    for (size_t i = 0; i < header_item->value_bytes; i++) {
+    for (size_t i = 0; i < header_item->value_length; i++) {
         if (header_item->is_quoted && header_item->value[i] == '\\' &&
-            i + 1 < header_item->value_bytes)
+            i + 1 < header_item->value_length)
             i++;
-        if (used + 1 >= capacity_bytes)
+        if (used_bytes + 1 >= capacity_bytes)
             break;
-        dest[used++] = header_item->value[i];
-        dest[used] = '\0';
-        if (i + 1 == header_item->value_bytes)
+        dest[used_bytes++] = header_item->value[i];
+        dest[used_bytes] = '\0';
+        if (i + 1 == header_item->value_length)
             return;
     }
     dest[0] = '\0';
@@ -119,32 +119,33 @@ static void copy_value(const struct header_item *header_item, char *dest, size_t
 
 static enum probe_auth_scheme parse_scheme(const struct header_item *header_item)
 {
-    if (has_name(header_item, "bearer"))
+    if (item_has_name(header_item, "bearer"))
         return PROBE_AUTH_SCHEME_BEARER;
-    return has_name(header_item, "basic") ? PROBE_AUTH_SCHEME_BASIC : PROBE_AUTH_SCHEME_NONE;
+    return item_has_name(header_item, "basic") ? PROBE_AUTH_SCHEME_BASIC : PROBE_AUTH_SCHEME_NONE;
 }
 
-static void apply_parameter(const struct header_item *header_item,
-                            struct probe_auth_challenge *challenge)
+static void store_challenge_parameter(const struct header_item *header_item,
+                                      struct probe_auth_challenge *challenge)
 {
-    if (has_name(header_item, "realm"))
+    if (item_has_name(header_item, "realm"))
         copy_value(header_item, challenge->realm, sizeof(challenge->realm));
-    else if (has_name(header_item, "service"))
+    else if (item_has_name(header_item, "service"))
         copy_value(header_item, challenge->service, sizeof(challenge->service));
 }
 
 static void keep_preferred_scheme(const struct probe_auth_challenge *candidate,
-                                  struct probe_auth_challenge *best)
+                                  struct probe_auth_challenge *best_challenge)
 {
-    if (candidate->scheme > best->scheme)
-        *best = *candidate;
+    if (candidate->scheme > best_challenge->scheme)
+        *best_challenge = *candidate;
 }
 
 /*
  * In a WWW-Authenticate header, commas separate both the challenges and their parameters. A token
  * without '=' is therefore a scheme and starts a new challenge.
  */
-void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_challenge)
+void probe_challenge_parse_www_authenticate(const char *text,
+                                            struct probe_auth_challenge *ret_challenge)
 {
     struct probe_auth_challenge candidate = {.scheme = PROBE_AUTH_SCHEME_NONE};
 
@@ -154,11 +155,11 @@ void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_c
 
         while (is_blank(*text) || *text == ',')
             text++;
-        text = read_item(text, &header_item);
+        text = parse_header_item(text, &header_item);
         if (text == NULL)
             break;
         if (header_item.has_value) {
-            apply_parameter(&header_item, &candidate);
+            store_challenge_parameter(&header_item, &candidate);
             continue;
         }
         keep_preferred_scheme(&candidate, ret_challenge);

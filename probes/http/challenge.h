@@ -13,8 +13,8 @@
 
 #include "probes/params.h"
 
-#define PROBE_CHALLENGE_REALM_BYTES   PROBE_URL_BYTES
-#define PROBE_CHALLENGE_SERVICE_BYTES 128
+#define PROBE_AUTH_CHALLENGE_REALM_BYTES   PROBE_URL_BYTES
+#define PROBE_AUTH_CHALLENGE_SERVICE_BYTES 128
 
 enum probe_auth_scheme {
     /* The WWW-Authenticate header is absent or offers only unsupported schemes. */
@@ -26,12 +26,13 @@ enum probe_auth_scheme {
 struct probe_auth_challenge {
     enum probe_auth_scheme scheme;
     /* Bearer authentication only: URL of the token server. */
-    char realm[PROBE_CHALLENGE_REALM_BYTES];
-    char service[PROBE_CHALLENGE_SERVICE_BYTES];
+    char realm[PROBE_AUTH_CHALLENGE_REALM_BYTES];
+    char service[PROBE_AUTH_CHALLENGE_SERVICE_BYTES];
 };
 
 /* Parses `text`, the value of the WWW-Authenticate header, or "" if the header was absent. */
-void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_challenge);
+void probe_challenge_parse_www_authenticate(const char *text,
+                                            struct probe_auth_challenge *ret_challenge);
 
 /*
  * Checks whether the password may be sent to the token server URL (the realm). Returns NULL if so,

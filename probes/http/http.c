@@ -29,7 +29,7 @@ struct probe_http_client {
     CURL *easy;
     struct curl_slist *headers;    /* Headers of unsigned requests. */
     struct curl_slist *s3_headers; /* Headers of the last S3 request. */
-    struct curl_slist *connect_to;
+    struct curl_slist *connect_to_list;
     struct probe_http_request request;
     bool connect_only;
     /* The last S3 request replaced the trusted CAs with those from the registry's S3 settings. */
@@ -104,8 +104,8 @@ static enum probe_transfer_result classify_result(const struct probe_http_client
 
     curl_easy_getinfo(http->easy, CURLINFO_OS_ERRNO, &error);
     return probe_http_result_classify(&(struct probe_http_result){
-        .code = code,
-        .error = (int)error,
+        .curl_code = code,
+        .connect_errno = (int)error,
         .detail = http->error_detail,
         .has_headers = http->reply.header_bytes > 0,
         .headers_too_long = http->headers_too_long,
@@ -136,15 +136,15 @@ static void set_method(struct probe_http_client *http)
 /* libcurl copies the strings. The copies are wiped when they are freed; see http/curl_loop.c. */
 static CURLcode set_auth(struct probe_http_client *http)
 {
-    static const long schemes[] = {
-        [PROBE_HTTP_ANONYMOUS] = (long)CURLAUTH_NONE,
-        [PROBE_HTTP_BASIC] = (long)CURLAUTH_BASIC,
-        [PROBE_HTTP_BEARER] = (long)CURLAUTH_BEARER,
+    static const long curl_auth_schemes[] = {
+        [PROBE_HTTP_AUTH_NONE] = (long)CURLAUTH_NONE,
+        [PROBE_HTTP_AUTH_BASIC] = (long)CURLAUTH_BASIC,
+        [PROBE_HTTP_AUTH_BEARER] = (long)CURLAUTH_BEARER,
     };
     const struct probe_http_request *const request = &http->request;
-    const bool has_user = request->auth == PROBE_HTTP_BASIC;
+    const bool has_user = request->auth == PROBE_HTTP_AUTH_BASIC;
     CURL *const easy = http->easy;
-    CURLcode code = curl_easy_setopt(easy, CURLOPT_HTTPAUTH, schemes[request->auth]);
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_HTTPAUTH, curl_auth_schemes[request->auth]);
 
     if (code == CURLE_OK)
         code = curl_easy_setopt(easy, CURLOPT_USERNAME, has_user ? request->user : NULL);
@@ -152,17 +152,17 @@ static CURLcode set_auth(struct probe_http_client *http)
         code = curl_easy_setopt(easy, CURLOPT_PASSWORD, has_user ? request->password : NULL);
     if (code == CURLE_OK)
         code = curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER,
-                                request->auth == PROBE_HTTP_BEARER ? request->token : NULL);
+                                request->auth == PROBE_HTTP_AUTH_BEARER ? request->token : NULL);
     return code;
 }
 
 static void set_tls_verification(struct probe_http_client *http)
 {
-    const bool verify = http->prober->params->tls_verify || http->request.force_tls_verify;
+    const bool should_verify = http->prober->params->tls_verify || http->request.force_tls_verify;
 
-    curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
+    curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYPEER, should_verify ? 1L : 0L);
     curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYHOST,
-                     verify || http->request.is_third_party ? 2L : 0L);
+                     should_verify || http->request.is_third_party_server ? 2L : 0L);
 }
 
 /*
@@ -172,15 +172,15 @@ static void set_tls_verification(struct probe_http_client *http)
 static int set_request_options(struct probe_http_client *http)
 {
     const struct probe_http_request *const request = &http->request;
-    const bool is_anonymous_get = request->auth == PROBE_HTTP_ANONYMOUS &&
+    const bool is_anonymous_get = request->auth == PROBE_HTTP_AUTH_NONE &&
                                   request->method == PROBE_HTTP_GET && !request->force_tls_verify &&
-                                  !request->is_third_party;
+                                  !request->is_third_party_server;
 
     if (http->connect_only || (is_anonymous_get && http->last_was_anonymous_get))
         return 0;
     http->last_was_anonymous_get = is_anonymous_get;
-    if (probe_http_tls_use_client_cert(http->easy, http->prober->params, !request->is_third_party) <
-        0)
+    if (probe_http_tls_use_client_cert(http->easy, http->prober->params,
+                                       !request->is_third_party_server) < 0)
         return -ENOMEM;
     set_tls_verification(http);
     set_method(http);
@@ -188,7 +188,7 @@ static int set_request_options(struct probe_http_client *http)
     return set_auth(http) == CURLE_OK ? 0 : -ENOMEM;
 }
 
-static int set_s3_request(struct probe_http_client *http)
+static int prepare_s3_request(struct probe_http_client *http)
 {
     const struct s3_config *const config = http->request.s3_config;
     struct err err;
@@ -197,7 +197,8 @@ static int set_s3_request(struct probe_http_client *http)
      * Undo the previous request's CA settings first, because the registry's S3 configuration can
      * change between two attempts.
      */
-    if (http->uses_s3_ca_settings && probe_http_tls_reset_cas(http->easy, http->prober->params) < 0)
+    if (http->uses_s3_ca_settings &&
+        probe_http_tls_reset_trusted_cas(http->easy, http->prober->params) < 0)
         return -ENOMEM;
     http->uses_s3_ca_settings = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
     const int r =
@@ -207,10 +208,10 @@ static int set_s3_request(struct probe_http_client *http)
     return r;
 }
 
-static int set_request(struct probe_http_client *http)
+static int prepare_request(struct probe_http_client *http)
 {
     if (http->request.s3_config != NULL)
-        return set_s3_request(http);
+        return prepare_s3_request(http);
     if (set_request_options(http) < 0 ||
         curl_easy_setopt(http->easy, CURLOPT_URL, http->request.url) != CURLE_OK)
         return -ENOMEM;
@@ -224,9 +225,9 @@ static int start_transfer(struct probe_http_client *http, struct monotime now)
     http->is_resolving = http->is_new_connection = http->body_truncated = http->headers_too_long =
         http->out_of_sockets = false;
     http->error_detail[0] = '\0';
-    r = set_request(http);
+    r = prepare_request(http);
     if (r == 0)
-        r = probe_curl_loop_add(http->prober->curl_loop, http->easy, now);
+        r = probe_curl_loop_add_transfer(http->prober->curl_loop, http->easy, now);
     http->is_in_curl_loop = r == 0;
     return r;
 }
@@ -243,7 +244,7 @@ static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
      * connection stays usable.
      */
     if (!http->connect_only || was_abandoned || result != PROBE_TRANSFER_DONE) {
-        probe_curl_loop_remove(http->prober->curl_loop, http->easy, now);
+        probe_curl_loop_remove_transfer(http->prober->curl_loop, http->easy, now);
         http->is_in_curl_loop = false;
     }
     http->has_abandoned_dns_lookup = http->request_queued = false;
@@ -271,25 +272,25 @@ static int build_headers(struct probe_http_client *http, const struct probe_para
                           "application/vnd.oci.image.manifest.v1+json, "
                           "application/vnd.docker.distribution.manifest.list.v2+json, "
                           "application/vnd.docker.distribution.manifest.v2+json");
-    if (params->type != PROBE_TYPE_HTTP || params->host[0] == '\0')
+    if (params->type != PROBE_TYPE_HTTP || params->host_header[0] == '\0')
         return 0;
-    (void)snprintf(line, sizeof(line), "Host: %s", params->host);
+    (void)snprintf(line, sizeof(line), "Host: %s", params->host_header);
     return add_header(&http->headers, line);
 }
 
 static long connection_lifetime_s(const struct probe_http_client *http)
 {
-    const uintptr_t client_number = (uintptr_t)http / sizeof(*http);
+    const uintptr_t client_hash = (uintptr_t)http / sizeof(*http);
 
     return CONNECTION_LIFETIME_MIN_S +
-           (long)(client_number % (CONNECTION_LIFETIME_MAX_S - CONNECTION_LIFETIME_MIN_S + 1));
+           (long)(client_hash % (CONNECTION_LIFETIME_MAX_S - CONNECTION_LIFETIME_MIN_S + 1));
 }
 
 /*
  * Return values are ignored: each option only stores a number or a pointer, or copies a short
  * string.
  */
-static void set_options(struct probe_http_client *http)
+static void set_fixed_curl_options(struct probe_http_client *http)
 {
     CURL *const easy = http->easy;
 
@@ -320,18 +321,19 @@ static void set_options(struct probe_http_client *http)
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, http);
 }
 
-static int set_connect_to(struct probe_http_client *http, const struct probe_params *params)
+static int set_curl_connect_to(struct probe_http_client *http, const struct probe_params *params)
 {
     char text[PROBE_REQUEST_URL_BYTES] = "";
 
     if (params->type != PROBE_TYPE_TCP)
-        probe_request_build_connect_to(params, text);
+        probe_request_build_curl_connect_to(params, text);
     if (text[0] == '\0')
         return 0;
-    if (add_header(&http->connect_to, text) < 0)
+    if (add_header(&http->connect_to_list, text) < 0)
         return -ENOMEM;
-    return curl_easy_setopt(http->easy, CURLOPT_CONNECT_TO, http->connect_to) == CURLE_OK ? 0
-                                                                                          : -ENOMEM;
+    return curl_easy_setopt(http->easy, CURLOPT_CONNECT_TO, http->connect_to_list) == CURLE_OK
+               ? 0
+               : -ENOMEM;
 }
 
 /*
@@ -340,13 +342,13 @@ static int set_connect_to(struct probe_http_client *http, const struct probe_par
  */
 static bool needs_body_buffer(const struct probe_params *params)
 {
-    return params->type == PROBE_TYPE_HARBOR || params->test_pull ||
+    return params->type == PROBE_TYPE_HARBOR || params->test_image_pull ||
            (params->type == PROBE_TYPE_HTTP && (params->expected.body_pattern[0] != '\0' ||
                                                 params->expected.json_pointer[0] != '\0')) ||
            (params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0');
 }
 
-static int setup_reply(struct probe_http_client *http, const struct probe_params *params)
+static int init_reply_parser(struct probe_http_client *http, const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_HTTP && params->expected.header[0] != '\0')
         http->reply.expected_header = params->expected.header;
@@ -377,10 +379,10 @@ int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
     *ret_http = http; /* Returned even if setup fails below; the prober frees it. */
     if (http->easy == NULL)
         return -ENOMEM;
-    set_options(http);
+    set_fixed_curl_options(http);
     set_tls_verification(http);
     return probe_http_tls_setup(http->easy, params) < 0 || build_headers(http, params) < 0 ||
-                   set_connect_to(http, params) < 0 || setup_reply(http, params) < 0
+                   set_curl_connect_to(http, params) < 0 || init_reply_parser(http, params) < 0
                ? -ENOMEM
                : 0;
 }
@@ -390,17 +392,17 @@ void probe_http_free(struct probe_http_client *http, struct monotime now)
     if (http == NULL)
         return;
     if (http->is_in_curl_loop)
-        probe_curl_loop_remove(http->prober->curl_loop, http->easy, now);
+        probe_curl_loop_remove_transfer(http->prober->curl_loop, http->easy, now);
     curl_easy_cleanup(http->easy);
     curl_slist_free_all(http->headers);
     curl_slist_free_all(http->s3_headers);
-    curl_slist_free_all(http->connect_to);
+    curl_slist_free_all(http->connect_to_list);
     free(http->reply.body_buffer);
     free(http);
 }
 
-int probe_http_start(struct probe_http_client *http, const struct probe_http_request *request,
-                     struct monotime now)
+int probe_http_start_request(struct probe_http_client *http,
+                             const struct probe_http_request *request, struct monotime now)
 {
     http->request = *request;
     probe_reply_clear(&http->reply);
@@ -410,7 +412,7 @@ int probe_http_start(struct probe_http_client *http, const struct probe_http_req
     return 0;
 }
 
-void probe_http_stop(struct probe_http_client *http, struct monotime now)
+void probe_http_stop_request(struct probe_http_client *http, struct monotime now)
 {
     http->request_queued = false;
     if (!http->is_in_curl_loop)
@@ -419,7 +421,7 @@ void probe_http_stop(struct probe_http_client *http, struct monotime now)
         http->has_abandoned_dns_lookup = true;
         return;
     }
-    probe_curl_loop_remove(http->prober->curl_loop, http->easy, now);
+    probe_curl_loop_remove_transfer(http->prober->curl_loop, http->easy, now);
     http->is_in_curl_loop = false;
 }
 
@@ -432,7 +434,7 @@ static bool is_connected(const struct probe_http_client *http)
     return getpeername(http->fd, (struct sockaddr *)&peer, &bytes) == 0;
 }
 
-enum probe_transfer_stage probe_http_get_stage(const struct probe_http_client *http)
+enum probe_transfer_stage probe_http_get_transfer_stage(const struct probe_http_client *http)
 {
     curl_off_t handshake_us = 0;
 
@@ -471,7 +473,7 @@ void probe_http_wipe_body(struct probe_http_client *http)
     explicit_bzero(http->reply.body_buffer, http->reply.body_buffer_used_bytes);
 }
 
-const char *probe_http_error_detail(const struct probe_http_client *http)
+const char *probe_http_get_error_detail(const struct probe_http_client *http)
 {
     const char *const openssl_prefix = strstr(http->error_detail, "SSL routines::");
 

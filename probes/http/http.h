@@ -22,9 +22,9 @@ struct probe_http_client;
 
 /* Authentication method of a request. */
 enum probe_http_auth {
-    PROBE_HTTP_ANONYMOUS,
-    PROBE_HTTP_BASIC,
-    PROBE_HTTP_BEARER,
+    PROBE_HTTP_AUTH_NONE,
+    PROBE_HTTP_AUTH_BASIC,
+    PROBE_HTTP_AUTH_BEARER,
 };
 
 /* The strings of a request must stay valid until the request has completed or been stopped. */
@@ -40,7 +40,7 @@ struct probe_http_request {
      * The request goes to a server other than the registry: send no client certificate, and always
      * check the host name.
      */
-    bool is_third_party;
+    bool is_third_party_server;
     const char *user, *password; /* For PROBE_HTTP_BASIC. */
     const char *token;           /* For PROBE_HTTP_BEARER. */
     /*
@@ -63,15 +63,15 @@ int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
 void probe_http_free(struct probe_http_client *http, struct monotime now); /* Accepts NULL. */
 
 /* Starts a request; no other request may be running. Returns 0 or a negative errno. */
-int probe_http_start(struct probe_http_client *http, const struct probe_http_request *request,
-                     struct monotime now);
+int probe_http_start_request(struct probe_http_client *http,
+                             const struct probe_http_request *request, struct monotime now);
 
 /*
  * Cancels the request if it is still running. If you need probe_http_get_stage(), call it before this.
  */
-void probe_http_stop(struct probe_http_client *http, struct monotime now);
+void probe_http_stop_request(struct probe_http_client *http, struct monotime now);
 
-enum probe_transfer_stage probe_http_get_stage(const struct probe_http_client *http);
+enum probe_transfer_stage probe_http_get_transfer_stage(const struct probe_http_client *http);
 const struct probe_reply *probe_http_get_reply(const struct probe_http_client *http);
 
 /* Returns the absolute URL that the response redirects to, or "". Valid until the next request. */
@@ -90,6 +90,6 @@ void probe_http_wipe_body(struct probe_http_client *http);
 void *probe_http_get_connection(struct probe_http_client *http);
 
 /* Returns libcurl's error message for a failed request, or "". */
-const char *probe_http_error_detail(const struct probe_http_client *http);
+const char *probe_http_get_error_detail(const struct probe_http_client *http);
 
 #endif

@@ -11,18 +11,20 @@
 
 #define HOST_PORT_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:.-_[]"
 
-static bool is_http(const char *url)
+static bool is_http_url(const char *url)
 {
     return string_has_prefix(url, "https://") || string_has_prefix(url, "http://");
 }
 
-static bool is_loopback(const char *url)
+static bool is_loopback_url(const char *url)
 {
-    static const char *const hosts[] = {"localhost", "localhost.", "[::1]", "[::]", "0.0.0.0"};
+    static const char *const loopback_hosts[] = {"localhost", "localhost.", "[::1]", "[::]",
+                                                 "0.0.0.0"};
     const struct url_substring host = url_split(url).host;
 
-    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++)
-        if (host.length == strlen(hosts[i]) && string_has_prefix(host.start, hosts[i]))
+    for (size_t i = 0; i < ARRAY_SIZE(loopback_hosts); i++)
+        if (host.length == strlen(loopback_hosts[i]) &&
+            string_has_prefix(host.start, loopback_hosts[i]))
             return true;
     return string_has_prefix(host.start, "127.") &&
            strspn(host.start, "0123456789.") == host.length;
@@ -30,19 +32,19 @@ static bool is_loopback(const char *url)
 
 struct probe_redirect probe_redirect_classify(const struct probe_params *params, const char *url)
 {
-    const struct url_substring server = url_split(url).authority;
+    const struct url_substring authority = url_split(url).authority;
     struct probe_redirect target = {.kind = PROBE_REDIRECT_INVALID};
 
-    if (!is_http(url) || server.length == 0 ||
-        strspn(server.start, HOST_PORT_CHARS) != server.length ||
+    if (!is_http_url(url) || authority.length == 0 ||
+        strspn(authority.start, HOST_PORT_CHARS) != authority.length ||
         strlen(url) >= PROBE_REDIRECT_URL_BYTES)
         return target;
-    snprintf(target.host_and_port, sizeof(target.host_and_port), "%.*s", (int)server.length,
-             server.start);
+    snprintf(target.host_and_port, sizeof(target.host_and_port), "%.*s", (int)authority.length,
+             authority.start);
     if (url_split(url).scheme.length == url_split(params->url).scheme.length &&
         probe_request_is_same_server(params, url))
         target.kind = PROBE_REDIRECT_SAME_ORIGIN;
-    else if (is_loopback(url) && !is_loopback(params->url))
+    else if (is_loopback_url(url) && !is_loopback_url(params->url))
         target.kind = PROBE_REDIRECT_LOOPBACK;
     else
         target.kind = PROBE_REDIRECT_THIRD_PARTY;

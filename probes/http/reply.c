@@ -101,14 +101,14 @@ static void parse_status_line(struct probe_reply *reply, struct slice line)
 /* Repeated header lines form one comma-separated list (RFC 9110 section 5.3). */
 static void append_www_authenticate(struct probe_reply *reply, struct slice value)
 {
-    const size_t used = strlen(reply->www_authenticate);
-    const size_t separator_bytes = used > 0 ? 2 : 0;
+    const size_t used_bytes = strlen(reply->www_authenticate);
+    const size_t separator_bytes = used_bytes > 0 ? 2 : 0;
 
-    if (used + separator_bytes + value.bytes >= sizeof(reply->www_authenticate))
+    if (used_bytes + separator_bytes + value.bytes >= sizeof(reply->www_authenticate))
         return;
-    memcpy(reply->www_authenticate + used, ", ", separator_bytes);
-    memcpy(reply->www_authenticate + used + separator_bytes, value.data, value.bytes);
-    reply->www_authenticate[used + separator_bytes + value.bytes] = '\0';
+    memcpy(reply->www_authenticate + used_bytes, ", ", separator_bytes);
+    memcpy(reply->www_authenticate + used_bytes + separator_bytes, value.data, value.bytes);
+    reply->www_authenticate[used_bytes + separator_bytes + value.bytes] = '\0';
 }
 
 /*
@@ -124,7 +124,7 @@ static void store_version_id(struct probe_reply *reply, struct slice value)
     reply->version_id[value.bytes] = '\0';
 }
 
-static bool is_same_name(struct slice a, struct slice b)
+static bool is_same_header_name(struct slice a, struct slice b)
 {
     return a.bytes == b.bytes && strncasecmp(a.data, b.data, a.bytes) == 0;
 }
@@ -148,65 +148,71 @@ static void match_expected_header(struct probe_reply *reply, struct slice line)
     const struct slice name = get_header_name(expected), actual_name = get_header_name(line);
     struct slice value, actual_value;
 
-    if (!is_same_name(name, actual_name))
+    if (!is_same_header_name(name, actual_name))
         return;
     reply->has_expected_header = true;
     if (name.bytes == expected.bytes) {
-        reply->header_matches = true;
+        reply->expected_header_matches = true;
         return;
     }
     value = trim(skip_bytes(expected, name.bytes + 1));
     actual_value = trim(skip_bytes(line, actual_name.bytes + 1));
     if (actual_value.bytes == value.bytes &&
         memcmp(actual_value.data, value.data, value.bytes) == 0)
-        reply->header_matches = true;
+        reply->expected_header_matches = true;
 }
 
-#define OFFSET(name) offsetof(struct probe_reply, name)
+#define REPLY_OFFSET(name) offsetof(struct probe_reply, name)
 
 static void store_header(struct probe_reply *reply, struct slice line, struct slice value)
 {
     static const struct {
         const char *name;
-        enum { HEADER_FLAG, HEADER_NUMBER, HEADER_STRING, HEADER_WWW_AUTH, HEADER_VERSION_ID } kind;
+        enum {
+            HEADER_KIND_FLAG,
+            HEADER_KIND_NUMBER,
+            HEADER_KIND_STRING,
+            HEADER_KIND_WWW_AUTH,
+            HEADER_KIND_VERSION_ID
+        } kind;
         size_t offset;
         /* For HEADER_FLAG: the flag is set only if the header's value starts with this prefix. */
         const char *prefix;
-    } fields[] = {
-        {"docker-distribution-api-version:", HEADER_FLAG, OFFSET(has_registry_api_header),
-         "registry/2."},
-        {"docker-content-digest:", HEADER_FLAG, OFFSET(has_content_digest), ""},
-        {"content-type:", HEADER_FLAG, OFFSET(is_html), "text/html"},
-        {"x-minio-write-quorum:", HEADER_NUMBER, OFFSET(write_quorum), ""},
-        {"x-minio-read-quorum:", HEADER_NUMBER, OFFSET(read_quorum), ""},
-        {"x-minio-healing-drives:", HEADER_NUMBER, OFFSET(healing_drives), ""},
-        {"x-minio-server-status:", HEADER_STRING, OFFSET(server_status), ""},
-        {"x-minio-error-code:", HEADER_STRING, OFFSET(error_code), ""},
-        {"server:", HEADER_STRING, OFFSET(server_header), ""},
-        {"www-authenticate:", HEADER_WWW_AUTH, OFFSET(www_authenticate), ""},
-        {"x-amz-version-id:", HEADER_VERSION_ID, OFFSET(version_id), ""},
+    } known_headers[] = {
+        {"docker-distribution-api-version:", HEADER_KIND_FLAG,
+         REPLY_OFFSET(has_registry_api_header), "registry/2."},
+        {"docker-content-digest:", HEADER_KIND_FLAG, REPLY_OFFSET(has_content_digest), ""},
+        {"content-type:", HEADER_KIND_FLAG, REPLY_OFFSET(is_html), "text/html"},
+        {"x-minio-write-quorum:", HEADER_KIND_NUMBER, REPLY_OFFSET(write_quorum), ""},
+        {"x-minio-read-quorum:", HEADER_KIND_NUMBER, REPLY_OFFSET(read_quorum), ""},
+        {"x-minio-healing-drives:", HEADER_KIND_NUMBER, REPLY_OFFSET(healing_drive_count), ""},
+        {"x-minio-server-status:", HEADER_KIND_STRING, REPLY_OFFSET(minio_server_status), ""},
+        {"x-minio-error-code:", HEADER_KIND_STRING, REPLY_OFFSET(minio_error_code), ""},
+        {"server:", HEADER_KIND_STRING, REPLY_OFFSET(server_header), ""},
+        {"www-authenticate:", HEADER_KIND_WWW_AUTH, REPLY_OFFSET(www_authenticate), ""},
+        {"x-amz-version-id:", HEADER_KIND_VERSION_ID, REPLY_OFFSET(version_id), ""},
     };
     size_t i = 0;
 
-    while (i < ARRAY_SIZE(fields) && !starts_with(line, fields[i].name))
+    while (i < ARRAY_SIZE(known_headers) && !starts_with(line, known_headers[i].name))
         i++;
-    if (i == ARRAY_SIZE(fields))
+    if (i == ARRAY_SIZE(known_headers))
         return;
-    void *const member = (char *)reply + fields[i].offset;
-    switch (fields[i].kind) {
-    case HEADER_FLAG:
-        *(bool *)member = value.bytes > 0 && starts_with(value, fields[i].prefix);
+    void *const member = (char *)reply + known_headers[i].offset;
+    switch (known_headers[i].kind) {
+    case HEADER_KIND_FLAG:
+        *(bool *)member = value.bytes > 0 && starts_with(value, known_headers[i].prefix);
         break;
-    case HEADER_NUMBER:
+    case HEADER_KIND_NUMBER:
         *(int *)member = parse_number(value);
         break;
-    case HEADER_STRING:
+    case HEADER_KIND_STRING:
         copy_value(value, member);
         break;
-    case HEADER_WWW_AUTH:
+    case HEADER_KIND_WWW_AUTH:
         append_www_authenticate(reply, value);
         break;
-    case HEADER_VERSION_ID:
+    case HEADER_KIND_VERSION_ID:
         store_version_id(reply, value);
         break;
     }
@@ -243,7 +249,7 @@ static void append_to_body_buffer(struct probe_reply *reply, const char *chunk, 
     reply->body_buffer_used_bytes += MIN(bytes, free_bytes);
 }
 
-bool probe_reply_is_truncated(const struct probe_reply *reply)
+bool probe_reply_is_body_truncated(const struct probe_reply *reply)
 {
     return reply->body_bytes > reply->body_buffer_capacity_bytes;
 }

@@ -30,10 +30,11 @@ struct probe_reply {
     bool is_html;                 /* Has "Content-Type: text/html". */
     int write_quorum;             /* X-Minio-Write-Quorum; 0 if absent. */
     int read_quorum;              /* X-Minio-Read-Quorum; 0 if absent. */
-    int healing_drives;           /* X-Minio-Healing-Drives; 0 if absent. */
-    char server_status[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The X-Minio-Server-Status header. */
-    char server_header[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The Server header. */
-    char error_code
+    int healing_drive_count;      /* X-Minio-Healing-Drives; 0 if absent. */
+    char
+        minio_server_status[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The X-Minio-Server-Status header. */
+    char server_header[PROBE_REPLY_HEADER_VALUE_BYTES];      /* The Server header. */
+    char minio_error_code
         [PROBE_REPLY_HEADER_VALUE_BYTES]; /* X-Minio-Error-Code, sent in responses to HEAD. */
     /*
      * X-Amz-Version-Id, set if the bucket keeps old versions. "" if it does not, or if the ID is
@@ -44,7 +45,7 @@ struct probe_reply {
     char www_authenticate[PROBE_REPLY_AUTH_HEADER_BYTES];
     bool has_expected_header; /* The header named in `expected_header` is present. */
     /* The expected header is present and has the expected value, if one is specified. */
-    bool header_matches;
+    bool expected_header_matches;
     size_t header_bytes;
     size_t body_bytes; /* Body bytes received so far. */
     size_t body_prefix_bytes;
@@ -87,7 +88,7 @@ bool probe_reply_get_s3_error(const struct probe_reply *reply,
                               char ret_code[PROBE_REPLY_HEADER_VALUE_BYTES]);
 
 /* Returns true if the body did not fit into `body_buffer`. */
-bool probe_reply_is_truncated(const struct probe_reply *reply);
+bool probe_reply_is_body_truncated(const struct probe_reply *reply);
 
 /* Returns true if the body starts with `text`. */
 bool probe_reply_body_starts_with(const struct probe_reply *reply, const char *text);

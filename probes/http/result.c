@@ -21,12 +21,12 @@ static bool is_tls_alert(const struct probe_http_result *result)
 enum probe_transfer_result probe_http_result_classify(const struct probe_http_result *result)
 {
     /* Switch on an int, because -Wswitch-enum would require all of the roughly 100 codes. */
-    switch (result->code) {
+    switch (result->curl_code) {
     case CURLE_OK:
         return PROBE_TRANSFER_DONE;
     case CURLE_COULDNT_CONNECT:
         return result->out_of_sockets ? PROBE_TRANSFER_LOCAL_ERROR
-                                      : probe_transfer_from_errno(result->error);
+                                      : probe_transfer_from_errno(result->connect_errno);
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_RESOLVE_HOST:
         /*
@@ -45,11 +45,11 @@ enum probe_transfer_result probe_http_result_classify(const struct probe_http_re
     case CURLE_SSL_INVALIDCERTSTATUS:
         return PROBE_TRANSFER_TLS_ERROR;
     case CURLE_RECV_ERROR:
-        return is_tls_alert(result) ? PROBE_TRANSFER_TLS_ERROR : PROBE_TRANSFER_RESET;
+        return is_tls_alert(result) ? PROBE_TRANSFER_TLS_ERROR : PROBE_TRANSFER_CONNECTION_RESET;
     case CURLE_SEND_ERROR:
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
-        return PROBE_TRANSFER_RESET;
+        return PROBE_TRANSFER_CONNECTION_RESET;
     /* Libcurl takes any non-HTTP response for HTTP/0.9 and rejects it with this code. */
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:

@@ -9,8 +9,8 @@
 #include "probes/verdict/verdict.h"
 
 struct probe_http_result {
-    int code;              /* A CURLcode. */
-    int error;             /* errno of a failed connect. */
+    int curl_code;         /* A CURLcode. */
+    int connect_errno;     /* errno of a failed connect. */
     const char *detail;    /* libcurl's error message, or "". */
     bool has_headers;      /* At least some response headers were received. */
     bool headers_too_long; /* The headers exceeded the size limit. */

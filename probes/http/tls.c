@@ -11,28 +11,31 @@
  */
 static bool set_trusted_cas(CURL *easy, const struct probe_params *params)
 {
-    const char *const directory = curl_version_info(CURLVERSION_NOW)->capath;
-    const bool has_file =
+    const char *const ca_dir = curl_version_info(CURLVERSION_NOW)->capath;
+    const bool has_ca_file =
         params->ca_file[0] != '\0' &&
-        !(params->keep_system_cas && probe_http_tls_is_ca_file_redundant(params->ca_file));
+        !(params->also_trust_system_cas && probe_http_tls_is_ca_file_redundant(params->ca_file));
 
-    if (!has_file && directory == NULL)
+    if (!has_ca_file && ca_dir == NULL)
         return true;
-    return curl_easy_setopt(easy, CURLOPT_CAINFO, has_file ? params->ca_file : NULL) == CURLE_OK &&
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, has_ca_file ? params->ca_file : NULL) ==
+               CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_CAPATH,
-                            has_file && !params->keep_system_cas ? NULL : directory) == CURLE_OK;
+                            has_ca_file && !params->also_trust_system_cas ? NULL : ca_dir) ==
+               CURLE_OK;
 }
 
 bool probe_http_tls_is_ca_file_redundant(const char *ca_file)
 {
-    const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
+    const curl_version_info_data *const curl_defaults = curl_version_info(CURLVERSION_NOW);
 
-    return defaults->capath && defaults->cainfo && strcmp(ca_file, defaults->cainfo) == 0;
+    return curl_defaults->capath && curl_defaults->cainfo &&
+           strcmp(ca_file, curl_defaults->cainfo) == 0;
 }
 
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
 {
-    if (params->test_pull) {
+    if (params->test_image_pull) {
         curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
         /*
          * Disable TLS session resumption, because the server does not send its certificate in a
@@ -44,29 +47,35 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
                                          : -ENOMEM;
 }
 
-int probe_http_tls_reset_cas(CURL *easy, const struct probe_params *params)
+int probe_http_tls_reset_trusted_cas(CURL *easy, const struct probe_params *params)
 {
-    const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
+    const curl_version_info_data *const curl_defaults = curl_version_info(CURLVERSION_NOW);
 
-    return curl_easy_setopt(easy, CURLOPT_CAINFO, defaults->cainfo) == CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_CAPATH, defaults->capath) == CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, defaults->cainfo) == CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, defaults->capath) == CURLE_OK &&
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, curl_defaults->cainfo) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_CAPATH, curl_defaults->capath) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, curl_defaults->cainfo) ==
+                       CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, curl_defaults->capath) ==
+                       CURLE_OK &&
                    set_trusted_cas(easy, params)
                ? 0
                : -ENOMEM;
 }
 
 /* libcurl reads the files for each new connection, so renewed certificates are picked up. */
-int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable)
+int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params,
+                                   bool send_client_cert)
 {
     const char *const key = params->key_file[0] != '\0' ? params->key_file : params->cert_file;
 
     if (params->cert_file[0] == '\0')
         return 0;
-    if (curl_easy_setopt(easy, CURLOPT_SSLCERT, enable ? params->cert_file : NULL) != CURLE_OK)
+    if (curl_easy_setopt(easy, CURLOPT_SSLCERT, send_client_cert ? params->cert_file : NULL) !=
+        CURLE_OK)
         return -ENOMEM;
-    return curl_easy_setopt(easy, CURLOPT_SSLKEY, enable ? key : NULL) == CURLE_OK ? 0 : -ENOMEM;
+    return curl_easy_setopt(easy, CURLOPT_SSLKEY, send_client_cert ? key : NULL) == CURLE_OK
+               ? 0
+               : -ENOMEM;
 }
 
 const char *probe_http_tls_get_certificate(CURL *easy)

@@ -20,10 +20,11 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params);
 bool probe_http_tls_is_ca_file_redundant(const char *ca_file);
 
 /* Restores the trusted CAs that probe_http_tls_setup() set. Returns 0 or -ENOMEM. */
-int probe_http_tls_reset_cas(CURL *easy, const struct probe_params *params);
+int probe_http_tls_reset_trusted_cas(CURL *easy, const struct probe_params *params);
 
 /* Sets whether subsequent requests present the probe's client certificate. Returns 0 or -ENOMEM. */
-int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable);
+int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params,
+                                   bool send_client_cert);
 
 /*
  * Returns the server's certificate as PEM. Available only for probes with `test_pull` set; NULL if

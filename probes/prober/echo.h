@@ -15,15 +15,16 @@
 
 #define PROBE_ECHO_PACKET_BYTES 64
 
-struct probe_echo {
+struct probe_echo_request {
     bool is_ipv6;
     uint16_t sequence;
     uint64_t token;
 };
 
-void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_PACKET_BYTES]);
+void probe_echo_encode(const struct probe_echo_request *echo,
+                       uint8_t ret_request[PROBE_ECHO_PACKET_BYTES]);
 
 /* Returns true if the packet is the reply to this echo request. */
-bool probe_echo_is_reply(const struct probe_echo *echo, const uint8_t *bytes, size_t size);
+bool probe_echo_is_reply(const struct probe_echo_request *echo, const uint8_t *bytes, size_t size);
 
 #endif

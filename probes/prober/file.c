@@ -34,12 +34,12 @@
 #define FREE_SPACE_MIN_BYTES (1024 * 1024)
 
 struct request {
-    uint32_t serial;
+    uint32_t request_id;
     char path[PROBE_URL_BYTES]; /* NUL-terminated. */
 };
 
 struct reply {
-    uint32_t serial; /* Serial number of the request being answered. */
+    uint32_t request_id; /* Serial number of the request being answered. */
     struct probe_file_observation observation;
 };
 
@@ -72,17 +72,17 @@ static bool is_superblock_readonly(uint64_t mount_id)
     CLEANUP(cleanup_close)
     int fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
     char bytes[4096], line[4096]; /* Longer lines are truncated. */
-    size_t used = 0;
+    size_t used_bytes = 0;
     ssize_t length;
 
     while (fd >= 0 && (length = read(fd, bytes, sizeof(bytes))) > 0) {
         for (ssize_t i = 0; i < length; i++) {
-            if (used < sizeof(line))
-                line[used++] = bytes[i];
+            if (used_bytes < sizeof(line))
+                line[used_bytes++] = bytes[i];
             if (bytes[i] != '\n')
                 continue;
-            line[used - 1] = '\0';
-            used = 0;
+            line[used_bytes - 1] = '\0';
+            used_bytes = 0;
             if (mountinfo_line_is_readonly(line, mount_id))
                 return true;
         }
@@ -97,11 +97,11 @@ static bool is_superblock_readonly(uint64_t mount_id)
  */
 static bool is_readonly(const struct statx *status, const struct statvfs *fs)
 {
-    struct statvfs root;
+    struct statvfs root_fs;
 
     if (!(fs->f_flag & ST_RDONLY))
         return false;
-    if (statvfs("/", &root) == 0 && !(root.f_flag & ST_RDONLY))
+    if (statvfs("/", &root_fs) == 0 && !(root_fs.f_flag & ST_RDONLY))
         return true;
     return (status->stx_mask & STATX_MNT_ID) && is_superblock_readonly(status->stx_mnt_id);
 }
@@ -150,7 +150,7 @@ static int helper_main(void *unused)
     (void)prctl(PR_SET_NAME, "reghad-file", 0, 0, 0);
     loop_reset_signals();
     while (recv(STDIN_FILENO, &request, sizeof(request), 0) == (ssize_t)sizeof(request)) {
-        reply = (struct reply){.serial = request.serial};
+        reply = (struct reply){.request_id = request.request_id};
         check_path(request.path, &reply.observation);
         if (send(STDIN_FILENO, &reply, sizeof(reply), MSG_NOSIGNAL) < 0)
             break;
@@ -218,7 +218,7 @@ static void finish_step(struct file_prober *file_prober, enum probe_transfer_res
     file_prober->prober.on_step_done(file_prober->prober.owner, transfer, now);
 }
 
-static void handle_helper_lost(struct file_prober *file_prober, struct monotime now)
+static void handle_helper_exit(struct file_prober *file_prober, struct monotime now)
 {
     disconnect_helper(file_prober);
     if (!file_prober->awaits_reply)
@@ -238,23 +238,23 @@ static void handle_helper_reply(struct loop_io *io, unsigned events, struct mono
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (bytes != (ssize_t)sizeof(reply)) {
-        handle_helper_lost(file_prober, now);
+        handle_helper_exit(file_prober, now);
         return;
     }
     file_prober->helper_busy = false;
     if (!file_prober->awaits_reply)
         return;
     /* The helper was stuck, and this reply belongs to a previous attempt. */
-    if (reply.serial != file_prober->request.serial) {
+    if (reply.request_id != file_prober->request.request_id) {
         if (send_request(file_prober) < 0)
-            handle_helper_lost(file_prober, now);
+            handle_helper_exit(file_prober, now);
         return;
     }
     file_prober->observation = reply.observation;
     finish_step(file_prober, PROBE_TRANSFER_DONE, now);
 }
 
-static int attach_helper(struct file_prober *file_prober)
+static int start_and_watch_helper(struct file_prober *file_prober)
 {
     const int fd = start_helper();
     int r;
@@ -271,14 +271,14 @@ static int attach_helper(struct file_prober *file_prober)
 static int file_prober_start(struct probe_prober *prober, unsigned step, struct monotime now)
 {
     struct file_prober *const file_prober = (struct file_prober *)prober;
-    int r = file_prober->io.fd < 0 ? attach_helper(file_prober) : 0;
+    int r = file_prober->io.fd < 0 ? start_and_watch_helper(file_prober) : 0;
 
     (void)step;
     (void)now;
     file_prober->detail[0] = '\0';
-    file_prober->request.serial++;
+    file_prober->request.request_id++;
     snprintf(file_prober->request.path, sizeof(file_prober->request.path), "%s",
-             probe_target_url_path(prober->params));
+             probe_target_url_get_file_path(prober->params));
     if (r == 0 && !file_prober->helper_busy)
         r = send_request(file_prober);
     if (r < 0) {
@@ -291,8 +291,8 @@ static int file_prober_start(struct probe_prober *prober, unsigned step, struct 
     return 0;
 }
 
-static void file_get_observation(const struct probe_prober *prober,
-                                 struct probe_observation *observation)
+static void file_prober_get_observation(const struct probe_prober *prober,
+                                        struct probe_observation *observation)
 {
     const struct file_prober *const file_prober = (const struct file_prober *)prober;
 
@@ -322,9 +322,10 @@ static int file_prober_open(struct probe_prober *prober)
     return 0;
 }
 
-const struct probe_prober_ops probe_file_ops = {.size_bytes = sizeof(struct file_prober),
-                                                .open = file_prober_open,
-                                                .start = file_prober_start,
-                                                .get_observation = file_get_observation,
-                                                .stop = file_prober_stop,
-                                                .close = file_prober_close};
+const struct probe_prober_ops probe_file_prober_ops = {
+    .prober_size_bytes = sizeof(struct file_prober),
+    .open = file_prober_open,
+    .start = file_prober_start,
+    .get_observation = file_prober_get_observation,
+    .stop = file_prober_stop,
+    .close = file_prober_close};

@@ -36,36 +36,36 @@
  * If the host answered a ping within this time, a missing reply is a failure. Otherwise the host
  * may be dropping pings, and an ARP entry counts as success.
  */
-#define RECENT_REPLY_WINDOW_NS (60 * NS_PER_S)
+#define ARP_FALLBACK_AFTER_SILENCE_NS (60 * NS_PER_S)
 
 /* Not /proc/net, because a sandboxed service may see only the process directories in /proc. */
 #define ARP_TABLE_PATH "/proc/self/net/arp"
 
-struct ping {
+struct ping_prober {
     struct probe_prober prober;
     struct in_addr target;         /* Set for IPv4 only. */
     struct monotime started_at;    /* Start of this attempt. */
     struct monotime last_reply_at; /* Time of the last echo reply; 0 if none. */
     struct loop_io io;             /* The ping socket; fd < 0 if closed. */
-    struct probe_echo echo;
+    struct probe_echo_request echo;
     enum probe_transfer_result
         start_error; /* Result to report if the attempt could not be started. */
     char detail[128];
 };
 
-static void close_socket(struct ping *ping)
+static void close_socket(struct ping_prober *ping_prober)
 {
-    if (ping->io.fd < 0)
+    if (ping_prober->io.fd < 0)
         return;
-    loop_io_stop(ping->prober.loop, &ping->io);
-    close(ping->io.fd);
-    ping->io.fd = -1;
+    loop_io_stop(ping_prober->prober.loop, &ping_prober->io);
+    close(ping_prober->io.fd);
+    ping_prober->io.fd = -1;
 }
 
 /* Late replies to previous requests are read and discarded. */
 static void handle_socket(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct ping *const ping = io->owner;
+    struct ping_prober *const ping_prober = io->owner;
     uint8_t datagram[DATAGRAM_BYTES];
 
     (void)events;
@@ -78,15 +78,15 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
             /* A router sent an ICMP error, or there is no route. */
             const enum probe_transfer_result transfer = probe_transfer_from_errno(errno);
 
-            snprintf(ping->detail, sizeof(ping->detail), "%s", strerror(errno));
-            close_socket(ping);
-            ping->prober.on_step_done(ping->prober.owner, transfer, now);
+            snprintf(ping_prober->detail, sizeof(ping_prober->detail), "%s", strerror(errno));
+            close_socket(ping_prober);
+            ping_prober->prober.on_step_done(ping_prober->prober.owner, transfer, now);
             return;
         }
-        if (probe_echo_is_reply(&ping->echo, datagram, (size_t)bytes)) {
-            ping->last_reply_at = now;
-            close_socket(ping);
-            ping->prober.on_step_done(ping->prober.owner, PROBE_TRANSFER_DONE, now);
+        if (probe_echo_is_reply(&ping_prober->echo, datagram, (size_t)bytes)) {
+            ping_prober->last_reply_at = now;
+            close_socket(ping_prober);
+            ping_prober->prober.on_step_done(ping_prober->prober.owner, PROBE_TRANSFER_DONE, now);
             return;
         }
     }
@@ -100,7 +100,7 @@ static int parse_address(const struct probe_params *params, struct sockaddr_stor
     char host[PROBE_TARGET_URL_HOST_BYTES];
     struct addrinfo *addresses = NULL;
 
-    probe_target_url_host(params, host);
+    probe_target_url_get_ping_address(params, host);
     /*
      * The address syntax was validated earlier, so most likely the interface after the '%' does not
      * exist.
@@ -138,24 +138,25 @@ static int open_socket(bool is_ipv6)
 }
 
 /* Stores a sentence fragment that explains why no request could be sent. Returns `code`. */
-static int set_error_detail(struct ping *ping, int code)
+static int set_error_detail(struct ping_prober *ping_prober, int code)
 {
     if (code == -EACCES || code == -EPERM)
-        snprintf(ping->detail, sizeof(ping->detail),
+        snprintf(ping_prober->detail, sizeof(ping_prober->detail),
                  "the kernel lets no group of reghad ping, see net.ipv4.ping_group_range");
     else if (code == -ENODEV)
-        snprintf(ping->detail, sizeof(ping->detail), "there is no such address or interface");
+        snprintf(ping_prober->detail, sizeof(ping_prober->detail),
+                 "there is no such address or interface");
     else
-        snprintf(ping->detail, sizeof(ping->detail), "%s", strerror(-code));
+        snprintf(ping_prober->detail, sizeof(ping_prober->detail), "%s", strerror(-code));
     return code;
 }
 
-static int send_echo(struct ping *ping, int fd, const struct sockaddr_storage *address,
-                     socklen_t bytes)
+static int send_echo(struct ping_prober *ping_prober, int fd,
+                     const struct sockaddr_storage *address, socklen_t bytes)
 {
     uint8_t request[PROBE_ECHO_PACKET_BYTES];
 
-    probe_echo_encode(&ping->echo, request);
+    probe_echo_encode(&ping_prober->echo, request);
     /* A connected socket reports errors and receives only from its target. */
     if (connect(fd, (const struct sockaddr *)address, bytes) < 0 ||
         send(fd, request, sizeof(request), 0) < 0)
@@ -165,39 +166,39 @@ static int send_echo(struct ping *ping, int fd, const struct sockaddr_storage *a
 
 static int ping_start(struct probe_prober *prober, unsigned step, struct monotime now)
 {
-    struct ping *const ping = (struct ping *)prober;
+    struct ping_prober *const ping_prober = (struct ping_prober *)prober;
     struct sockaddr_storage address = {0};
     socklen_t bytes = 0;
     int r = parse_address(prober->params, &address, &bytes);
 
     (void)step;
-    ping->started_at = now;
-    ping->detail[0] = '\0';
-    ping->start_error = PROBE_TRANSFER_LOCAL_ERROR;
+    ping_prober->started_at = now;
+    ping_prober->detail[0] = '\0';
+    ping_prober->start_error = PROBE_TRANSFER_LOCAL_ERROR;
     if (r < 0)
-        return set_error_detail(ping, r);
-    ping->echo.is_ipv6 = address.ss_family == AF_INET6;
-    if (!ping->echo.is_ipv6)
-        ping->target = ((const struct sockaddr_in *)&address)->sin_addr;
-    ping->echo.sequence++;
+        return set_error_detail(ping_prober, r);
+    ping_prober->echo.is_ipv6 = address.ss_family == AF_INET6;
+    if (!ping_prober->echo.is_ipv6)
+        ping_prober->target = ((const struct sockaddr_in *)&address)->sin_addr;
+    ping_prober->echo.sequence++;
     CLEANUP(cleanup_close)
-    int fd = open_socket(ping->echo.is_ipv6);
+    int fd = open_socket(ping_prober->echo.is_ipv6);
     if (fd < 0)
-        return set_error_detail(ping, fd);
-    r = send_echo(ping, fd, &address, bytes);
+        return set_error_detail(ping_prober, fd);
+    r = send_echo(ping_prober, fd, &address, bytes);
     if (r < 0) {
         /*
          * A send error such as a missing route counts as a failure to reach the target, not as a
          * local error.
          */
-        ping->start_error = probe_transfer_from_errno(-r);
-        return set_error_detail(ping, r);
+        ping_prober->start_error = probe_transfer_from_errno(-r);
+        return set_error_detail(ping_prober, r);
     }
-    ping->io.fd = fd;
-    r = loop_io_start(ping->prober.loop, &ping->io, LOOP_READ);
+    ping_prober->io.fd = fd;
+    r = loop_io_start(ping_prober->prober.loop, &ping_prober->io, LOOP_READ);
     if (r < 0) {
-        ping->io.fd = -1;
-        return set_error_detail(ping, r);
+        ping_prober->io.fd = -1;
+        return set_error_detail(ping_prober, r);
     }
     (void)cleanup_take_fd(&fd);
     return 0;
@@ -212,9 +213,9 @@ static bool has_arp_entry(struct in_addr address)
 {
     char text[INET_ADDRSTRLEN], line[256];
     bool has_entry = false;
-    FILE *const table = fopen(ARP_TABLE_PATH, "re");
+    FILE *const arp_table = fopen(ARP_TABLE_PATH, "re");
 
-    while (table != NULL && !has_entry && fgets(line, sizeof(line), table) != NULL) {
+    while (arp_table != NULL && !has_entry && fgets(line, sizeof(line), arp_table) != NULL) {
         struct in_addr entry_address;
         unsigned flags;
 
@@ -222,18 +223,19 @@ static bool has_arp_entry(struct in_addr address)
                     inet_pton(AF_INET, text, &entry_address) == 1 &&
                     entry_address.s_addr == address.s_addr && flags == ATF_COM;
     }
-    if (table != NULL)
-        (void)fclose(table); /* Read-only stream: a close error loses nothing. */
+    if (arp_table != NULL)
+        (void)fclose(arp_table); /* Read-only stream: a close error loses nothing. */
     return has_entry;
 }
 
 static void ping_get_observation(const struct probe_prober *prober,
                                  struct probe_observation *observation)
 {
-    const struct ping *const ping = (const struct ping *)prober;
+    const struct ping_prober *const ping_prober = (const struct ping_prober *)prober;
     const bool replied_recently =
-        ping->last_reply_at.ns != 0 &&
-        monotime_since(ping->last_reply_at, ping->started_at) < RECENT_REPLY_WINDOW_NS;
+        ping_prober->last_reply_at.ns != 0 &&
+        monotime_since(ping_prober->last_reply_at, ping_prober->started_at) <
+            ARP_FALLBACK_AFTER_SILENCE_NS;
 
     observation->stage = PROBE_STAGE_AWAIT_ECHO_REPLY;
     /*
@@ -242,32 +244,33 @@ static void ping_get_observation(const struct probe_prober *prober,
      */
     observation->has_arp_entry = observation->transfer != PROBE_TRANSFER_DONE &&
                                  observation->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
-                                 !ping->echo.is_ipv6 && !replied_recently &&
-                                 has_arp_entry(ping->target);
+                                 !ping_prober->echo.is_ipv6 && !replied_recently &&
+                                 has_arp_entry(ping_prober->target);
     if (observation->transfer == PROBE_TRANSFER_LOCAL_ERROR)
-        observation->transfer = ping->start_error;
-    observation->detail = ping->detail;
+        observation->transfer = ping_prober->start_error;
+    observation->detail = ping_prober->detail;
 }
 
 static void ping_stop(struct probe_prober *prober, struct monotime now)
 {
     (void)now;
-    close_socket((struct ping *)prober);
+    close_socket((struct ping_prober *)prober);
 }
 
 static int ping_open(struct probe_prober *prober)
 {
-    struct ping *const ping = (struct ping *)prober;
+    struct ping_prober *const ping_prober = (struct ping_prober *)prober;
 
-    ping->io =
-        (struct loop_io){.name = "probe echo", .fd = -1, .handler = handle_socket, .owner = ping};
+    ping_prober->io = (struct loop_io){
+        .name = "probe echo", .fd = -1, .handler = handle_socket, .owner = ping_prober};
     /* If getrandom() fails, the token stays 0 and only the sequence number identifies replies. */
-    (void)!getrandom(&ping->echo.token, sizeof(ping->echo.token), GRND_NONBLOCK);
+    (void)!getrandom(&ping_prober->echo.token, sizeof(ping_prober->echo.token), GRND_NONBLOCK);
     return 0;
 }
 
-const struct probe_prober_ops probe_ping_ops = {.size_bytes = sizeof(struct ping),
-                                                .open = ping_open,
-                                                .start = ping_start,
-                                                .get_observation = ping_get_observation,
-                                                .stop = ping_stop};
+const struct probe_prober_ops probe_ping_prober_ops = {.prober_size_bytes =
+                                                           sizeof(struct ping_prober),
+                                                       .open = ping_open,
+                                                       .start = ping_start,
+                                                       .get_observation = ping_get_observation,
+                                                       .stop = ping_stop};

@@ -34,7 +34,7 @@ struct probe_prober {
 };
 
 struct probe_prober_ops {
-    size_t size_bytes; /* Size of the implementation's struct, which is allocated zeroed. */
+    size_t prober_size_bytes; /* Size of the implementation's struct, which is allocated zeroed. */
     /* Optional initialization. Returns 0 or -ENOMEM; close() is called after a failure, too. */
     int (*open)(struct probe_prober *prober);
     /*
@@ -53,18 +53,18 @@ struct probe_prober_ops {
     /* Releases resources. NULL if stop() is sufficient. */
     void (*close)(struct probe_prober *prober, struct monotime now);
     /* Rereads secrets on a configuration reload. NULL if there are none. */
-    void (*reload)(struct probe_prober *prober);
+    void (*reload_credentials)(struct probe_prober *prober);
 };
 
-extern const struct probe_prober_ops probe_exec_ops, probe_file_ops, probe_ping_ops,
-    probe_redis_ops, probe_web_ops;
+extern const struct probe_prober_ops probe_exec_prober_ops, probe_file_prober_ops,
+    probe_ping_prober_ops, probe_redis_prober_ops, probe_http_prober_ops;
 
 /*
  * Exec probes only: deliver the result of attempt `serial`, and get the serial number of the
  * running attempt (0 if none).
  */
-void probe_exec_handle_result(struct probe_prober *prober, uint32_t serial,
+void probe_exec_handle_result(struct probe_prober *prober, uint32_t attempt_id,
                               const struct probe_exec_result *result, struct monotime now);
-uint32_t probe_exec_serial(const struct probe_prober *prober);
+uint32_t probe_exec_get_attempt_id(const struct probe_prober *prober);
 
 #endif

@@ -17,12 +17,12 @@
 #include "probes/prober/redis_reply.h"
 #include "probes/request.h"
 
-#define CHUNK_BYTES   1024
-#define REQUEST_BYTES (2 * PROBE_CREDENTIAL_BYTES + 128)
+#define RECEIVE_CHUNK_BYTES 1024
+#define REQUEST_BYTES       (2 * PROBE_CREDENTIAL_BYTES + 128)
 
 struct redis {
     struct probe_prober prober;
-    struct probe_http_client *http;
+    struct probe_http_client *connect_client;
     struct loop_io io; /* The Redis socket, watched while waiting for the reply. */
     bool request_sent;
     bool has_credential;
@@ -46,24 +46,25 @@ static void finish_step(struct redis *redis, enum probe_transfer_result transfer
 static void handle_reply(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct redis *const redis = io->owner;
-    enum probe_redis_parse_status progress = PROBE_REDIS_NEED_MORE;
-    char chunk[CHUNK_BYTES];
+    enum probe_redis_parse_status parse_status = PROBE_REDIS_PARSE_INCOMPLETE;
+    char chunk[RECEIVE_CHUNK_BYTES];
 
     (void)events;
-    while (progress == PROBE_REDIS_NEED_MORE) {
-        const ssize_t bytes =
-            probe_curl_loop_receive(probe_http_get_connection(redis->http), chunk, sizeof(chunk));
+    while (parse_status == PROBE_REDIS_PARSE_INCOMPLETE) {
+        const ssize_t bytes = probe_curl_loop_receive(
+            probe_http_get_connection(redis->connect_client), chunk, sizeof(chunk));
 
         if (bytes == -EAGAIN)
             return;
         if (bytes <= 0) {
-            finish_step(redis, PROBE_TRANSFER_RESET, now);
+            finish_step(redis, PROBE_TRANSFER_CONNECTION_RESET, now);
             return;
         }
-        progress = probe_redis_reply_feed(&redis->reply, chunk, (size_t)bytes);
+        parse_status = probe_redis_reply_feed(&redis->reply, chunk, (size_t)bytes);
     }
     finish_step(redis,
-                progress == PROBE_REDIS_DONE ? PROBE_TRANSFER_DONE : PROBE_TRANSFER_BAD_PROTOCOL,
+                parse_status == PROBE_REDIS_PARSE_DONE ? PROBE_TRANSFER_DONE
+                                                       : PROBE_TRANSFER_BAD_PROTOCOL,
                 now);
 }
 
@@ -89,13 +90,13 @@ static size_t format_request(const struct redis *redis, char request[REQUEST_BYT
 
 static int send_request(struct redis *redis)
 {
-    void *const connection = probe_http_get_connection(redis->http);
+    void *const connection = probe_http_get_connection(redis->connect_client);
     char request[REQUEST_BYTES];
     const size_t bytes = format_request(redis, request);
     int r = probe_curl_loop_send(connection, request, bytes);
 
     explicit_bzero(request, sizeof(request));
-    redis->io.fd = probe_curl_loop_socket(connection);
+    redis->io.fd = probe_curl_loop_get_socket(connection);
     if (r == 0)
         r = loop_io_start(redis->prober.loop, &redis->io, LOOP_READ);
     return r;
@@ -114,7 +115,9 @@ static void handle_connected(void *owner, enum probe_transfer_result transfer, s
     redis->request_sent = true;
     r = send_request(redis);
     if (r < 0)
-        finish_step(redis, r == -ENOMEM ? PROBE_TRANSFER_LOCAL_ERROR : PROBE_TRANSFER_RESET, now);
+        finish_step(redis,
+                    r == -ENOMEM ? PROBE_TRANSFER_LOCAL_ERROR : PROBE_TRANSFER_CONNECTION_RESET,
+                    now);
 }
 
 static int redis_start(struct probe_prober *prober, unsigned step, struct monotime now)
@@ -127,7 +130,7 @@ static int redis_start(struct probe_prober *prober, unsigned step, struct monoti
     redis->request_sent = false;
     probe_redis_reply_clear(&redis->reply, redis->has_credential);
     probe_request_build_url(prober->params, step, redis->url);
-    return probe_http_start(redis->http, &request, now);
+    return probe_http_start_request(redis->connect_client, &request, now);
 }
 
 static void redis_get_observation(const struct probe_prober *prober,
@@ -135,10 +138,11 @@ static void redis_get_observation(const struct probe_prober *prober,
 {
     const struct redis *const redis = (const struct redis *)prober;
 
-    observation->stage =
-        redis->request_sent ? PROBE_STAGE_AWAIT_RESPONSE : probe_http_get_stage(redis->http);
-    observation->detail = redis->credential_error[0] != '\0' ? redis->credential_error
-                                                             : probe_http_error_detail(redis->http);
+    observation->stage = redis->request_sent ? PROBE_STAGE_AWAIT_RESPONSE
+                                             : probe_http_get_transfer_stage(redis->connect_client);
+    observation->detail = redis->credential_error[0] != '\0'
+                              ? redis->credential_error
+                              : probe_http_get_error_detail(redis->connect_client);
     observation->redis = &redis->reply;
 }
 
@@ -147,7 +151,7 @@ static void redis_stop(struct probe_prober *prober, struct monotime now)
     struct redis *const redis = (struct redis *)prober;
 
     loop_io_stop(prober->loop, &redis->io);
-    probe_http_stop(redis->http, now);
+    probe_http_stop_request(redis->connect_client, now);
 }
 
 static void redis_close(struct probe_prober *prober, struct monotime now)
@@ -155,7 +159,7 @@ static void redis_close(struct probe_prober *prober, struct monotime now)
     struct redis *const redis = (struct redis *)prober;
 
     loop_io_stop(prober->loop, &redis->io);
-    probe_http_free(redis->http, now);
+    probe_http_free(redis->connect_client, now);
     probe_credential_wipe(&redis->credential);
 }
 
@@ -182,13 +186,14 @@ static int redis_open(struct probe_prober *prober)
     redis->io =
         (struct loop_io){.name = "probe answer", .fd = -1, .handler = handle_reply, .owner = redis};
     redis_reload_credentials(prober);
-    return probe_http_new(prober, handle_connected, &redis->http);
+    return probe_http_new(prober, handle_connected, &redis->connect_client);
 }
 
-const struct probe_prober_ops probe_redis_ops = {.size_bytes = sizeof(struct redis),
-                                                 .open = redis_open,
-                                                 .start = redis_start,
-                                                 .get_observation = redis_get_observation,
-                                                 .stop = redis_stop,
-                                                 .close = redis_close,
-                                                 .reload = redis_reload_credentials};
+const struct probe_prober_ops probe_redis_prober_ops = {.prober_size_bytes = sizeof(struct redis),
+                                                        .open = redis_open,
+                                                        .start = redis_start,
+                                                        .get_observation = redis_get_observation,
+                                                        .stop = redis_stop,
+                                                        .close = redis_close,
+                                                        .reload_credentials =
+                                                            redis_reload_credentials};

@@ -55,9 +55,9 @@ static enum probe_redis_parse_status end_line(struct probe_redis_reply *reply)
     reply->lines_left--;
     if (reply->lines_left == 0 || reply->is_error ||
         !probe_redis_reply_starts_with_word(reply, "OK"))
-        return PROBE_REDIS_DONE;
+        return PROBE_REDIS_PARSE_DONE;
     begin_line(reply, false);
-    return PROBE_REDIS_NEED_MORE;
+    return PROBE_REDIS_PARSE_INCOMPLETE;
 }
 
 enum probe_redis_parse_status probe_redis_reply_feed(struct probe_redis_reply *reply,
@@ -68,11 +68,11 @@ enum probe_redis_parse_status probe_redis_reply_feed(struct probe_redis_reply *r
             if (!parse_type_byte(reply, bytes[i]))
                 return PROBE_REDIS_BAD_PROTOCOL;
         } else if (reply->seen_cr && bytes[i] == '\n') {
-            if (end_line(reply) == PROBE_REDIS_DONE)
-                return PROBE_REDIS_DONE;
+            if (end_line(reply) == PROBE_REDIS_PARSE_DONE)
+                return PROBE_REDIS_PARSE_DONE;
         } else if (!append_byte(reply, bytes[i])) {
             return PROBE_REDIS_BAD_PROTOCOL;
         }
     }
-    return PROBE_REDIS_NEED_MORE;
+    return PROBE_REDIS_PARSE_INCOMPLETE;
 }

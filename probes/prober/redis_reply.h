@@ -12,13 +12,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define PROBE_REDIS_LINE_BYTES 512 /* Maximum length of a reply. A longer one is not from Redis. */
-#define PROBE_REDIS_TEXT_BYTES 96
+#define PROBE_REDIS_LINE_BYTES       512 /* Maximum length of a reply. A longer one is not from Redis. */
+#define PROBE_REDIS_REPLY_TEXT_BYTES 96
 
 enum probe_redis_parse_status {
-    PROBE_REDIS_NEED_MORE, /* The reply is incomplete. */
+    PROBE_REDIS_PARSE_INCOMPLETE, /* The reply is incomplete. */
     /* All replies are complete, or AUTH has failed, so the reply to PING is not needed. */
-    PROBE_REDIS_DONE,
+    PROBE_REDIS_PARSE_DONE,
     PROBE_REDIS_BAD_PROTOCOL, /* The server does not speak the Redis protocol. */
 };
 
@@ -31,7 +31,7 @@ struct probe_redis_reply {
     size_t line_bytes;   /* Length of the current line so far. */
     size_t text_bytes;
     /* Start of the last line, without its type byte. NUL-terminated. */
-    char text[PROBE_REDIS_TEXT_BYTES];
+    char text[PROBE_REDIS_REPLY_TEXT_BYTES];
 };
 
 /* Resets the parser before a request: PING, preceded by AUTH if `with_auth` is set. */

@@ -20,34 +20,34 @@
 #include "probes/request.h"
 
 /* A bearer token is renewed when one fifth of its lifetime is left. */
-#define TOKEN_RENEWAL_DIVISOR 5
+#define TOKEN_RENEWAL_MARGIN_DIVISOR 5
 
 struct token {
-    char text[PROBE_JSON_TOKEN_BYTES];
+    char text[PROBE_JSON_BEARER_TOKEN_BYTES];
     struct monotime requested_at;
     struct monotime renew_at;
     struct monotime expires_at;
 };
 
-struct web {
+struct http_prober {
     struct probe_prober prober;
-    struct probe_http_client *main_http;
+    struct probe_http_client *main_client;
     /*
      * Second HTTP client, for token servers and redirect targets. A DNS lookup that hangs for them
      * then does not delay requests to the registry.
      */
-    struct probe_http_client *external_http;
-    struct probe_http_client *http; /* The client used by the current step. */
+    struct probe_http_client *external_client;
+    struct probe_http_client *current_client; /* The client used by the current step. */
     unsigned step;
     struct monotime attempt_started_at;
-    struct probe_web_observation observation;
+    struct probe_http_observation observation;
     /* Valid if observation.credentials is PROBE_WEB_CREDENTIALS_LOADED. */
     struct probe_credential credential;
     struct token *token; /* NULL if this probe never needs a token. */
     char *redirect_url;  /* URL of the last redirect; NULL unless the probe tests image pulls. */
-    struct probe_bucket_state *bucket; /* NULL unless this is an s3 probe. */
-    bool has_pattern;
-    regex_t pattern;
+    struct probe_bucket_state *bucket_state; /* NULL unless this is an s3 probe. */
+    bool has_body_pattern;
+    regex_t body_pattern;
     char setup_error[PROBE_RESULT_TEXT_BYTES]; /* Why the probe cannot run, or "". */
     char url[PROBE_REQUEST_URL_BYTES];
 };
@@ -58,23 +58,23 @@ static void wipe_token(struct token *token)
         explicit_bzero(token, sizeof(*token));
 }
 
-static enum probe_web_token_state get_token_state(const struct token *token, struct monotime now)
+static enum probe_http_token_state get_token_state(const struct token *token, struct monotime now)
 {
     if (token == NULL || token->text[0] == '\0' ||
         monotime_is_deadline_reached(token->expires_at, now))
-        return PROBE_WEB_TOKEN_NONE;
-    return monotime_is_deadline_reached(token->renew_at, now) ? PROBE_WEB_TOKEN_EXPIRING
-                                                              : PROBE_WEB_TOKEN_VALID;
+        return PROBE_HTTP_TOKEN_NONE;
+    return monotime_is_deadline_reached(token->renew_at, now) ? PROBE_HTTP_TOKEN_EXPIRING
+                                                              : PROBE_HTTP_TOKEN_VALID;
 }
 
-static void parse_token(struct web *web, const struct probe_reply *reply)
+static void parse_token(struct http_prober *http, const struct probe_reply *reply)
 {
-    struct token *const token = web->token;
+    struct token *const token = http->token;
     int lifetime_s = 0;
 
-    if (reply->status != 200 || probe_reply_is_truncated(reply) ||
-        !probe_json_parse_token(reply->body_buffer, reply->body_buffer_used_bytes, token->text,
-                                &lifetime_s))
+    if (reply->status != 200 || probe_reply_is_body_truncated(reply) ||
+        !probe_json_parse_bearer_token(reply->body_buffer, reply->body_buffer_used_bytes,
+                                       token->text, &lifetime_s))
         return;
     /*
      * Count the token's lifetime from our request. The server counts from its response, so this
@@ -82,65 +82,67 @@ static void parse_token(struct web *web, const struct probe_reply *reply)
      */
     token->expires_at = monotime_add(token->requested_at, lifetime_s * NS_PER_S);
     token->renew_at =
-        monotime_add(token->requested_at,
-                     lifetime_s * NS_PER_S / TOKEN_RENEWAL_DIVISOR * (TOKEN_RENEWAL_DIVISOR - 1));
+        monotime_add(token->requested_at, lifetime_s * NS_PER_S / TOKEN_RENEWAL_MARGIN_DIVISOR *
+                                              (TOKEN_RENEWAL_MARGIN_DIVISOR - 1));
     /* Even a token that has expired on arrival is tried once. */
-    web->observation.token = PROBE_WEB_TOKEN_VALID;
+    http->observation.token_state = PROBE_HTTP_TOKEN_VALID;
 }
 
-static enum probe_web_body_check match_pattern(const struct web *web,
-                                               const struct probe_reply *reply)
+static enum probe_http_body_check match_body_pattern(const struct http_prober *http,
+                                                     const struct probe_reply *reply)
 {
     regmatch_t range = {.rm_so = 0, .rm_eo = (regoff_t)reply->body_buffer_used_bytes};
 
-    switch (regexec(&web->pattern, reply->body_buffer, 1, &range, REG_STARTEND)) {
+    switch (regexec(&http->body_pattern, reply->body_buffer, 1, &range, REG_STARTEND)) {
     case 0:
-        return PROBE_WEB_BODY_MATCHES;
+        return PROBE_HTTP_BODY_MATCHES;
     case REG_NOMATCH:
-        return PROBE_WEB_BODY_PATTERN_MISMATCH;
+        return PROBE_HTTP_BODY_PATTERN_MISMATCH;
     default:
-        return PROBE_WEB_BODY_UNCHECKED;
+        return PROBE_HTTP_BODY_CHECK_NO_MEMORY;
     }
 }
 
-static enum probe_web_body_check json_to_body_result(enum probe_json_result json)
+static enum probe_http_body_check json_result_to_body_check(enum probe_json_result json)
 {
-    static const enum probe_web_body_check results[] = {
-        [PROBE_JSON_MATCH] = PROBE_WEB_BODY_MATCHES,
-        [PROBE_JSON_INVALID] = PROBE_WEB_BODY_INVALID_JSON,
-        [PROBE_JSON_MISSING] = PROBE_WEB_BODY_JSON_MEMBER_MISSING,
-        [PROBE_JSON_MISMATCH] = PROBE_WEB_BODY_JSON_VALUE_MISMATCH,
+    static const enum probe_http_body_check results[] = {
+        [PROBE_JSON_MATCH] = PROBE_HTTP_BODY_MATCHES,
+        [PROBE_JSON_INVALID] = PROBE_HTTP_BODY_INVALID_JSON,
+        [PROBE_JSON_VALUE_MISSING] = PROBE_HTTP_BODY_JSON_MEMBER_MISSING,
+        [PROBE_JSON_MISMATCH] = PROBE_HTTP_BODY_JSON_VALUE_MISMATCH,
     };
 
     return results[json];
 }
 
-static enum probe_web_body_check check_http_body(struct web *web, const struct probe_reply *reply)
+static enum probe_http_body_check check_http_body(struct http_prober *http,
+                                                  const struct probe_reply *reply)
 {
-    const struct probe_expectation *const expected = &web->prober.params->expected;
-    const bool is_truncated = probe_reply_is_truncated(reply);
-    enum probe_web_body_check body = PROBE_WEB_BODY_MATCHES;
+    const struct probe_expected_response *const expected = &http->prober.params->expected;
+    const bool is_truncated = probe_reply_is_body_truncated(reply);
+    enum probe_http_body_check body = PROBE_HTTP_BODY_MATCHES;
 
-    if (web->has_pattern)
-        body = match_pattern(web, reply);
+    if (http->has_body_pattern)
+        body = match_body_pattern(http, reply);
     /* The match may be in the part that was cut off. */
     if (is_truncated &&
-        (body == PROBE_WEB_BODY_PATTERN_MISMATCH || expected->json_pointer[0] != '\0'))
-        return PROBE_WEB_BODY_TOO_LONG;
-    if (body != PROBE_WEB_BODY_MATCHES || expected->json_pointer[0] == '\0')
+        (body == PROBE_HTTP_BODY_PATTERN_MISMATCH || expected->json_pointer[0] != '\0'))
+        return PROBE_HTTP_BODY_TOO_LONG;
+    if (body != PROBE_HTTP_BODY_MATCHES || expected->json_pointer[0] == '\0')
         return body;
-    return json_to_body_result(probe_json_check_value(reply->body_buffer,
-                                                      reply->body_buffer_used_bytes, expected,
-                                                      web->observation.found_json_value));
+    return json_result_to_body_check(probe_json_check_value(reply->body_buffer,
+                                                            reply->body_buffer_used_bytes, expected,
+                                                            http->observation.found_json_value));
 }
 
-static enum probe_web_body_check check_harbor_body(struct web *web, const struct probe_reply *reply)
+static enum probe_http_body_check check_harbor_body(struct http_prober *http,
+                                                    const struct probe_reply *reply)
 {
-    if (probe_reply_is_truncated(reply))
-        return PROBE_WEB_BODY_TOO_LONG;
-    return json_to_body_result(
+    if (probe_reply_is_body_truncated(reply))
+        return PROBE_HTTP_BODY_TOO_LONG;
+    return json_result_to_body_check(
         probe_json_check_harbor_health(reply->body_buffer, reply->body_buffer_used_bytes,
-                                       web->prober.params, web->observation.found_json_value));
+                                       http->prober.params, http->observation.found_json_value));
 }
 
 /*
@@ -148,50 +150,50 @@ static enum probe_web_body_check check_harbor_body(struct web *web, const struct
  * handshake instead of aborting it, because a registry logs every aborted handshake. If the probe
  * has only an IP address, any name is accepted, because the name that clients use is unknown.
  */
-static void check_certificate_name(struct web *web)
+static void check_certificate_name(struct http_prober *http)
 {
-    const char *const pem = probe_http_get_certificate(web->http);
+    const char *const pem = probe_http_get_certificate(http->current_client);
     char host[PROBE_HOST_BYTES];
     uint8_t address[16];
 
     if (pem == NULL)
         return;
-    probe_request_get_host(web->prober.params, host);
+    probe_request_get_host(http->prober.params, host);
     const size_t bytes = inet_pton(AF_INET, host, address) == 1    ? 4
                          : inet_pton(AF_INET6, host, address) == 1 ? 16
                                                                    : 0;
     const struct certificate_host expected = {bytes == 0 ? host : NULL, address, bytes};
-    web->observation.cert_name_mismatch = certificate_lacks_host(pem, strlen(pem), &expected);
+    http->observation.cert_name_mismatch = certificate_lacks_host(pem, strlen(pem), &expected);
 }
 
-static void select_pull_target(struct web *web, const struct probe_reply *reply)
+static void select_next_pull_object(struct http_prober *http, const struct probe_reply *reply)
 {
-    const char *const digest_separator = strchr(web->prober.params->read_reference, '@');
-    struct probe_web_observation *const web_observation = &web->observation;
+    const char *const digest_separator = strchr(http->prober.params->image_reference, '@');
+    struct probe_http_observation *const http_observation = &http->observation;
 
-    web_observation->pull_target = PROBE_JSON_PULL_NOTHING;
+    http_observation->next_pull_object = PROBE_JSON_PULL_NOTHING;
     if (digest_separator != NULL && reply->status < 400) {
-        web_observation->pull_target = PROBE_JSON_PULL_BLOB;
-        (void)snprintf(web_observation->digest, sizeof(web_observation->digest), "%s",
+        http_observation->next_pull_object = PROBE_JSON_PULL_BLOB;
+        (void)snprintf(http_observation->digest, sizeof(http_observation->digest), "%s",
                        digest_separator + 1);
     } else if (reply->status == 200) {
-        web_observation->pull_target = probe_json_find_pull_target(
-            reply->body_buffer, reply->body_buffer_used_bytes, web_observation->digest);
+        http_observation->next_pull_object = probe_json_find_next_pull_object(
+            reply->body_buffer, reply->body_buffer_used_bytes, http_observation->digest);
     }
 }
 
-static void inspect_pull_response(struct web *web, const struct probe_reply *reply)
+static void inspect_pull_response(struct http_prober *http, const struct probe_reply *reply)
 {
-    if (web->step == PROBE_STEP_INITIAL || web->step == PROBE_STEP_REGISTRY_READ ||
-        web->step == PROBE_STEP_PULL_MANIFEST || web->step == PROBE_STEP_PULL_BLOB)
-        check_certificate_name(web);
-    if (web->step == PROBE_STEP_REGISTRY_READ || web->step == PROBE_STEP_PULL_MANIFEST) {
-        select_pull_target(web, reply);
-    } else if (probe_request_is_pull_step(web->step) && reply->status / 100 == 3) {
-        const char *const location = probe_http_get_redirect_url(web->http);
+    if (http->step == PROBE_STEP_FIRST_REQUEST || http->step == PROBE_STEP_REGISTRY_READ ||
+        http->step == PROBE_STEP_PULL_MANIFEST || http->step == PROBE_STEP_PULL_BLOB)
+        check_certificate_name(http);
+    if (http->step == PROBE_STEP_REGISTRY_READ || http->step == PROBE_STEP_PULL_MANIFEST) {
+        select_next_pull_object(http, reply);
+    } else if (probe_request_is_image_pull_step(http->step) && reply->status / 100 == 3) {
+        const char *const location = probe_http_get_redirect_url(http->current_client);
 
-        web->observation.redirect = probe_redirect_classify(web->prober.params, location);
-        (void)snprintf(web->redirect_url, PROBE_REDIRECT_URL_BYTES, "%s", location);
+        http->observation.redirect = probe_redirect_classify(http->prober.params, location);
+        (void)snprintf(http->redirect_url, PROBE_REDIRECT_URL_BYTES, "%s", location);
     }
 }
 
@@ -200,101 +202,104 @@ static void inspect_pull_response(struct web *web, const struct probe_reply *rep
  * the evaluators in verdict/, because they must be free of side effects and may not call json-c or
  * regexec().
  */
-static void inspect_response(struct web *web, struct monotime now)
+static void inspect_response(struct http_prober *http, struct monotime now)
 {
-    const struct probe_reply *const reply = probe_http_get_reply(web->http);
-    const struct probe_params *const params = web->prober.params;
+    const struct probe_reply *const reply = probe_http_get_reply(http->current_client);
+    const struct probe_params *const params = http->prober.params;
 
-    if (params->test_pull)
-        inspect_pull_response(web, reply);
+    if (params->test_image_pull)
+        inspect_pull_response(http, reply);
     if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
-        web->observation.body = check_harbor_body(web, reply);
+        http->observation.body_check = check_harbor_body(http, reply);
     if (params->type == PROBE_TYPE_HTTP && reply->body_buffer != NULL)
-        web->observation.body = check_http_body(web, reply);
-    if (params->type == PROBE_TYPE_REGISTRY && web->step == PROBE_STEP_INITIAL)
-        probe_challenge_decode(reply->www_authenticate, &web->observation.challenge);
-    if (web->step == PROBE_STEP_GET_TOKEN) {
-        parse_token(web, reply);
-        probe_http_wipe_body(web->http);
+        http->observation.body_check = check_http_body(http, reply);
+    if (params->type == PROBE_TYPE_REGISTRY && http->step == PROBE_STEP_FIRST_REQUEST)
+        probe_challenge_parse_www_authenticate(reply->www_authenticate,
+                                               &http->observation.auth_challenge);
+    if (http->step == PROBE_STEP_GET_TOKEN) {
+        parse_token(http, reply);
+        probe_http_wipe_body(http->current_client);
     }
-    if (params->type == PROBE_TYPE_S3 && web->step == PROBE_STEP_S3_WRITE) {
-        web->observation.write_duration_ns =
-            monotime_since(web->attempt_started_at, now) - web->observation.read_duration_ns;
-        probe_bucket_record_write(web->bucket, reply);
-        memcpy(web->observation.version_id, web->bucket->undeleted_version,
-               sizeof(web->observation.version_id));
+    if (params->type == PROBE_TYPE_S3 && http->step == PROBE_STEP_S3_WRITE) {
+        http->observation.write_duration_ns =
+            monotime_since(http->attempt_started_at, now) - http->observation.read_duration_ns;
+        probe_bucket_record_write(http->bucket_state, reply);
+        memcpy(http->observation.version_id, http->bucket_state->undeleted_version_id,
+               sizeof(http->observation.version_id));
     }
-    if (web->step == PROBE_STEP_S3_DELETE)
-        probe_bucket_record_delete(web->bucket, reply);
-    if (params->type == PROBE_TYPE_S3 && web->step == PROBE_STEP_INITIAL) {
-        web->observation.read_status = reply->status;
-        web->observation.read_duration_ns = monotime_since(web->attempt_started_at, now);
+    if (http->step == PROBE_STEP_S3_DELETE)
+        probe_bucket_record_delete(http->bucket_state, reply);
+    if (params->type == PROBE_TYPE_S3 && http->step == PROBE_STEP_FIRST_REQUEST) {
+        http->observation.s3_read_status = reply->status;
+        http->observation.read_duration_ns = monotime_since(http->attempt_started_at, now);
         if (reply->status != 200 &&
-            !probe_reply_get_s3_error(reply, web->observation.read_error_code))
-            memcpy(web->observation.read_error_code, reply->error_code,
-                   sizeof(web->observation.read_error_code));
+            !probe_reply_get_s3_error(reply, http->observation.s3_read_error_code))
+            memcpy(http->observation.s3_read_error_code, reply->minio_error_code,
+                   sizeof(http->observation.s3_read_error_code));
     }
 }
 
 static void handle_request_done(void *owner, enum probe_transfer_result transfer,
                                 struct monotime now)
 {
-    struct web *const web = owner;
+    struct http_prober *const http = owner;
 
     if (transfer == PROBE_TRANSFER_DONE)
-        inspect_response(web, now);
-    web->prober.on_step_done(web->prober.owner, transfer, now);
+        inspect_response(http, now);
+    http->prober.on_step_done(http->prober.owner, transfer, now);
 }
 
-static void prepare_token_request(struct web *web, bool token_rejected, struct monotime now)
+static void prepare_token_request(struct http_prober *http, bool token_rejected,
+                                  struct monotime now)
 {
     if (token_rejected) {
-        wipe_token(web->token);
-        web->observation.token = PROBE_WEB_TOKEN_NONE;
+        wipe_token(http->token);
+        http->observation.token_state = PROBE_HTTP_TOKEN_NONE;
     }
-    web->observation.token_requested = true;
-    web->token->requested_at = now;
+    http->observation.token_requested = true;
+    http->token->requested_at = now;
 }
 
 /*
  * Returns the authentication method for the current step. /v2/ is requested anonymously, because
  * with htpasswd each authentication costs the registry a bcrypt computation.
  */
-static enum probe_http_auth select_auth(const struct web *web)
+static enum probe_http_auth select_auth(const struct http_prober *http)
 {
-    const uint8_t type = web->prober.params->type;
-    const enum probe_auth_scheme scheme = web->observation.challenge.scheme;
+    const uint8_t type = http->prober.params->type;
+    const enum probe_auth_scheme scheme = http->observation.auth_challenge.scheme;
 
-    if (web->observation.credentials != PROBE_WEB_CREDENTIALS_LOADED)
-        return PROBE_HTTP_ANONYMOUS;
+    if (http->observation.credential_state != PROBE_HTTP_CREDENTIALS_LOADED)
+        return PROBE_HTTP_AUTH_NONE;
     if (type != PROBE_TYPE_REGISTRY)
-        return PROBE_HTTP_BASIC;
-    if (web->step == PROBE_STEP_GET_TOKEN)
-        return PROBE_HTTP_BASIC;
-    if (web->step == PROBE_STEP_INITIAL || web->step == PROBE_STEP_DEBUG_HEALTH ||
+        return PROBE_HTTP_AUTH_BASIC;
+    if (http->step == PROBE_STEP_GET_TOKEN)
+        return PROBE_HTTP_AUTH_BASIC;
+    if (http->step == PROBE_STEP_FIRST_REQUEST || http->step == PROBE_STEP_GET_DEBUG_HEALTH ||
         scheme == PROBE_AUTH_SCHEME_NONE)
-        return PROBE_HTTP_ANONYMOUS;
-    return scheme == PROBE_AUTH_SCHEME_BASIC ? PROBE_HTTP_BASIC : PROBE_HTTP_BEARER;
+        return PROBE_HTTP_AUTH_NONE;
+    return scheme == PROBE_AUTH_SCHEME_BASIC ? PROBE_HTTP_AUTH_BASIC : PROBE_HTTP_AUTH_BEARER;
 }
 
-static enum probe_http_method select_method(const struct web *web)
+static enum probe_http_method select_method(const struct http_prober *http)
 {
-    const struct probe_params *const params = web->prober.params;
+    const struct probe_params *const params = http->prober.params;
 
     if (params->type == PROBE_TYPE_HTTP)
         return params->method == PROBE_METHOD_HEAD ? PROBE_HTTP_HEAD : PROBE_HTTP_GET;
-    return web->step == PROBE_STEP_REGISTRY_READ && probe_request_reads_blob(params)
+    return http->step == PROBE_STEP_REGISTRY_READ && probe_request_reads_blob(params)
                ? PROBE_HTTP_HEAD
                : PROBE_HTTP_GET;
 }
 
-static int read_secret(struct web *web, struct err *err)
+static int load_credentials(struct http_prober *http, struct err *err)
 {
-    const struct probe_params *const params = web->prober.params;
+    const struct probe_params *const params = http->prober.params;
 
-    if (web->bucket != NULL)
-        return probe_bucket_load_s3_config(web->bucket, params, web->prober.s3_config_source, err);
-    return probe_credential_read(params->credential_name, &web->credential, err);
+    if (http->bucket_state != NULL)
+        return probe_bucket_load_s3_config(http->bucket_state, params,
+                                           http->prober.s3_config_source, err);
+    return probe_credential_read(params->credential_name, &http->credential, err);
 }
 
 /*
@@ -302,151 +307,155 @@ static int read_secret(struct web *web, struct err *err)
  * probe can still verify that the server is a registry. If the credentials have become unreadable,
  * the old ones are kept.
  */
-static void web_reload_credentials(struct probe_prober *prober)
+static void http_prober_reload_credentials(struct probe_prober *prober)
 {
-    struct web *const web = (struct web *)prober;
+    struct http_prober *const http = (struct http_prober *)prober;
     const struct probe_params *const params = prober->params;
     struct err err = {.text = ""};
 
-    wipe_token(web->token);
+    wipe_token(http->token);
     if (params->credential_name[0] == '\0' && params->registry_config_path[0] == '\0')
         return;
-    if (read_secret(web, &err) == 0)
-        web->observation.credentials = PROBE_WEB_CREDENTIALS_LOADED;
-    else if (web->observation.credentials != PROBE_WEB_CREDENTIALS_LOADED)
-        web->observation.credentials = PROBE_WEB_CREDENTIALS_UNREADABLE;
+    if (load_credentials(http, &err) == 0)
+        http->observation.credential_state = PROBE_HTTP_CREDENTIALS_LOADED;
+    else if (http->observation.credential_state != PROBE_HTTP_CREDENTIALS_LOADED)
+        http->observation.credential_state = PROBE_HTTP_CREDENTIALS_UNREADABLE;
     if (params->type != PROBE_TYPE_REGISTRY)
-        (void)snprintf(web->setup_error, sizeof(web->setup_error), "%.*s",
-                       (int)sizeof(web->setup_error) - 1, err.text);
+        (void)snprintf(http->setup_error, sizeof(http->setup_error), "%.*s",
+                       (int)sizeof(http->setup_error) - 1, err.text);
 }
 
-static int web_start(struct probe_prober *prober, unsigned step, struct monotime now)
+static int http_prober_start(struct probe_prober *prober, unsigned step, struct monotime now)
 {
-    struct web *const web = (struct web *)prober;
-    const bool token_rejected = web->step == PROBE_STEP_REGISTRY_READ;
-    struct probe_http_request request = {.url = web->url,
-                                         .user = web->credential.user,
-                                         .password = web->credential.password,
-                                         .token = web->token != NULL ? web->token->text : NULL};
+    struct http_prober *const http = (struct http_prober *)prober;
+    const bool token_rejected = http->step == PROBE_STEP_REGISTRY_READ;
+    struct probe_http_request request = {.url = http->url,
+                                         .user = http->credential.user,
+                                         .password = http->credential.password,
+                                         .token = http->token != NULL ? http->token->text : NULL};
 
-    web->step = step;
-    web->http = step == PROBE_STEP_GET_TOKEN || step == PROBE_STEP_PULL_REDIRECT
-                    ? web->external_http
-                    : web->main_http;
+    http->step = step;
+    http->current_client = step == PROBE_STEP_GET_TOKEN || step == PROBE_STEP_FOLLOW_BLOB_REDIRECT
+                               ? http->external_client
+                               : http->main_client;
     /*
      * Fetch the registry's S3 credentials at each attempt, because a new registry configuration can
      * change them without the probe being reconfigured.
      */
-    if (step == PROBE_STEP_INITIAL && prober->params->registry_config_path[0] != '\0')
-        web_reload_credentials(prober);
-    if (step == PROBE_STEP_INITIAL) {
-        web->observation = (struct probe_web_observation){
-            .credentials = web->observation.credentials,
-            .token = get_token_state(web->token, now),
-            .cert_name_mismatch = web->observation.cert_name_mismatch};
-        web->attempt_started_at = now;
+    if (step == PROBE_STEP_FIRST_REQUEST && prober->params->registry_config_path[0] != '\0')
+        http_prober_reload_credentials(prober);
+    if (step == PROBE_STEP_FIRST_REQUEST) {
+        http->observation = (struct probe_http_observation){
+            .credential_state = http->observation.credential_state,
+            .token_state = get_token_state(http->token, now),
+            .cert_name_mismatch = http->observation.cert_name_mismatch};
+        http->attempt_started_at = now;
     }
-    if (web->setup_error[0] != '\0')
+    if (http->setup_error[0] != '\0')
         return -EACCES;
     if (step == PROBE_STEP_GET_TOKEN) {
-        prepare_token_request(web, token_rejected, now);
-        if (!probe_request_build_token_url(prober->params, &web->observation.challenge, web->url))
+        prepare_token_request(http, token_rejected, now);
+        if (!probe_request_build_token_url(prober->params, &http->observation.auth_challenge,
+                                           http->url))
             return -ENAMETOOLONG;
         /*
          * A disabled tls_verify applies only to the registry itself. The certificate of a separate
          * token server is always verified.
          */
-        request.force_tls_verify = !probe_request_is_same_server(prober->params, web->url);
-    } else if (step == PROBE_STEP_PULL_REDIRECT) {
-        web->observation.redirect_count++;
-        request.url = web->redirect_url;
-        request.is_third_party = web->observation.redirect.kind != PROBE_REDIRECT_SAME_ORIGIN;
-    } else if (probe_request_is_pull_step(step)) {
-        probe_request_build_digest_url(prober->params, step, web->observation.digest, web->url);
-    } else if (web->bucket != NULL) {
+        request.force_tls_verify = !probe_request_is_same_server(prober->params, http->url);
+    } else if (step == PROBE_STEP_FOLLOW_BLOB_REDIRECT) {
+        http->observation.redirect_count++;
+        request.url = http->redirect_url;
+        request.is_third_party_server =
+            http->observation.redirect.kind != PROBE_REDIRECT_SAME_ORIGIN;
+    } else if (probe_request_is_image_pull_step(step)) {
+        probe_request_build_digest_url(prober->params, step, http->observation.digest, http->url);
+    } else if (http->bucket_state != NULL) {
         request.url = prober->params->url;
-        request.s3_config = &web->bucket->config;
-        request.s3_request = probe_bucket_build_request(web->bucket, prober->params, step);
-        web->observation.is_dry_run_write |= request.s3_request.is_dry_run_write;
+        request.s3_config = &http->bucket_state->s3_config;
+        request.s3_request = probe_bucket_build_request(http->bucket_state, prober->params, step);
+        http->observation.is_dry_run_write |= request.s3_request.is_dry_run_write;
     } else {
-        probe_request_build_url(prober->params, step, web->url);
+        probe_request_build_url(prober->params, step, http->url);
     }
-    request.method = select_method(web);
-    request.auth = request.is_third_party ? PROBE_HTTP_ANONYMOUS : select_auth(web);
-    return probe_http_start(web->http, &request, now);
+    request.method = select_method(http);
+    request.auth = request.is_third_party_server ? PROBE_HTTP_AUTH_NONE : select_auth(http);
+    return probe_http_start_request(http->current_client, &request, now);
 }
 
-static void web_get_observation(const struct probe_prober *prober,
-                                struct probe_observation *observation)
+static void http_prober_get_observation(const struct probe_prober *prober,
+                                        struct probe_observation *observation)
 {
-    const struct web *const web = (const struct web *)prober;
+    const struct http_prober *const http = (const struct http_prober *)prober;
 
-    observation->stage = probe_http_get_stage(web->http);
-    observation->detail =
-        web->setup_error[0] != '\0' ? web->setup_error : probe_http_error_detail(web->http);
-    observation->reply = probe_http_get_reply(web->http);
-    observation->web = &web->observation;
+    observation->stage = probe_http_get_transfer_stage(http->current_client);
+    observation->detail = http->setup_error[0] != '\0'
+                              ? http->setup_error
+                              : probe_http_get_error_detail(http->current_client);
+    observation->reply = probe_http_get_reply(http->current_client);
+    observation->http = &http->observation;
 }
 
-static void web_stop(struct probe_prober *prober, struct monotime now)
+static void http_prober_stop(struct probe_prober *prober, struct monotime now)
 {
-    probe_http_stop(((struct web *)prober)->http, now);
+    probe_http_stop_request(((struct http_prober *)prober)->current_client, now);
 }
 
-static void web_close(struct probe_prober *prober, struct monotime now)
+static void http_prober_close(struct probe_prober *prober, struct monotime now)
 {
-    struct web *const web = (struct web *)prober;
+    struct http_prober *const http = (struct http_prober *)prober;
 
-    probe_http_free(web->main_http, now);
-    probe_http_free(web->external_http, now);
-    probe_credential_wipe(&web->credential);
-    wipe_token(web->token);
-    free(web->token);
-    free(web->redirect_url);
-    probe_bucket_free(web->bucket);
-    if (web->has_pattern)
-        regfree(&web->pattern);
+    probe_http_free(http->main_client, now);
+    probe_http_free(http->external_client, now);
+    probe_credential_wipe(&http->credential);
+    wipe_token(http->token);
+    free(http->token);
+    free(http->redirect_url);
+    probe_bucket_free(http->bucket_state);
+    if (http->has_body_pattern)
+        regfree(&http->body_pattern);
 }
 
-static int web_open(struct probe_prober *prober)
+static int http_prober_open(struct probe_prober *prober)
 {
-    struct web *const web = (struct web *)prober;
+    struct http_prober *const http = (struct http_prober *)prober;
     const struct probe_params *const params = prober->params;
 
     if (params->type == PROBE_TYPE_S3) {
-        web->bucket = calloc(1, sizeof(*web->bucket));
-        if (web->bucket == NULL)
+        http->bucket_state = calloc(1, sizeof(*http->bucket_state));
+        if (http->bucket_state == NULL)
             return -ENOMEM;
     }
-    web_reload_credentials(prober);
+    http_prober_reload_credentials(prober);
     if (params->type == PROBE_TYPE_HTTP && params->expected.body_pattern[0] != '\0') {
-        web->has_pattern = regcomp(&web->pattern, params->expected.body_pattern,
-                                   REG_EXTENDED | REG_NOSUB | REG_NEWLINE) == 0;
-        if (!web->has_pattern)
-            (void)snprintf(web->setup_error, sizeof(web->setup_error),
+        http->has_body_pattern = regcomp(&http->body_pattern, params->expected.body_pattern,
+                                         REG_EXTENDED | REG_NOSUB | REG_NEWLINE) == 0;
+        if (!http->has_body_pattern)
+            (void)snprintf(http->setup_error, sizeof(http->setup_error),
                            "its body is no regular expression");
     }
     if (params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0') {
-        web->token = calloc(1, sizeof(*web->token));
-        if (web->token == NULL)
+        http->token = calloc(1, sizeof(*http->token));
+        if (http->token == NULL)
             return -ENOMEM;
     }
-    if (params->test_pull) {
-        web->redirect_url = calloc(1, PROBE_REDIRECT_URL_BYTES);
-        if (web->redirect_url == NULL)
+    if (params->test_image_pull) {
+        http->redirect_url = calloc(1, PROBE_REDIRECT_URL_BYTES);
+        if (http->redirect_url == NULL)
             return -ENOMEM;
     }
-    const int r = probe_http_new(prober, handle_request_done, &web->main_http);
-    web->http = web->main_http;
-    return r == 0 && (web->token != NULL || params->test_pull)
-               ? probe_http_new(prober, handle_request_done, &web->external_http)
+    const int r = probe_http_new(prober, handle_request_done, &http->main_client);
+    http->current_client = http->main_client;
+    return r == 0 && (http->token != NULL || params->test_image_pull)
+               ? probe_http_new(prober, handle_request_done, &http->external_client)
                : r;
 }
 
-const struct probe_prober_ops probe_web_ops = {.size_bytes = sizeof(struct web),
-                                               .open = web_open,
-                                               .start = web_start,
-                                               .get_observation = web_get_observation,
-                                               .stop = web_stop,
-                                               .close = web_close,
-                                               .reload = web_reload_credentials};
+const struct probe_prober_ops probe_http_prober_ops = {
+    .prober_size_bytes = sizeof(struct http_prober),
+    .open = http_prober_open,
+    .start = http_prober_start,
+    .get_observation = http_prober_get_observation,
+    .stop = http_prober_stop,
+    .close = http_prober_close,
+    .reload_credentials = http_prober_reload_credentials};

@@ -24,8 +24,8 @@ static bool is_status_accepted(const struct probe_params *params, int status)
 }
 
 /* Reports an unexpected status and lists the accepted ones, such as "200 to 299 or 401". */
-static bool fail_with_status(const struct probe_observation *observation,
-                             struct probe_verdict *verdict)
+static bool fail_with_http_status(const struct probe_observation *observation,
+                                  struct probe_verdict *verdict)
 {
     const struct probe_params *const params = observation->params;
     const bool is_denied = observation->reply->status == 401 && params->credential_name[0] != '\0';
@@ -33,12 +33,12 @@ static bool fail_with_status(const struct probe_observation *observation,
     const struct probe_status_range *const ranges = get_accepted_status_ranges(params, &count);
 
     for (size_t i = 0; i < count; i++) {
-        probe_outcome_append_text(verdict, "%s%d", i > 0 ? " or " : ", wanted ", ranges[i].min);
+        probe_outcome_append_message(verdict, "%s%d", i > 0 ? " or " : ", wanted ", ranges[i].min);
         if (ranges[i].max != ranges[i].min)
-            probe_outcome_append_text(verdict, " to %d", ranges[i].max);
+            probe_outcome_append_message(verdict, " to %d", ranges[i].max);
     }
-    return probe_outcome_set_failure(verdict,
-                                     is_denied ? PROBE_REASON_DENIED : PROBE_REASON_BAD_STATUS, "");
+    return probe_outcome_set_failure(
+        verdict, is_denied ? PROBE_REASON_ACCESS_DENIED : PROBE_REASON_BAD_STATUS, "");
 }
 
 static bool evaluate_body(const struct probe_observation *observation,
@@ -46,28 +46,28 @@ static bool evaluate_body(const struct probe_observation *observation,
 {
     const char *const json_path = observation->params->expected.json_pointer;
 
-    switch (observation->web != NULL ? observation->web->body : PROBE_WEB_BODY_MATCHES) {
-    case PROBE_WEB_BODY_MATCHES:
+    switch (observation->http != NULL ? observation->http->body_check : PROBE_HTTP_BODY_MATCHES) {
+    case PROBE_HTTP_BODY_MATCHES:
         break;
-    case PROBE_WEB_BODY_TOO_LONG:
+    case PROBE_HTTP_BODY_TOO_LONG:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          ", but the body is longer than 16 KB");
-    case PROBE_WEB_BODY_PATTERN_MISMATCH:
+    case PROBE_HTTP_BODY_PATTERN_MISMATCH:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          ", but the body is not as wanted");
-    case PROBE_WEB_BODY_INVALID_JSON:
+    case PROBE_HTTP_BODY_INVALID_JSON:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          ", but the body is no JSON");
-    case PROBE_WEB_BODY_JSON_MEMBER_MISSING:
+    case PROBE_HTTP_BODY_JSON_MEMBER_MISSING:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          ", but the body has no %s",
                                          probe_outcome_sanitize_text(json_path).text);
-    case PROBE_WEB_BODY_JSON_VALUE_MISMATCH:
+    case PROBE_HTTP_BODY_JSON_VALUE_MISMATCH:
         return probe_outcome_set_failure(
             verdict, PROBE_REASON_BAD_CONTENT, ", but %s is \"%s\"",
             probe_outcome_sanitize_text(json_path).text,
-            probe_outcome_sanitize_text(observation->web->found_json_value).text);
-    case PROBE_WEB_BODY_UNCHECKED:
+            probe_outcome_sanitize_text(observation->http->found_json_value).text);
+    case PROBE_HTTP_BODY_CHECK_NO_MEMORY:
         return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER,
                                          ", but regha had no memory to look at the body");
     }
@@ -80,11 +80,11 @@ bool probe_verdict_http_evaluate(const struct probe_observation *observation,
     const struct probe_params *const params = observation->params;
     const struct probe_reply *const reply = observation->reply;
 
-    probe_outcome_append_text(verdict, "%d in %s", reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_message(verdict, "%d in %s", reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
     if (!is_status_accepted(params, reply->status))
-        return fail_with_status(observation, verdict);
-    if (params->expected.header[0] != '\0' && !reply->header_matches)
+        return fail_with_http_status(observation, verdict);
+    if (params->expected.header[0] != '\0' && !reply->expected_header_matches)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, "%s%s",
                                          reply->has_expected_header
                                              ? ", but the header has another value than "
@@ -97,26 +97,26 @@ bool probe_verdict_http_evaluate(const struct probe_observation *observation,
 bool probe_verdict_http_evaluate_harbor(const struct probe_observation *observation,
                                         struct probe_verdict *verdict)
 {
-    const enum probe_web_body_check body =
-        observation->web != NULL ? observation->web->body : PROBE_WEB_BODY_INVALID_JSON;
+    const enum probe_http_body_check body =
+        observation->http != NULL ? observation->http->body_check : PROBE_HTTP_BODY_INVALID_JSON;
     const bool is_ok = observation->reply->status == 200;
 
     if (is_ok &&
-        (body == PROBE_WEB_BODY_INVALID_JSON || (body == PROBE_WEB_BODY_JSON_MEMBER_MISSING &&
-                                                 observation->web->found_json_value[0] == '\0')))
-        return probe_outcome_fail_wrong_server(verdict, observation->reply,
-                                               "the health of a Harbor");
-    probe_outcome_append_text(verdict, "%d in %s", observation->reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
+        (body == PROBE_HTTP_BODY_INVALID_JSON || (body == PROBE_HTTP_BODY_JSON_MEMBER_MISSING &&
+                                                  observation->http->found_json_value[0] == '\0')))
+        return probe_outcome_fail_as_wrong_server(verdict, observation->reply,
+                                                  "the health of a Harbor");
+    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
     if (!is_ok)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
-    if (body == PROBE_WEB_BODY_JSON_VALUE_MISMATCH)
+    if (body == PROBE_HTTP_BODY_JSON_VALUE_MISMATCH)
         return probe_outcome_set_failure(
             verdict, PROBE_REASON_BAD_CONTENT, ", unhealthy: %s",
-            probe_outcome_sanitize_text(observation->web->found_json_value).text);
-    if (body == PROBE_WEB_BODY_JSON_MEMBER_MISSING)
+            probe_outcome_sanitize_text(observation->http->found_json_value).text);
+    if (body == PROBE_HTTP_BODY_JSON_MEMBER_MISSING)
         return probe_outcome_set_failure(
             verdict, PROBE_REASON_BAD_CONTENT, ", but it has no component \"%s\"",
-            probe_outcome_sanitize_text(observation->web->found_json_value).text);
+            probe_outcome_sanitize_text(observation->http->found_json_value).text);
     return evaluate_body(observation, verdict);
 }

@@ -28,14 +28,14 @@ bool probe_verdict_non_http_evaluate_ping(const struct probe_observation *observ
  */
 static void append_redis_reply(const struct probe_redis_reply *reply, struct probe_verdict *verdict)
 {
-    char name[PROBE_REDIS_TEXT_BYTES];
+    char name[PROBE_REDIS_REPLY_TEXT_BYTES];
     size_t bytes = 0;
 
     for (; reply->text[bytes] != '\0' && !(reply->is_auth_reply && reply->text[bytes] == ' ');
          bytes++)
         name[bytes] = reply->text[bytes];
     name[bytes] = '\0';
-    probe_outcome_append_text(verdict, "\"%s\"", probe_outcome_sanitize_text(name).text);
+    probe_outcome_append_message(verdict, "\"%s\"", probe_outcome_sanitize_text(name).text);
 }
 
 /*
@@ -53,8 +53,8 @@ bool probe_verdict_non_http_evaluate_redis(const struct probe_observation *obser
         return probe_outcome_set_success(
             verdict, "PONG in %s", probe_outcome_format_duration(observation->elapsed_ns).text);
     if (needs_auth || reply->is_auth_reply)
-        probe_outcome_append_text(verdict, needs_auth ? "asks for credentials: "
-                                                      : "refuses the credentials: ");
+        probe_outcome_append_message(verdict, needs_auth ? "asks for credentials: "
+                                                         : "refuses the credentials: ");
     append_redis_reply(reply, verdict);
     /*
      * The result is inconclusive if the probe's credentials are missing, wrong or lack permissions,
@@ -64,7 +64,7 @@ bool probe_verdict_non_http_evaluate_redis(const struct probe_observation *obser
                                            probe_redis_reply_starts_with_word(reply, "NOPERM") ||
                                            (reply->is_auth_reply &&
                                             probe_redis_reply_starts_with_word(reply, "ERR")))))
-        return probe_outcome_set_unknown(verdict, PROBE_REASON_DENIED, "");
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_ACCESS_DENIED, "");
     return probe_outcome_set_failure(
         verdict, reply->is_error ? PROBE_REASON_BAD_STATUS : PROBE_REASON_BAD_CONTENT, "");
 }
@@ -103,13 +103,13 @@ static bool evaluate_file_error(const struct probe_observation *observation,
     const char *const text = describe_file_error(error);
 
     if (text != NULL)
-        probe_outcome_append_text(verdict, "%s", text);
+        probe_outcome_append_message(verdict, "%s", text);
     else
-        probe_outcome_append_text(verdict, "it cannot be looked at, error %d", error);
+        probe_outcome_append_message(verdict, "it cannot be looked at, error %d", error);
     if (error == EACCES || error == EPERM)
         return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER, "");
-    if (observation->params->file.require_space)
-        verdict->readable = PROBE_ACCESS_FAILS;
+    if (observation->params->file.require_free_space)
+        verdict->read_access = PROBE_STORAGE_ACCESS_FAILS;
     return probe_outcome_set_failure(
         verdict,
         error == ENOENT || error == ENOTDIR ? PROBE_REASON_BAD_CONTENT : PROBE_REASON_OTHER, "");
@@ -121,9 +121,9 @@ static bool evaluate_free_space(const struct probe_observation *observation,
 {
     const struct probe_file_observation *const file = observation->file;
 
-    verdict->readable = PROBE_ACCESS_WORKS;
-    verdict->writable =
-        file->is_full || file->is_readonly ? PROBE_ACCESS_FAILS : PROBE_ACCESS_WORKS;
+    verdict->read_access = PROBE_STORAGE_ACCESS_WORKS;
+    verdict->write_access = file->is_full || file->is_readonly ? PROBE_STORAGE_ACCESS_FAILS
+                                                               : PROBE_STORAGE_ACCESS_WORKS;
     verdict->is_storage_full = file->is_full;
     if (file->is_full)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
@@ -143,17 +143,18 @@ bool probe_verdict_non_http_evaluate_file(const struct probe_observation *observ
 
     if (file->error != 0)
         return evaluate_file_error(observation, verdict);
-    if (conditions->require_mount && !file->is_mount_point)
+    if (conditions->require_mount_point && !file->is_mount_point)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          "nothing is mounted there");
-    if (conditions->require_space)
+    if (conditions->require_free_space)
         return evaluate_free_space(observation, verdict);
-    probe_outcome_append_text(verdict, "%s", conditions->require_mount ? "mounted" : "there");
+    probe_outcome_append_message(verdict, "%s",
+                                 conditions->require_mount_point ? "mounted" : "there");
     if (conditions->max_age_ns == 0)
         return probe_outcome_set_success(
             verdict, ", seen in %s", probe_outcome_format_duration(observation->elapsed_ns).text);
-    probe_outcome_append_text(verdict, ", changed %s ago",
-                              probe_outcome_format_duration(file->age_ns).text);
+    probe_outcome_append_message(verdict, ", changed %s ago",
+                                 probe_outcome_format_duration(file->age_ns).text);
     if (file->age_ns <= conditions->max_age_ns)
         return probe_outcome_set_success(verdict, "");
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, ", wanted at most %s",
@@ -164,8 +165,8 @@ static void append_command_output(const struct probe_exec_result *result,
                                   struct probe_verdict *verdict)
 {
     if (result->output[0] != '\0')
-        probe_outcome_append_text(verdict, ", \"%s\"",
-                                  probe_outcome_sanitize_text(result->output).text);
+        probe_outcome_append_message(verdict, ", \"%s\"",
+                                     probe_outcome_sanitize_text(result->output).text);
 }
 
 /*
@@ -175,10 +176,10 @@ static void append_command_output(const struct probe_exec_result *result,
 static bool evaluate_exit_status(const struct probe_observation *observation,
                                  struct probe_verdict *verdict)
 {
-    const int code = observation->exec->code;
+    const int code = observation->exec->status_or_signal;
 
-    probe_outcome_append_text(verdict, "status %d in %s", code,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_message(verdict, "status %d in %s", code,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
     append_command_output(observation->exec, verdict);
     if (code == 0)
         return probe_outcome_set_success(verdict, "");
@@ -200,12 +201,12 @@ bool probe_verdict_non_http_evaluate_exec(const struct probe_observation *observ
     case PROBE_EXEC_KILLED_BY_SIGNAL:
         return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER,
                                          "the command was killed by signal %d",
-                                         observation->exec->code);
+                                         observation->exec->status_or_signal);
     case PROBE_EXEC_NOT_STARTED:
     case PROBE_EXEC_NO_RESULT:
         break;
     }
-    probe_outcome_append_text(verdict, "the command was not run");
+    probe_outcome_append_message(verdict, "the command was not run");
     append_command_output(observation->exec, verdict);
     return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER, "");
 }

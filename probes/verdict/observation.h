@@ -16,13 +16,13 @@
 
 /* How a probe's request ended. */
 enum probe_transfer_result {
-    PROBE_TRANSFER_DONE,        /* Complete response; for a tcp probe, an established connection. */
-    PROBE_TRANSFER_TIMEOUT,     /* The deadline expired. */
-    PROBE_TRANSFER_REFUSED,     /* Nothing listens on the port. */
-    PROBE_TRANSFER_UNREACHABLE, /* No route to the host. */
-    PROBE_TRANSFER_DNS_ERROR,   /* The name could not be resolved. */
-    PROBE_TRANSFER_TLS_ERROR,   /* The handshake failed, or the certificate is not trusted. */
-    PROBE_TRANSFER_RESET,       /* The connection was closed prematurely. */
+    PROBE_TRANSFER_DONE,    /* Complete response; for a tcp probe, an established connection. */
+    PROBE_TRANSFER_TIMEOUT, /* The deadline expired. */
+    PROBE_TRANSFER_CONNECTION_REFUSED, /* Nothing listens on the port. */
+    PROBE_TRANSFER_UNREACHABLE,        /* No route to the host. */
+    PROBE_TRANSFER_DNS_ERROR,          /* The name could not be resolved. */
+    PROBE_TRANSFER_TLS_ERROR,        /* The handshake failed, or the certificate is not trusted. */
+    PROBE_TRANSFER_CONNECTION_RESET, /* The connection was closed prematurely. */
     PROBE_TRANSFER_BAD_PROTOCOL,     /* The response is not in the expected protocol. */
     PROBE_TRANSFER_HEADERS_TOO_LONG, /* The headers exceeded the size limit. */
     PROBE_TRANSFER_LOCAL_ERROR,      /* The request could not be made because of a local problem. */
@@ -43,43 +43,43 @@ enum probe_transfer_stage {
 };
 
 /* State of the credentials that are configured for the probe. */
-enum probe_web_credential_state {
-    PROBE_WEB_CREDENTIALS_NONE, /* No credentials are configured. */
-    PROBE_WEB_CREDENTIALS_UNREADABLE,
-    PROBE_WEB_CREDENTIALS_LOADED,
+enum probe_http_credential_state {
+    PROBE_HTTP_CREDENTIALS_NONE, /* No credentials are configured. */
+    PROBE_HTTP_CREDENTIALS_UNREADABLE,
+    PROBE_HTTP_CREDENTIALS_LOADED,
 };
 
-enum probe_web_token_state {
-    PROBE_WEB_TOKEN_NONE,
-    PROBE_WEB_TOKEN_EXPIRING, /* The bearer token is still valid, but due for renewal. */
-    PROBE_WEB_TOKEN_VALID,
+enum probe_http_token_state {
+    PROBE_HTTP_TOKEN_NONE,
+    PROBE_HTTP_TOKEN_EXPIRING, /* The bearer token is still valid, but due for renewal. */
+    PROBE_HTTP_TOKEN_VALID,
 };
 
-enum probe_web_body_check {
-    PROBE_WEB_BODY_MATCHES,  /* The body matches, or there is no condition on it. */
-    PROBE_WEB_BODY_TOO_LONG, /* The body is longer than the part that is checked. */
-    PROBE_WEB_BODY_PATTERN_MISMATCH,
-    PROBE_WEB_BODY_INVALID_JSON,
-    PROBE_WEB_BODY_JSON_MEMBER_MISSING,
-    PROBE_WEB_BODY_JSON_VALUE_MISMATCH,
-    PROBE_WEB_BODY_UNCHECKED, /* The body could not be checked for lack of memory. */
+enum probe_http_body_check {
+    PROBE_HTTP_BODY_MATCHES,  /* The body matches, or there is no condition on it. */
+    PROBE_HTTP_BODY_TOO_LONG, /* The body is longer than the part that is checked. */
+    PROBE_HTTP_BODY_PATTERN_MISMATCH,
+    PROBE_HTTP_BODY_INVALID_JSON,
+    PROBE_HTTP_BODY_JSON_MEMBER_MISSING,
+    PROBE_HTTP_BODY_JSON_VALUE_MISMATCH,
+    PROBE_HTTP_BODY_CHECK_NO_MEMORY, /* The body could not be checked for lack of memory. */
 };
 
 /*
  * What an HTTP-based probe observed besides the response itself: the state of its credentials,
  * results of earlier steps, and the body check.
  */
-struct probe_web_observation {
-    enum probe_web_credential_state credentials;
+struct probe_http_observation {
+    enum probe_http_credential_state credential_state;
     /* Parsed WWW-Authenticate header of the first response in this attempt. */
-    struct probe_auth_challenge challenge;
-    enum probe_web_token_state token;
+    struct probe_auth_challenge auth_challenge;
+    enum probe_http_token_state token_state;
     bool token_requested; /* A token was requested in this attempt. */
     bool token_missing;   /* The token server's response contained no token. */
     /* Result of the read step of an s3 probe. */
-    int read_status;
+    int s3_read_status;
     int64_t read_duration_ns;
-    char read_error_code[PROBE_REPLY_HEADER_VALUE_BYTES];
+    char s3_read_error_code[PROBE_REPLY_HEADER_VALUE_BYTES];
     /* Result of the write step of an s3 probe. */
     int64_t write_duration_ns;
     /* Version ID of the written object; "" if the bucket keeps no versions. */
@@ -92,7 +92,7 @@ struct probe_web_observation {
     bool is_dry_run_write;
     /* Progress of the image pull that a registry probe performs as a test. */
     /* What to fetch next: a manifest, a blob or nothing. */
-    enum probe_json_pull_target pull_target;
+    enum probe_json_next_pull_object next_pull_object;
     char digest[PROBE_JSON_DIGEST_BYTES]; /* Digest of the manifest or blob to fetch next. */
     struct probe_redirect redirect;       /* Target of the last redirect. */
     unsigned redirect_count;              /* Number of redirects followed. */
@@ -102,8 +102,8 @@ struct probe_web_observation {
      */
     bool cert_name_mismatch;
     /* Result of checking the body of this step. */
-    enum probe_web_body_check body;
-    char found_json_value[PROBE_JSON_TEXT_BYTES];
+    enum probe_http_body_check body_check;
+    char found_json_value[PROBE_JSON_VALUE_TEXT_BYTES];
 };
 
 struct probe_file_observation {
@@ -123,12 +123,12 @@ struct probe_observation {
     enum probe_transfer_result transfer;
     enum probe_transfer_stage stage;
     int64_t elapsed_ns;
-    int64_t timer_delay_ns; /* How late reghad handled the attempt's timeout. */
-    bool has_arp_entry;     /* Ping probes: no echo reply, but the target has an ARP entry. */
-    const char *detail;     /* Error message for a failed transfer, or "". */
+    int64_t timeout_lateness_ns; /* How late reghad handled the attempt's timeout. */
+    bool has_arp_entry;          /* Ping probes: no echo reply, but the target has an ARP entry. */
+    const char *detail;          /* Error message for a failed transfer, or "". */
     const struct probe_reply *reply; /* HTTP response received so far; NULL for non-HTTP probes. */
     /* Additional observations of an HTTP-based probe; NULL for other probes. */
-    const struct probe_web_observation *web;
+    const struct probe_http_observation *http;
     const struct probe_redis_reply *redis;     /* Redis probes only. */
     const struct probe_file_observation *file; /* File probes only. */
     const struct probe_exec_result *exec;      /* Exec probes only. */
@@ -144,12 +144,12 @@ struct probe_verdict {
     enum probe_pull_error pull_error;
     /* A server responded, so `storage_untested` and the MinIO values below are valid. */
     bool server_responded;
-    bool storage_untested;
+    bool storage_test_skipped;
     unsigned next_step; /* Step to run next, if the verdict is not final yet. */
-    int write_quorum, read_quorum, healing_drives;
-    char server_status[PROBE_REPLY_HEADER_VALUE_BYTES];
+    int write_quorum, read_quorum, healing_drive_count;
+    char minio_server_status[PROBE_REPLY_HEADER_VALUE_BYTES];
     /* Whether the storage could be read and written; UNKNOWN if this attempt did not test that. */
-    enum probe_storage_access readable, writable;
+    enum probe_storage_access read_access, write_access;
     /* The failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
 };

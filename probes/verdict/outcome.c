@@ -8,23 +8,24 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 
-struct probe_outcome_string probe_outcome_format_duration(int64_t duration_ns)
+struct probe_outcome_short_text probe_outcome_format_duration(int64_t duration_ns)
 {
-    const int64_t ns = MAX(duration_ns, 0), unit_ns = ns >= NS_PER_S ? NS_PER_S : NS_PER_MS;
+    const int64_t clamped_ns = MAX(duration_ns, 0),
+                  unit_ns = clamped_ns >= NS_PER_S ? NS_PER_S : NS_PER_MS;
     const char *const unit = unit_ns == NS_PER_S ? "s" : "ms";
-    struct probe_outcome_string string;
+    struct probe_outcome_short_text string;
 
-    if (ns < 10 * unit_ns && (ns == 0 || ns % unit_ns != 0))
-        snprintf(string.text, sizeof(string.text), "%" PRId64 ".%" PRId64 " %s", ns / unit_ns,
-                 ns / (unit_ns / 10) % 10, unit);
+    if (clamped_ns < 10 * unit_ns && (clamped_ns == 0 || clamped_ns % unit_ns != 0))
+        snprintf(string.text, sizeof(string.text), "%" PRId64 ".%" PRId64 " %s",
+                 clamped_ns / unit_ns, clamped_ns / (unit_ns / 10) % 10, unit);
     else
-        snprintf(string.text, sizeof(string.text), "%" PRId64 " %s", ns / unit_ns, unit);
+        snprintf(string.text, sizeof(string.text), "%" PRId64 " %s", clamped_ns / unit_ns, unit);
     return string;
 }
 
-struct probe_outcome_string probe_outcome_sanitize_text(const char *untrusted_text)
+struct probe_outcome_short_text probe_outcome_sanitize_text(const char *untrusted_text)
 {
-    struct probe_outcome_string string = {""};
+    struct probe_outcome_short_text string = {""};
 
     for (size_t i = 0; i < sizeof(string.text) - 1 && untrusted_text[i] != '\0'; i++) {
         const char c = untrusted_text[i];
@@ -51,7 +52,7 @@ __attribute__((format(printf, 2, 0))) static void append_message(struct probe_ve
         va_end(args);                                                                              \
     } while (0)
 
-void probe_outcome_append_text(struct probe_verdict *verdict, const char *format, ...)
+void probe_outcome_append_message(struct probe_verdict *verdict, const char *format, ...)
 {
     APPEND_VARARGS(verdict, format);
 }
@@ -81,24 +82,26 @@ bool probe_outcome_set_unknown(struct probe_verdict *verdict, enum probe_failure
     return true;
 }
 
-void probe_outcome_append_wrong_server(struct probe_verdict *verdict,
-                                       const struct probe_reply *reply, const char *expected)
+void probe_outcome_append_wrong_server_text(struct probe_verdict *verdict,
+                                            const struct probe_reply *reply,
+                                            const char *expected_server)
 {
-    probe_outcome_append_text(verdict, "%d", reply->status);
+    probe_outcome_append_message(verdict, "%d", reply->status);
     if (reply->server_header[0] != '\0')
-        probe_outcome_append_text(verdict, " from \"%s\"",
-                                  probe_outcome_sanitize_text(reply->server_header).text);
+        probe_outcome_append_message(verdict, " from \"%s\"",
+                                     probe_outcome_sanitize_text(reply->server_header).text);
     if (reply->is_html)
-        probe_outcome_append_text(verdict, " with a web page");
+        probe_outcome_append_message(verdict, " with a web page");
     /* This message comes from Go's net/http, which MinIO and registries use. */
     if (probe_reply_body_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
-        probe_outcome_append_text(verdict, ", which wants https");
-    probe_outcome_append_text(verdict, ", not %s", expected);
+        probe_outcome_append_message(verdict, ", which wants https");
+    probe_outcome_append_message(verdict, ", not %s", expected_server);
 }
 
-bool probe_outcome_fail_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
-                                     const char *expected)
+bool probe_outcome_fail_as_wrong_server(struct probe_verdict *verdict,
+                                        const struct probe_reply *reply,
+                                        const char *expected_server)
 {
-    probe_outcome_append_wrong_server(verdict, reply, expected);
+    probe_outcome_append_wrong_server_text(verdict, reply, expected_server);
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, "");
 }

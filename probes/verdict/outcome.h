@@ -12,7 +12,7 @@
 #include "probes/verdict/observation.h"
 
 /* A short string that is returned by value, so that `.text` can be passed directly to "%s". */
-struct probe_outcome_string {
+struct probe_outcome_short_text {
     char text[101];
 };
 
@@ -20,13 +20,13 @@ struct probe_outcome_string {
  * Formats a duration such as "0.4 ms", "19 ms" or "1.5 s". Values below 10 get one decimal, unless
  * they are whole.
  */
-struct probe_outcome_string probe_outcome_format_duration(int64_t duration_ns);
+struct probe_outcome_short_text probe_outcome_format_duration(int64_t duration_ns);
 
 /*
  * Makes an untrusted string safe to display: keeps at most 100 bytes, and replaces quotes and
  * unprintable characters with '?'.
  */
-struct probe_outcome_string probe_outcome_sanitize_text(const char *untrusted_text);
+struct probe_outcome_short_text probe_outcome_sanitize_text(const char *untrusted_text);
 
 __attribute__((format(printf, 2, 3))) bool probe_outcome_set_success(struct probe_verdict *verdict,
                                                                      const char *format, ...);
@@ -37,18 +37,20 @@ __attribute__((format(printf, 3, 4))) bool
 probe_outcome_set_unknown(struct probe_verdict *verdict, enum probe_failure_reason reason,
                           const char *format, ...);
 
-__attribute__((format(printf, 2, 3))) void probe_outcome_append_text(struct probe_verdict *verdict,
-                                                                     const char *format, ...);
+__attribute__((format(printf, 2, 3))) void
+probe_outcome_append_message(struct probe_verdict *verdict, const char *format, ...);
 
 /*
  * Appends a message that the response comes from the wrong kind of server. `expected` describes the
  * right kind.
  */
-void probe_outcome_append_wrong_server(struct probe_verdict *verdict,
-                                       const struct probe_reply *reply, const char *expected);
+void probe_outcome_append_wrong_server_text(struct probe_verdict *verdict,
+                                            const struct probe_reply *reply,
+                                            const char *expected_server);
 
 /* Like probe_outcome_append_wrong_server(), but also sets the outcome to failure. */
-bool probe_outcome_fail_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
-                                     const char *expected);
+bool probe_outcome_fail_as_wrong_server(struct probe_verdict *verdict,
+                                        const struct probe_reply *reply,
+                                        const char *expected_server);
 
 #endif

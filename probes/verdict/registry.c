@@ -36,36 +36,36 @@ static bool is_redirect(int status)
 static void record_pull_error(const struct probe_observation *observation,
                               struct probe_verdict *verdict)
 {
-    if (observation->web->redirect.host_and_port[0] != '\0') {
-        verdict->pull_error = PROBE_PULL_ERROR_REDIRECT;
-        probe_outcome_append_text(
+    if (observation->http->redirect.host_and_port[0] != '\0') {
+        verdict->pull_error = PROBE_PULL_ERROR_REDIRECT_FAILED;
+        probe_outcome_append_message(
             verdict, "blobs are redirected to %s: ",
-            probe_outcome_sanitize_text(observation->web->redirect.host_and_port).text);
+            probe_outcome_sanitize_text(observation->http->redirect.host_and_port).text);
         return;
     }
-    verdict->pull_error = PROBE_PULL_ERROR_BLOB;
-    probe_outcome_append_text(verdict, "the manifest is read, but not its %s: ",
-                              observation->step == PROBE_STEP_PULL_MANIFEST ? "first image"
-                                                                            : "blob");
+    verdict->pull_error = PROBE_PULL_ERROR_BLOB_UNAVAILABLE;
+    probe_outcome_append_message(verdict, "the manifest is read, but not its %s: ",
+                                 observation->step == PROBE_STEP_PULL_MANIFEST ? "first image"
+                                                                               : "blob");
 }
 
 static bool evaluate_redirect(const struct probe_observation *observation,
                               struct probe_verdict *verdict)
 {
-    const struct probe_web_observation *const web = observation->web;
+    const struct probe_http_observation *const http = observation->http;
 
-    if (web->redirect.kind >= PROBE_REDIRECT_SAME_ORIGIN && web->redirect_count < REDIRECTS_MAX) {
-        verdict->next_step = PROBE_STEP_PULL_REDIRECT;
+    if (http->redirect.kind >= PROBE_REDIRECT_SAME_ORIGIN && http->redirect_count < REDIRECTS_MAX) {
+        verdict->next_step = PROBE_STEP_FOLLOW_BLOB_REDIRECT;
         return false;
     }
     record_pull_error(observation, verdict);
-    if (web->redirect.kind == PROBE_REDIRECT_INVALID)
+    if (http->redirect.kind == PROBE_REDIRECT_INVALID)
         return probe_outcome_set_success(verdict, "%d without a place that regha can follow to",
                                          observation->reply->status);
-    if (web->redirect.kind != PROBE_REDIRECT_LOOPBACK)
+    if (http->redirect.kind != PROBE_REDIRECT_LOOPBACK)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          "the redirects do not end");
-    verdict->pull_error = PROBE_PULL_ERROR_LOOPBACK;
+    verdict->pull_error = PROBE_PULL_ERROR_LOOPBACK_REDIRECT;
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                      "that is the client itself");
 }
@@ -75,8 +75,8 @@ static bool evaluate_redirect(const struct probe_observation *observation,
  * fail the probe, because they may not affect all clients: the storage may deny access by source
  * address, and a single image may have lost a blob.
  */
-static bool evaluate_error_response(const struct probe_observation *observation,
-                                    struct probe_verdict *verdict)
+static bool evaluate_pull_error_response(const struct probe_observation *observation,
+                                         struct probe_verdict *verdict)
 {
     char code[PROBE_REPLY_HEADER_VALUE_BYTES];
     const bool affects_all_clients = probe_reply_get_s3_error(observation->reply, code) &&
@@ -84,24 +84,24 @@ static bool evaluate_error_response(const struct probe_observation *observation,
                                      strcmp(code, "NoSuchKey") != 0;
 
     record_pull_error(observation, verdict);
-    probe_outcome_append_text(verdict, "%d%s", observation->reply->status,
-                              observation->reply->is_html ? " with a web page" : "");
+    probe_outcome_append_message(verdict, "%d%s", observation->reply->status,
+                                 observation->reply->is_html ? " with a web page" : "");
     if (code[0] != '\0' || probe_reply_get_registry_error(observation->reply, code))
-        probe_outcome_append_text(verdict, ", %s", probe_outcome_sanitize_text(code).text);
+        probe_outcome_append_message(verdict, ", %s", probe_outcome_sanitize_text(code).text);
     return affects_all_clients || observation->reply->status >= 500
                ? probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "")
                : probe_outcome_set_success(verdict, "");
 }
 
-static bool evaluate_no_response(const struct probe_observation *observation,
-                                 struct probe_verdict *verdict)
+static bool evaluate_unanswered_pull(const struct probe_observation *observation,
+                                     struct probe_verdict *verdict)
 {
     record_pull_error(observation, verdict);
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
         return probe_outcome_set_success(
             verdict, "no answer in %s",
             probe_outcome_format_duration(observation->params->timeout_ns).text);
-    if (observation->transfer == PROBE_TRANSFER_REFUSED)
+    if (observation->transfer == PROBE_TRANSFER_CONNECTION_REFUSED)
         return probe_outcome_set_success(verdict, "connection refused");
     return probe_outcome_set_success(
         verdict, "%s",
@@ -116,31 +116,31 @@ static bool evaluate_no_response(const struct probe_observation *observation,
 static bool select_pull_step(const struct probe_observation *observation,
                              struct probe_verdict *verdict)
 {
-    const enum probe_json_pull_target pull_target = observation->web->pull_target;
+    const enum probe_json_next_pull_object next_object = observation->http->next_pull_object;
 
-    if (pull_target == PROBE_JSON_PULL_NOTHING ||
-        (pull_target == PROBE_JSON_PULL_MANIFEST && observation->step == PROBE_STEP_PULL_MANIFEST))
+    if (next_object == PROBE_JSON_PULL_NOTHING ||
+        (next_object == PROBE_JSON_PULL_MANIFEST && observation->step == PROBE_STEP_PULL_MANIFEST))
         return probe_outcome_set_success(
             verdict, "%d in %s, no blob of %s to pull", observation->reply->status,
             probe_outcome_format_duration(observation->elapsed_ns).text,
-            probe_request_image_reference(observation->params));
+            probe_request_get_image_reference(observation->params));
     verdict->next_step =
-        pull_target == PROBE_JSON_PULL_MANIFEST ? PROBE_STEP_PULL_MANIFEST : PROBE_STEP_PULL_BLOB;
+        next_object == PROBE_JSON_PULL_MANIFEST ? PROBE_STEP_PULL_MANIFEST : PROBE_STEP_PULL_BLOB;
     return false;
 }
 
 static bool evaluate_pull_step(const struct probe_observation *observation,
                                struct probe_verdict *verdict)
 {
-    const char *const server = observation->web->redirect.host_and_port;
+    const char *const server = observation->http->redirect.host_and_port;
 
-    verdict->failure_origin = PROBE_ORIGIN_STORAGE_ERROR;
+    verdict->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_ERROR;
     if (observation->transfer != PROBE_TRANSFER_DONE)
-        return evaluate_no_response(observation, verdict);
+        return evaluate_unanswered_pull(observation, verdict);
     if (is_redirect(observation->reply->status) && observation->step != PROBE_STEP_PULL_MANIFEST)
         return evaluate_redirect(observation, verdict);
     if (observation->reply->status != 200 || observation->reply->is_html)
-        return evaluate_error_response(observation, verdict);
+        return evaluate_pull_error_response(observation, verdict);
     if (observation->step == PROBE_STEP_PULL_MANIFEST)
         return select_pull_step(observation, verdict);
     return probe_outcome_set_success(verdict, "200 in %s, with a blob%s%s",
@@ -155,34 +155,34 @@ static void check_certificate_name(const struct probe_observation *observation,
     char host[PROBE_HOST_BYTES];
 
     if (verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->pull_error != PROBE_PULL_ERROR_NONE ||
-        !observation->web->cert_name_mismatch)
+        !observation->http->cert_name_mismatch)
         return;
     probe_request_get_host(observation->params, host);
-    verdict->pull_error = PROBE_PULL_ERROR_CERT_NAME;
+    verdict->pull_error = PROBE_PULL_ERROR_CERT_NAME_MISMATCH;
     verdict->text[0] = '\0';
-    probe_outcome_append_text(verdict, "its certificate has no subjectAltName for %s",
-                              probe_outcome_sanitize_text(host).text);
+    probe_outcome_append_message(verdict, "its certificate has no subjectAltName for %s",
+                                 probe_outcome_sanitize_text(host).text);
 }
 
 /* Returns the HTTP-specific probe results, or defaults for an anonymous probe if there are none. */
 
-static const struct probe_web_observation *
-get_web_observation(const struct probe_observation *observation)
+static const struct probe_http_observation *
+get_http_observation(const struct probe_observation *observation)
 {
-    static const struct probe_web_observation empty_observation = {.credentials =
-                                                                       PROBE_WEB_CREDENTIALS_NONE};
+    static const struct probe_http_observation empty_observation = {
+        .credential_state = PROBE_HTTP_CREDENTIALS_NONE};
 
-    return observation->web != NULL ? observation->web : &empty_observation;
+    return observation->http != NULL ? observation->http : &empty_observation;
 }
 
 /* Finishes with a success that covers only the registry's API; its storage was not tested. */
 static bool succeed_without_storage_test(struct probe_verdict *verdict, const char *reason)
 {
-    verdict->storage_untested = true;
+    verdict->storage_test_skipped = true;
     return probe_outcome_set_success(verdict, "%s: nothing was read", reason);
 }
 
-static bool continue_with_step(struct probe_verdict *verdict, enum probe_request_step next)
+static bool set_next_step(struct probe_verdict *verdict, enum probe_request_step next)
 {
     verdict->next_step = next;
     return false;
@@ -194,11 +194,11 @@ static void append_response_summary(const struct probe_observation *observation,
 {
     char code[PROBE_REPLY_HEADER_VALUE_BYTES];
 
-    probe_outcome_append_text(verdict, "%d in %s", observation->reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
     if (observation->reply->status >= 400 &&
         probe_reply_get_registry_error(observation->reply, code))
-        probe_outcome_append_text(verdict, ", %s", probe_outcome_sanitize_text(code).text);
+        probe_outcome_append_message(verdict, ", %s", probe_outcome_sanitize_text(code).text);
 }
 
 /*
@@ -206,34 +206,34 @@ static void append_response_summary(const struct probe_observation *observation,
  * registry runs, but its storage or another dependency fails. A 5xx without such a code may come
  * from a proxy in front of the registry.
  */
-static bool fail_with_status(const struct probe_observation *observation,
-                             struct probe_verdict *verdict)
+static bool fail_with_http_status(const struct probe_observation *observation,
+                                  struct probe_verdict *verdict)
 {
     char code[PROBE_REPLY_HEADER_VALUE_BYTES];
 
     append_response_summary(observation, verdict);
     if (observation->reply->status >= 500)
         verdict->failure_origin = probe_reply_get_registry_error(observation->reply, code)
-                                      ? PROBE_ORIGIN_STORAGE_ERROR
-                                      : PROBE_ORIGIN_REGISTRY_SERVER;
+                                      ? PROBE_FAILURE_ORIGIN_STORAGE_ERROR
+                                      : PROBE_FAILURE_ORIGIN_REGISTRY_SERVER;
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
 }
 
 static bool evaluate_bearer_challenge(const struct probe_observation *observation,
                                       struct probe_verdict *verdict)
 {
-    const struct probe_web_observation *const web = get_web_observation(observation);
+    const struct probe_http_observation *const http = get_http_observation(observation);
     const char *const error =
-        probe_challenge_validate_realm(&web->challenge, observation->params->url);
+        probe_challenge_validate_realm(&http->auth_challenge, observation->params->url);
 
-    if (web->token == PROBE_WEB_TOKEN_VALID)
-        return continue_with_step(verdict, PROBE_STEP_REGISTRY_READ);
+    if (http->token_state == PROBE_HTTP_TOKEN_VALID)
+        return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     if (error == NULL)
-        return continue_with_step(verdict, PROBE_STEP_GET_TOKEN);
-    probe_outcome_append_text(verdict, "%d in %s, but its realm \"%s\" ",
-                              observation->reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text,
-                              probe_outcome_sanitize_text(web->challenge.realm).text);
+        return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
+    probe_outcome_append_message(verdict, "%d in %s, but its realm \"%s\" ",
+                                 observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text,
+                                 probe_outcome_sanitize_text(http->auth_challenge.realm).text);
     return succeed_without_storage_test(verdict, error);
 }
 
@@ -244,23 +244,23 @@ static bool evaluate_bearer_challenge(const struct probe_observation *observatio
 static bool evaluate_auth_challenge(const struct probe_observation *observation,
                                     struct probe_verdict *verdict)
 {
-    const struct probe_web_observation *const web = get_web_observation(observation);
+    const struct probe_http_observation *const http = get_http_observation(observation);
 
-    if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
-        web->challenge.scheme == PROBE_AUTH_SCHEME_BEARER)
+    if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
+        http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BEARER)
         return evaluate_bearer_challenge(observation, verdict);
-    if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
-        web->challenge.scheme == PROBE_AUTH_SCHEME_BASIC)
-        return continue_with_step(verdict, PROBE_STEP_REGISTRY_READ);
-    probe_outcome_append_text(verdict, "%d in %s", observation->reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
-    switch (web->credentials) {
-    case PROBE_WEB_CREDENTIALS_NONE:
+    if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
+        http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BASIC)
+        return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
+    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    switch (http->credential_state) {
+    case PROBE_HTTP_CREDENTIALS_NONE:
         return succeed_without_storage_test(verdict, ", asks for credentials");
-    case PROBE_WEB_CREDENTIALS_UNREADABLE:
+    case PROBE_HTTP_CREDENTIALS_UNREADABLE:
         return succeed_without_storage_test(verdict,
                                             ", asks for credentials, which regha cannot read");
-    case PROBE_WEB_CREDENTIALS_LOADED:
+    case PROBE_HTTP_CREDENTIALS_LOADED:
         break;
     }
     return succeed_without_storage_test(verdict, ", asks for neither Basic nor Bearer");
@@ -272,11 +272,11 @@ static bool evaluate_api_version_check(const struct probe_observation *observati
     const struct probe_reply *const reply = observation->reply;
 
     if ((reply->status < 500 && !reply->has_registry_api_header) || reply->status == 404)
-        return probe_outcome_fail_wrong_server(verdict, reply, "the /v2/ of a registry");
+        return probe_outcome_fail_as_wrong_server(verdict, reply, "the /v2/ of a registry");
     if (reply->status == 200)
-        return continue_with_step(verdict, PROBE_STEP_REGISTRY_READ);
+        return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     return reply->status == 401 ? evaluate_auth_challenge(observation, verdict)
-                                : fail_with_status(observation, verdict);
+                                : fail_with_http_status(observation, verdict);
 }
 
 /*
@@ -293,8 +293,8 @@ static bool evaluate_failed_token_request(const struct probe_observation *observ
         (observation->transfer != PROBE_TRANSFER_LOCAL_ERROR || observation->detail[0] == '\0'))
         return succeed_without_storage_test(verdict,
                                             "/v2/ is well, the token server cannot be asked");
-    probe_outcome_append_text(verdict, "/v2/ is well, the token server: %s",
-                              probe_outcome_sanitize_text(observation->detail).text);
+    probe_outcome_append_message(verdict, "/v2/ is well, the token server: %s",
+                                 probe_outcome_sanitize_text(observation->detail).text);
     return succeed_without_storage_test(verdict, "");
 }
 
@@ -305,24 +305,25 @@ static bool evaluate_failed_token_request(const struct probe_observation *observ
 static bool evaluate_token_response(const struct probe_observation *observation,
                                     struct probe_verdict *verdict)
 {
-    const struct probe_web_observation *const web = get_web_observation(observation);
+    const struct probe_http_observation *const http = get_http_observation(observation);
     const int status = observation->reply->status;
 
     /* The registry responded to the preceding request, even if the token server does not. */
     verdict->server_responded = true;
-    if (observation->transfer != PROBE_TRANSFER_TIMEOUT && web->token != PROBE_WEB_TOKEN_NONE)
-        return continue_with_step(verdict, PROBE_STEP_REGISTRY_READ);
+    if (observation->transfer != PROBE_TRANSFER_TIMEOUT &&
+        http->token_state != PROBE_HTTP_TOKEN_NONE)
+        return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     /*
      * TLS errors and rejected credentials at the token server are not recorded as pull errors,
      * because clients have their own CAs and passwords.
      */
-    if (observation->params->test_pull && observation->transfer != PROBE_TRANSFER_TLS_ERROR &&
+    if (observation->params->test_image_pull && observation->transfer != PROBE_TRANSFER_TLS_ERROR &&
         observation->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
         (observation->transfer != PROBE_TRANSFER_DONE || status >= 500))
         verdict->pull_error = PROBE_PULL_ERROR_TOKEN_SERVER;
     if (observation->transfer != PROBE_TRANSFER_DONE)
         return evaluate_failed_token_request(observation, verdict);
-    probe_outcome_append_text(verdict, "/v2/ is well, the token server answers %d", status);
+    probe_outcome_append_message(verdict, "/v2/ is well, the token server answers %d", status);
     if (status == 401 || status == 403)
         return succeed_without_storage_test(verdict, ", the credentials are refused");
     return succeed_without_storage_test(verdict, status == 200 ? " without a token" : "");
@@ -331,20 +332,21 @@ static bool evaluate_token_response(const struct probe_observation *observation,
 static bool evaluate_auth_failure(const struct probe_observation *observation,
                                   struct probe_verdict *verdict)
 {
-    const struct probe_web_observation *const web = get_web_observation(observation);
+    const struct probe_http_observation *const http = get_http_observation(observation);
 
     /*
      * Get a new token: the cached one may have been revoked, or the registry's keys may have
      * changed.
      */
-    if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
-        web->challenge.scheme == PROBE_AUTH_SCHEME_BEARER && !web->token_requested)
-        return continue_with_step(verdict, PROBE_STEP_GET_TOKEN);
-    probe_outcome_append_text(verdict, "%d in %s", observation->reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
-    return succeed_without_storage_test(verdict, web->credentials == PROBE_WEB_CREDENTIALS_LOADED
-                                                     ? ", refuses the credentials"
-                                                     : ", asks for credentials");
+    if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
+        http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BEARER && !http->token_requested)
+        return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
+    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    return succeed_without_storage_test(verdict,
+                                        http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED
+                                            ? ", refuses the credentials"
+                                            : ", asks for credentials");
 }
 
 /*
@@ -369,40 +371,40 @@ static bool storage_was_queried(const struct probe_observation *observation)
             strcmp(code, "NOT_FOUND") == 0);
 }
 
-static bool evaluate_read_response(const struct probe_observation *observation,
-                                   struct probe_verdict *verdict)
+static bool evaluate_image_read_response(const struct probe_observation *observation,
+                                         struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = observation->reply;
-    const struct probe_web_observation *const web = get_web_observation(observation);
+    const struct probe_http_observation *const http = get_http_observation(observation);
 
     if (storage_was_queried(observation) && observation->params->debug_url[0] != '\0')
-        return continue_with_step(verdict, PROBE_STEP_DEBUG_HEALTH);
-    if (storage_was_queried(observation) && observation->params->test_pull)
+        return set_next_step(verdict, PROBE_STEP_GET_DEBUG_HEALTH);
+    if (storage_was_queried(observation) && observation->params->test_image_pull)
         return select_pull_step(observation, verdict);
     if (storage_was_queried(observation)) {
         append_response_summary(observation, verdict);
         return probe_outcome_set_success(verdict, "");
     }
     if (reply->status == 401 ||
-        (reply->status == 403 && web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
-         web->challenge.scheme != PROBE_AUTH_SCHEME_NONE))
+        (reply->status == 403 && http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
+         http->auth_challenge.scheme != PROBE_AUTH_SCHEME_NONE))
         return evaluate_auth_failure(observation, verdict);
     if (reply->status == 200 || reply->status == 404)
-        return probe_outcome_fail_wrong_server(verdict, reply, "a registry's answer to a read");
-    return fail_with_status(observation, verdict);
+        return probe_outcome_fail_as_wrong_server(verdict, reply, "a registry's answer to a read");
+    return fail_with_http_status(observation, verdict);
 }
 
 /* /debug/health returns 200 with {}, or 503 with {"CHECK":"ERROR"}. */
 static bool evaluate_debug_health(const struct probe_observation *observation,
                                   struct probe_verdict *verdict)
 {
-    if (observation->reply->status == 200 && observation->params->test_pull)
+    if (observation->reply->status == 200 && observation->params->test_image_pull)
         return select_pull_step(observation, verdict);
     if (observation->reply->status == 200)
         return probe_outcome_set_success(
             verdict, "200 in %s, read and /debug/health",
             probe_outcome_format_duration(observation->elapsed_ns).text);
-    verdict->failure_origin = PROBE_ORIGIN_STORAGE_ERROR;
+    verdict->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_ERROR;
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS,
                                      "the read is well, /debug/health says %d",
                                      observation->reply->status);
@@ -411,17 +413,17 @@ static bool evaluate_debug_health(const struct probe_observation *observation,
 static bool evaluate_step(const struct probe_observation *observation,
                           struct probe_verdict *verdict)
 {
-    if (probe_request_is_pull_step(observation->step))
+    if (probe_request_is_image_pull_step(observation->step))
         return evaluate_pull_step(observation, verdict);
     switch (observation->step) {
-    case PROBE_STEP_INITIAL:
+    case PROBE_STEP_FIRST_REQUEST:
         return evaluate_api_version_check(observation, verdict);
     case PROBE_STEP_GET_TOKEN:
         return evaluate_token_response(observation, verdict);
-    case PROBE_STEP_DEBUG_HEALTH:
+    case PROBE_STEP_GET_DEBUG_HEALTH:
         return evaluate_debug_health(observation, verdict);
     default:
-        return evaluate_read_response(observation, verdict);
+        return evaluate_image_read_response(observation, verdict);
     }
 }
 
@@ -430,7 +432,7 @@ bool probe_verdict_registry_evaluate(const struct probe_observation *observation
 {
     if (!evaluate_step(observation, verdict))
         return false;
-    if (observation->params->test_pull)
+    if (observation->params->test_image_pull)
         check_certificate_name(observation, verdict);
     return true;
 }

@@ -61,7 +61,7 @@ static const char *describe_error_code(const char *code)
 static const char *get_error_code(const struct probe_reply *reply,
                                   char code[PROBE_REPLY_HEADER_VALUE_BYTES])
 {
-    return probe_reply_get_s3_error(reply, code) ? code : reply->error_code;
+    return probe_reply_get_s3_error(reply, code) ? code : reply->minio_error_code;
 }
 
 static void append_error_code(struct probe_verdict *verdict, const char *code)
@@ -70,10 +70,10 @@ static void append_error_code(struct probe_verdict *verdict, const char *code)
 
     if (code[0] != '\0') {
         verdict->cause_text_offset = strlen(verdict->text) + strlen(", ");
-        probe_outcome_append_text(verdict, ", %s", probe_outcome_sanitize_text(code).text);
+        probe_outcome_append_message(verdict, ", %s", probe_outcome_sanitize_text(code).text);
     }
     if (description[0] != '\0')
-        probe_outcome_append_text(verdict, ": %s", description);
+        probe_outcome_append_message(verdict, ": %s", description);
 }
 
 /*
@@ -101,28 +101,28 @@ evaluate_error_response(const struct probe_observation *observation, const char 
                         struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = observation->reply;
-    const bool uses_registry_keys = observation->params->registry_config_path[0] != '\0';
+    const bool uses_registry_credentials = observation->params->registry_config_path[0] != '\0';
     const bool is_denied = reply->status == 401 || reply->status == 403 ||
                            strcmp(code, "AuthorizationHeaderMalformed") == 0 ||
                            strcmp(code, "PermanentRedirect") == 0;
 
-    if (is_denied && !uses_registry_keys && strcmp(code, "RequestTimeTooSkewed") != 0) {
-        (void)probe_outcome_set_unknown(verdict, PROBE_REASON_DENIED, "");
-        return PROBE_ACCESS_UNKNOWN;
+    if (is_denied && !uses_registry_credentials && strcmp(code, "RequestTimeTooSkewed") != 0) {
+        (void)probe_outcome_set_unknown(verdict, PROBE_REASON_ACCESS_DENIED, "");
+        return PROBE_STORAGE_ACCESS_UNKNOWN;
     }
-    (void)probe_outcome_set_failure(verdict,
-                                    is_denied ? PROBE_REASON_DENIED : PROBE_REASON_BAD_STATUS, "");
-    return PROBE_ACCESS_FAILS;
+    (void)probe_outcome_set_failure(
+        verdict, is_denied ? PROBE_REASON_ACCESS_DENIED : PROBE_REASON_BAD_STATUS, "");
+    return PROBE_STORAGE_ACCESS_FAILS;
 }
 
 /* Returns true if the response is not from S3 storage, which would send an S3 error code. */
-static bool is_wrong_server(const struct probe_reply *reply, const char *code)
+static bool is_non_s3_response(const struct probe_reply *reply, const char *code)
 {
     return reply->is_html || (reply->status >= 300 && reply->status < 500 && code[0] == '\0');
 }
 
-static bool evaluate_read(const struct probe_observation *observation,
-                          struct probe_verdict *verdict)
+static bool evaluate_s3_read(const struct probe_observation *observation,
+                             struct probe_verdict *verdict)
 {
     const struct probe_params *const params = observation->params;
     char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
@@ -133,14 +133,15 @@ static bool evaluate_read(const struct probe_observation *observation,
         verdict->next_step = PROBE_STEP_S3_WRITE;
         return false;
     }
-    if (!is_ok && params->method == PROBE_METHOD_GET && is_wrong_server(observation->reply, code))
-        return probe_outcome_fail_wrong_server(verdict, observation->reply,
-                                               "the answer of an S3 store");
-    probe_outcome_append_text(verdict, "%d in %s", observation->reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    if (!is_ok && params->method == PROBE_METHOD_GET &&
+        is_non_s3_response(observation->reply, code))
+        return probe_outcome_fail_as_wrong_server(verdict, observation->reply,
+                                                  "the answer of an S3 store");
+    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
     append_error_code(verdict, code);
-    verdict->readable =
-        is_ok ? PROBE_ACCESS_WORKS : evaluate_error_response(observation, code, verdict);
+    verdict->read_access =
+        is_ok ? PROBE_STORAGE_ACCESS_WORKS : evaluate_error_response(observation, code, verdict);
     return is_ok ? probe_outcome_set_success(verdict, "") : true;
 }
 
@@ -148,15 +149,15 @@ static bool evaluate_read(const struct probe_observation *observation,
 static void append_read_result(const struct probe_observation *observation,
                                struct probe_verdict *verdict)
 {
-    const struct probe_web_observation *const web = observation->web;
+    const struct probe_http_observation *const http = observation->http;
 
-    verdict->readable = PROBE_ACCESS_WORKS;
-    probe_outcome_append_text(verdict, "read %d in %s", web->read_status,
-                              probe_outcome_format_duration(web->read_duration_ns).text);
-    if (web->read_error_code[0] != '\0')
-        probe_outcome_append_text(verdict, " (%s)",
-                                  probe_outcome_sanitize_text(web->read_error_code).text);
-    probe_outcome_append_text(verdict, ", ");
+    verdict->read_access = PROBE_STORAGE_ACCESS_WORKS;
+    probe_outcome_append_message(verdict, "read %d in %s", http->s3_read_status,
+                                 probe_outcome_format_duration(http->read_duration_ns).text);
+    if (http->s3_read_error_code[0] != '\0')
+        probe_outcome_append_message(verdict, " (%s)",
+                                     probe_outcome_sanitize_text(http->s3_read_error_code).text);
+    probe_outcome_append_message(verdict, ", ");
 }
 
 static bool is_storage_full(const struct probe_reply *reply, const char *code)
@@ -165,11 +166,11 @@ static bool is_storage_full(const struct probe_reply *reply, const char *code)
            strcmp(code, "XMinioAdminBucketQuotaExceeded") == 0;
 }
 
-static bool evaluate_write(const struct probe_observation *observation,
-                           struct probe_verdict *verdict)
+static bool evaluate_s3_write(const struct probe_observation *observation,
+                              struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = observation->reply;
-    const int64_t elapsed_ns = observation->elapsed_ns - observation->web->read_duration_ns;
+    const int64_t elapsed_ns = observation->elapsed_ns - observation->http->read_duration_ns;
     char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
     const char *const code = get_error_code(reply, code_buffer);
 
@@ -177,7 +178,7 @@ static bool evaluate_write(const struct probe_observation *observation,
      * A dry-run write sends a wrong checksum on purpose so that nothing is stored, and 400 is the
      * expected status. The error code varies by product: BadDigest or InvalidDigest.
      */
-    if (observation->web->is_dry_run_write && reply->status == 400 &&
+    if (observation->http->is_dry_run_write && reply->status == 400 &&
         !is_storage_full(reply, code)) {
         verdict->next_step = PROBE_STEP_S3_DELETE;
         return false;
@@ -186,21 +187,21 @@ static bool evaluate_write(const struct probe_observation *observation,
      * Delete the test object if the bucket keeps old versions, or if the probe uses a registry's
      * credentials. In other cases the object stays in the bucket.
      */
-    if (reply->status == 200 && (observation->web->version_id[0] != '\0' ||
+    if (reply->status == 200 && (observation->http->version_id[0] != '\0' ||
                                  observation->params->registry_config_path[0] != '\0')) {
         verdict->next_step = PROBE_STEP_S3_DELETE;
         return false;
     }
     append_read_result(observation, verdict);
     if (reply->status == 200) {
-        verdict->writable = PROBE_ACCESS_WORKS;
+        verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
         return probe_outcome_set_success(verdict, "write 200 in %s",
                                          probe_outcome_format_duration(elapsed_ns).text);
     }
-    probe_outcome_append_text(verdict, "but write %d in %s", reply->status,
-                              probe_outcome_format_duration(elapsed_ns).text);
+    probe_outcome_append_message(verdict, "but write %d in %s", reply->status,
+                                 probe_outcome_format_duration(elapsed_ns).text);
     append_error_code(verdict, code);
-    verdict->writable = evaluate_error_response(observation, code, verdict);
+    verdict->write_access = evaluate_error_response(observation, code, verdict);
     verdict->is_storage_full =
         observation->params->registry_config_path[0] != '\0' && is_storage_full(reply, code);
     return true;
@@ -214,7 +215,7 @@ static bool evaluate_interrupted_write(const struct probe_observation *observati
         return probe_outcome_set_unknown(
             verdict, PROBE_REASON_TIMEOUT,
             "but the write did not end in time: a silent peer delays it");
-    return probe_outcome_set_unknown(verdict, PROBE_REASON_RESET,
+    return probe_outcome_set_unknown(verdict, PROBE_REASON_CONNECTION_RESET,
                                      "but the write was cut: whether it happened is unknown");
 }
 
@@ -222,29 +223,29 @@ static bool evaluate_interrupted_write(const struct probe_observation *observati
  * Evaluates the deletion of the test object. The attempt succeeds either way, because the write
  * worked. A refused deletion is reported for an operator to fix.
  */
-static bool evaluate_delete(const struct probe_observation *observation,
-                            struct probe_verdict *verdict)
+static bool evaluate_s3_delete(const struct probe_observation *observation,
+                               struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = observation->reply;
     const bool has_response = observation->transfer == PROBE_TRANSFER_DONE;
     char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
 
     append_read_result(observation, verdict);
-    verdict->writable = PROBE_ACCESS_WORKS;
+    verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
     (void)probe_outcome_set_success(
-        verdict, "%s in %s", observation->web->is_dry_run_write ? "dry write" : "write 200",
-        probe_outcome_format_duration(observation->web->write_duration_ns).text);
+        verdict, "%s in %s", observation->http->is_dry_run_write ? "dry write" : "write 200",
+        probe_outcome_format_duration(observation->http->write_duration_ns).text);
     if (has_response && (reply->status / 100 == 2 || reply->status == 404))
         return true;
-    probe_outcome_append_text(verdict, observation->web->version_id[0] != '\0'
-                                           ? ", but its version stays"
-                                           : ", but it cannot be deleted");
+    probe_outcome_append_message(verdict, observation->http->version_id[0] != '\0'
+                                              ? ", but its version stays"
+                                              : ", but it cannot be deleted");
     if (!has_response)
         return true;
-    probe_outcome_append_text(verdict, ": %d", reply->status);
+    probe_outcome_append_message(verdict, ": %d", reply->status);
     append_error_code(verdict, get_error_code(reply, code_buffer));
     if (reply->status < 500)
-        verdict->reason = PROBE_REASON_DENIED;
+        verdict->reason = PROBE_REASON_ACCESS_DENIED;
     return true;
 }
 
@@ -252,18 +253,19 @@ bool probe_verdict_storage_evaluate_s3(const struct probe_observation *observati
                                        struct probe_verdict *verdict)
 {
     if (observation->step == PROBE_STEP_S3_DELETE)
-        return evaluate_delete(observation, verdict);
+        return evaluate_s3_delete(observation, verdict);
     if (observation->step != PROBE_STEP_S3_WRITE)
-        return evaluate_read(observation, verdict);
+        return evaluate_s3_read(observation, verdict);
     return observation->transfer == PROBE_TRANSFER_DONE
-               ? evaluate_write(observation, verdict)
+               ? evaluate_s3_write(observation, verdict)
                : evaluate_interrupted_write(observation, verdict);
 }
 
-static bool is_minio(const struct probe_reply *reply)
+static bool is_minio_response(const struct probe_reply *reply)
 {
-    return string_has_prefix(reply->server_header, "MinIO") || reply->server_status[0] != '\0' ||
-           reply->write_quorum > 0 || reply->read_quorum > 0;
+    return string_has_prefix(reply->server_header, "MinIO") ||
+           reply->minio_server_status[0] != '\0' || reply->write_quorum > 0 ||
+           reply->read_quorum > 0;
 }
 
 /*
@@ -271,37 +273,40 @@ static bool is_minio(const struct probe_reply *reply)
  * no health endpoints and respond with a denial or a missing bucket, and proxies may block the
  * endpoints. Some servers return 200 for everything, but only MinIO reports a quorum.
  */
-static bool is_minio_health_response(const struct probe_reply *reply, enum probe_minio_check check)
+static bool is_minio_health_response(const struct probe_reply *reply,
+                                     enum probe_minio_check minio_check)
 {
     if (reply->status >= 500)
         return true; /* A server that returns 5xx serves no clients, whether or not it is MinIO. */
     if (reply->is_html || reply->status == 401 || reply->status == 403)
         return false;
     if (reply->status == 200 &&
-        (check == PROBE_MINIO_CHECK_LIVE || check == PROBE_MINIO_CHECK_READY))
+        (minio_check == PROBE_MINIO_CHECK_LIVE || minio_check == PROBE_MINIO_CHECK_READY))
         return true;
-    return reply->status == 200 && check == PROBE_MINIO_CHECK_MAINTENANCE ? reply->write_quorum > 0
-                                                                          : is_minio(reply);
+    return reply->status == 200 && minio_check == PROBE_MINIO_CHECK_MAINTENANCE
+               ? reply->write_quorum > 0
+               : is_minio_response(reply);
 }
 
 static void append_quorum(const struct probe_reply *reply, struct probe_verdict *verdict)
 {
     if (reply->write_quorum > 0)
-        probe_outcome_append_text(verdict, ", write quorum %d", reply->write_quorum);
+        probe_outcome_append_message(verdict, ", write quorum %d", reply->write_quorum);
     if (reply->read_quorum > 0)
-        probe_outcome_append_text(verdict, ", read quorum %d", reply->read_quorum);
+        probe_outcome_append_message(verdict, ", read quorum %d", reply->read_quorum);
 }
 
 static void append_minio_health_details(const struct probe_reply *reply,
-                                        enum probe_minio_check check, struct probe_verdict *verdict)
+                                        enum probe_minio_check minio_check,
+                                        struct probe_verdict *verdict)
 {
-    if (reply->healing_drives > 0)
-        probe_outcome_append_text(verdict, ", %d drives heal", reply->healing_drives);
-    if (reply->status == 412 && check == PROBE_MINIO_CHECK_MAINTENANCE)
-        probe_outcome_append_text(verdict, ", this node may not leave now");
-    else if (reply->status != 200 && check != PROBE_MINIO_CHECK_LIVE &&
-             check != PROBE_MINIO_CHECK_READY)
-        probe_outcome_append_text(verdict, ", not enough drives");
+    if (reply->healing_drive_count > 0)
+        probe_outcome_append_message(verdict, ", %d drives heal", reply->healing_drive_count);
+    if (reply->status == 412 && minio_check == PROBE_MINIO_CHECK_MAINTENANCE)
+        probe_outcome_append_message(verdict, ", this node may not leave now");
+    else if (reply->status != 200 && minio_check != PROBE_MINIO_CHECK_LIVE &&
+             minio_check != PROBE_MINIO_CHECK_READY)
+        probe_outcome_append_message(verdict, ", not enough drives");
 }
 
 /*
@@ -312,28 +317,30 @@ bool probe_verdict_storage_evaluate_minio(const struct probe_observation *observ
                                           struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = observation->reply;
-    const enum probe_minio_check check = (enum probe_minio_check)observation->params->minio_check;
+    const enum probe_minio_check minio_check =
+        (enum probe_minio_check)observation->params->minio_check;
     const bool is_ready =
-        reply->server_status[0] == '\0' || strcmp(reply->server_status, "online") == 0;
+        reply->minio_server_status[0] == '\0' || strcmp(reply->minio_server_status, "online") == 0;
     const bool is_ok = reply->status == 200;
-    const enum probe_storage_access ability =
-        is_ok && is_ready ? PROBE_ACCESS_WORKS : PROBE_ACCESS_FAILS;
+    const enum probe_storage_access access_result =
+        is_ok && is_ready ? PROBE_STORAGE_ACCESS_WORKS : PROBE_STORAGE_ACCESS_FAILS;
 
-    if (!is_minio_health_response(reply, check)) {
-        probe_outcome_append_wrong_server(verdict, reply, "the health answer of MinIO");
+    if (!is_minio_health_response(reply, minio_check)) {
+        probe_outcome_append_wrong_server_text(verdict, reply, "the health answer of MinIO");
         return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
     }
-    if (check == PROBE_MINIO_CHECK_CLUSTER)
-        verdict->writable = ability;
-    if (check == PROBE_MINIO_CHECK_CLUSTER_READ)
-        verdict->readable = ability;
-    probe_outcome_append_text(verdict, "%d in %s", reply->status,
-                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    if (minio_check == PROBE_MINIO_CHECK_CLUSTER)
+        verdict->write_access = access_result;
+    if (minio_check == PROBE_MINIO_CHECK_CLUSTER_READ)
+        verdict->read_access = access_result;
+    probe_outcome_append_message(verdict, "%d in %s", reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
     if (!is_ready)
         return probe_outcome_set_failure(
             verdict, is_ok ? PROBE_REASON_BAD_CONTENT : PROBE_REASON_BAD_STATUS,
-            ", but the server says \"%s\"", probe_outcome_sanitize_text(reply->server_status).text);
-    append_minio_health_details(reply, check, verdict);
+            ", but the server says \"%s\"",
+            probe_outcome_sanitize_text(reply->minio_server_status).text);
+    append_minio_health_details(reply, minio_check, verdict);
     append_quorum(reply, verdict);
     return is_ok ? probe_outcome_set_success(verdict, "")
                  : probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");

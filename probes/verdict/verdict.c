@@ -11,7 +11,7 @@
  * If reghad handles a timeout late by more than a quarter of that timeout, reghad itself was
  * stalled. The timeout then does not count as a server failure.
  */
-#define TIMEOUT_TO_MAX_DELAY_RATIO 4
+#define MAX_TIMER_LATENESS_DIVISOR 4
 
 static bool is_minio_cluster_check(const struct probe_params *params)
 {
@@ -22,7 +22,7 @@ static bool is_minio_cluster_check(const struct probe_params *params)
 static bool evaluate_timeout(const struct probe_observation *observation,
                              struct probe_verdict *verdict)
 {
-    static const char *const stage_messages[PROBE_STAGE_COUNT] = {
+    static const char *const timeout_messages[PROBE_STAGE_COUNT] = {
         [PROBE_STAGE_DNS_LOOKUP] = "the name was not resolved",
         [PROBE_STAGE_CONNECT] = "no connection",
         [PROBE_STAGE_TLS_HANDSHAKE] = "connected, but the TLS handshake was not done",
@@ -36,19 +36,19 @@ static bool evaluate_timeout(const struct probe_observation *observation,
     const struct probe_params *const params = observation->params;
 
     if (observation->stage == PROBE_STAGE_READ_BODY)
-        probe_outcome_append_text(verdict, "%d", observation->reply->status);
+        probe_outcome_append_message(verdict, "%d", observation->reply->status);
     if (params->type == PROBE_TYPE_REGISTRY && observation->step == PROBE_STEP_REGISTRY_READ) {
-        probe_outcome_append_text(verdict, "/v2/ is well, ");
+        probe_outcome_append_message(verdict, "/v2/ is well, ");
         verdict->cause_text_offset = strlen(verdict->text);
-        probe_outcome_append_text(verdict, "the read hangs: ");
-        verdict->failure_origin = PROBE_ORIGIN_STORAGE_TIMEOUT;
+        probe_outcome_append_message(verdict, "the read hangs: ");
+        verdict->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT;
     }
-    probe_outcome_append_text(verdict, "%s in %s", stage_messages[observation->stage],
-                              probe_outcome_format_duration(params->timeout_ns).text);
-    if (observation->timer_delay_ns > params->timeout_ns / TIMEOUT_TO_MAX_DELAY_RATIO)
+    probe_outcome_append_message(verdict, "%s in %s", timeout_messages[observation->stage],
+                                 probe_outcome_format_duration(params->timeout_ns).text);
+    if (observation->timeout_lateness_ns > params->timeout_ns / MAX_TIMER_LATENESS_DIVISOR)
         return probe_outcome_set_unknown(
             verdict, PROBE_REASON_TIMEOUT, ", but regha itself was late by %s",
-            probe_outcome_format_duration(observation->timer_delay_ns).text);
+            probe_outcome_format_duration(observation->timeout_lateness_ns).text);
     if (is_minio_cluster_check(params))
         return probe_outcome_set_unknown(verdict, PROBE_REASON_TIMEOUT,
                                          "; a silent peer delays this check");
@@ -66,11 +66,12 @@ static const struct {
 } transfer_errors[] = {
     [PROBE_TRANSFER_DONE] = {PROBE_REASON_NONE, ""},
     [PROBE_TRANSFER_TIMEOUT] = {PROBE_REASON_TIMEOUT, "timeout"},
-    [PROBE_TRANSFER_REFUSED] = {PROBE_REASON_REFUSED, "connection refused"},
+    [PROBE_TRANSFER_CONNECTION_REFUSED] = {PROBE_REASON_CONNECTION_REFUSED, "connection refused"},
     [PROBE_TRANSFER_UNREACHABLE] = {PROBE_REASON_UNREACHABLE, "unreachable"},
     [PROBE_TRANSFER_DNS_ERROR] = {PROBE_REASON_DNS_ERROR, "the name cannot be resolved"},
-    [PROBE_TRANSFER_TLS_ERROR] = {PROBE_REASON_TLS, "TLS failed"},
-    [PROBE_TRANSFER_RESET] = {PROBE_REASON_RESET, "the connection ended before the answer did"},
+    [PROBE_TRANSFER_TLS_ERROR] = {PROBE_REASON_TLS_ERROR, "TLS failed"},
+    [PROBE_TRANSFER_CONNECTION_RESET] = {PROBE_REASON_CONNECTION_RESET,
+                                         "the connection ended before the answer did"},
     [PROBE_TRANSFER_BAD_PROTOCOL] = {PROBE_REASON_BAD_CONTENT,
                                      "what answers is not an HTTP server"},
     [PROBE_TRANSFER_HEADERS_TOO_LONG] = {PROBE_REASON_BAD_CONTENT,
@@ -86,23 +87,24 @@ static bool evaluate_failed_transfer(const struct probe_observation *observation
     const bool is_local_error = observation->transfer == PROBE_TRANSFER_LOCAL_ERROR;
     const enum probe_failure_reason reason = transfer_errors[observation->transfer].reason;
 
-    if ((params->type == PROBE_TYPE_S3 || params->file.require_space) && !is_local_error)
-        verdict->readable = PROBE_ACCESS_FAILS;
+    if ((params->type == PROBE_TYPE_S3 || params->file.require_free_space) && !is_local_error)
+        verdict->read_access = PROBE_STORAGE_ACCESS_FAILS;
     /* An unreachable debug server does not mean that the registry itself is down. */
-    if (params->type == PROBE_TYPE_REGISTRY && observation->step != PROBE_STEP_DEBUG_HEALTH)
-        verdict->failure_origin = PROBE_ORIGIN_REGISTRY_SERVER;
-    if (params->type == PROBE_TYPE_REGISTRY && observation->step == PROBE_STEP_DEBUG_HEALTH)
-        probe_outcome_append_text(verdict, "the read is well, the debug server: ");
+    if (params->type == PROBE_TYPE_REGISTRY && observation->step != PROBE_STEP_GET_DEBUG_HEALTH)
+        verdict->failure_origin = PROBE_FAILURE_ORIGIN_REGISTRY_SERVER;
+    if (params->type == PROBE_TYPE_REGISTRY && observation->step == PROBE_STEP_GET_DEBUG_HEALTH)
+        probe_outcome_append_message(verdict, "the read is well, the debug server: ");
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
         return evaluate_timeout(observation, verdict);
-    probe_outcome_append_text(verdict, "%s",
-                              observation->transfer == PROBE_TRANSFER_BAD_PROTOCOL &&
-                                      params->type == PROBE_TYPE_REDIS
-                                  ? "what answers is not Redis"
-                                  : transfer_errors[observation->transfer].text);
-    if (observation->detail[0] != '\0' && observation->transfer != PROBE_TRANSFER_REFUSED)
-        probe_outcome_append_text(verdict, ": %s",
-                                  probe_outcome_sanitize_text(observation->detail).text);
+    probe_outcome_append_message(verdict, "%s",
+                                 observation->transfer == PROBE_TRANSFER_BAD_PROTOCOL &&
+                                         params->type == PROBE_TYPE_REDIS
+                                     ? "what answers is not Redis"
+                                     : transfer_errors[observation->transfer].text);
+    if (observation->detail[0] != '\0' &&
+        observation->transfer != PROBE_TRANSFER_CONNECTION_REFUSED)
+        probe_outcome_append_message(verdict, ": %s",
+                                     probe_outcome_sanitize_text(observation->detail).text);
     /* A local error, such as a lack of descriptors or memory, proves nothing about the server. */
     return is_local_error ? probe_outcome_set_unknown(verdict, reason, "")
                           : probe_outcome_set_failure(verdict, reason, "");
@@ -121,7 +123,7 @@ static bool needs_type_specific_evaluation(const struct probe_observation *obser
         return true;
     if (observation->params->type == PROBE_TYPE_REGISTRY)
         return observation->step == PROBE_STEP_GET_TOKEN ||
-               (probe_request_is_pull_step(observation->step) &&
+               (probe_request_is_image_pull_step(observation->step) &&
                 observation->transfer != PROBE_TRANSFER_LOCAL_ERROR);
     return observation->params->type == PROBE_TYPE_S3 &&
            (observation->step == PROBE_STEP_S3_DELETE ||
@@ -152,9 +154,9 @@ bool probe_verdict_evaluate(const struct probe_observation *observation,
     if (ret_verdict->server_responded && observation->reply != NULL) {
         ret_verdict->write_quorum = observation->reply->write_quorum;
         ret_verdict->read_quorum = observation->reply->read_quorum;
-        ret_verdict->healing_drives = observation->reply->healing_drives;
-        memcpy(ret_verdict->server_status, observation->reply->server_status,
-               sizeof(ret_verdict->server_status));
+        ret_verdict->healing_drive_count = observation->reply->healing_drive_count;
+        memcpy(ret_verdict->minio_server_status, observation->reply->minio_server_status,
+               sizeof(ret_verdict->minio_server_status));
     }
     return evaluators[observation->params->type](observation, ret_verdict);
 }
@@ -162,11 +164,16 @@ bool probe_verdict_evaluate(const struct probe_observation *observation,
 const char *probe_verdict_reason_name(enum probe_failure_reason reason)
 {
     static const char *const names[PROBE_REASON_COUNT] = {
-        [PROBE_REASON_NONE] = "none",           [PROBE_REASON_TIMEOUT] = "timeout",
-        [PROBE_REASON_REFUSED] = "refused",     [PROBE_REASON_UNREACHABLE] = "unreachable",
-        [PROBE_REASON_DNS_ERROR] = "resolve",   [PROBE_REASON_TLS] = "tls",
-        [PROBE_REASON_RESET] = "reset",         [PROBE_REASON_BAD_STATUS] = "status",
-        [PROBE_REASON_BAD_CONTENT] = "content", [PROBE_REASON_DENIED] = "denied",
+        [PROBE_REASON_NONE] = "none",
+        [PROBE_REASON_TIMEOUT] = "timeout",
+        [PROBE_REASON_CONNECTION_REFUSED] = "refused",
+        [PROBE_REASON_UNREACHABLE] = "unreachable",
+        [PROBE_REASON_DNS_ERROR] = "resolve",
+        [PROBE_REASON_TLS_ERROR] = "tls",
+        [PROBE_REASON_CONNECTION_RESET] = "reset",
+        [PROBE_REASON_BAD_STATUS] = "status",
+        [PROBE_REASON_BAD_CONTENT] = "content",
+        [PROBE_REASON_ACCESS_DENIED] = "denied",
         [PROBE_REASON_OTHER] = "other",
     };
 

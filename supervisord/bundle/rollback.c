@@ -13,7 +13,7 @@ static bool is_error_reply(const struct probe_state *probe)
 {
     return probe->outcome == PROBE_OUTCOME_FAILURE &&
            (probe->reason == PROBE_REASON_BAD_STATUS || probe->reason == PROBE_REASON_BAD_CONTENT ||
-            probe->reason == PROBE_REASON_DENIED);
+            probe->reason == PROBE_REASON_ACCESS_DENIED);
 }
 
 /*
@@ -36,7 +36,7 @@ static bool is_registry_down(const struct world *world, const struct world_regis
 {
     const struct monotime started_at = {registry->status.started_ns};
 
-    return probe->health == PROBE_DOWN && probe->failure_started_at.ns != 0 &&
+    return probe->health == PROBE_HEALTH_DOWN && probe->first_failure_started_at.ns != 0 &&
            (world_readiness_has_passed_probe(world, registry) ||
             monotime_since(started_at, now) >= registry->settings.start_timeout_ns);
 }
@@ -50,13 +50,13 @@ static void add_bucket_probe_result(const struct probe_state *bucket,
                                     const struct registry_status *status,
                                     struct bundle_trial_inputs *inputs)
 {
-    const bool bucket_probe_failed =
-        bucket->started_at.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
+    const bool bucket_probe_failed = bucket->attempt_started_at.ns > status->started_ns &&
+                                     bucket->outcome == PROBE_OUTCOME_FAILURE;
 
-    inputs->has_become_ready = bucket->success_started_at.ns > status->started_ns;
+    inputs->has_become_ready = bucket->last_success_started_at.ns > status->started_ns;
     inputs->has_probe_error |= bucket_probe_failed && is_error_reply(bucket);
     inputs->is_probe_inconclusive = !inputs->has_become_ready && !bucket_probe_failed;
-    inputs->is_probe_down |= bucket_probe_failed && bucket->health == PROBE_DOWN;
+    inputs->is_probe_down |= bucket_probe_failed && bucket->health == PROBE_HEALTH_DOWN;
 }
 
 struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement *agreement,
@@ -66,7 +66,7 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_readiness_find_probe(world, registry);
-    const bool was_probed = probe && probe->started_at.ns > status->started_ns;
+    const bool was_probed = probe && probe->attempt_started_at.ns > status->started_ns;
     const struct probe_state *bucket = world_readiness_find_bucket_probe(world, registry);
     struct bundle_trial_inputs inputs = {
         .is_registry_state_known =

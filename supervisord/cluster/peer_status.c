@@ -574,7 +574,8 @@ bool peer_status_digest_differs(const struct peer_status_registry *registry, con
 
 bool peer_status_is_probe_healthy(const struct peer_status_probe *probe)
 {
-    return probe->health == PROBE_UP && probe->failure_age_ns < 0 && probe->success_age_ns >= 0;
+    return probe->health == PROBE_HEALTH_UP && probe->failure_age_ns < 0 &&
+           probe->success_age_ns >= 0;
 }
 
 const struct peer_status_probe *peer_status_probe(const struct peer_status *status,

@@ -67,9 +67,10 @@ static const char *check_registry_ready(const struct world *world, const char *n
 
 static const char *check_probe_up(const struct world *world, const char *name, bool *ret_is_met)
 {
-    const struct probe_state *probe = world->probes ? probe_set_find(world->probes, name) : NULL;
+    const struct probe_state *probe =
+        world->probes ? probe_set_find_state(world->probes, name) : NULL;
 
-    *ret_is_met = probe && probe->health == PROBE_UP;
+    *ret_is_met = probe && probe->health == PROBE_HEALTH_UP;
     return probe ? world_readiness_probe_health_name(world, probe) : NULL;
 }
 

@@ -36,9 +36,9 @@ static void probe_bucket_once(const struct probe_params *probe, struct s3_config
     if (loop_new(NS_PER_S, &loop, &error) == 0 &&
         probe_set_new(loop, stop_loop_on_probe_result, loop, &probe_set, &error) == 0)
         probe_set_use_s3_config_source(
-            probe_set,
-            (struct probe_s3_config_source){.owner = s3_config, .find = get_s3_credentials});
-    if (!probe_set || probe_set_apply_params(probe_set, probe, 1, &error) < 0)
+            probe_set, (struct probe_s3_config_source){.owner = s3_config,
+                                                       .get_s3_config = get_s3_credentials});
+    if (!probe_set || probe_set_reconfigure(probe_set, probe, 1, &error) < 0)
         fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, error.text);
     else if (loop_run(loop) == 0 &&
              probe_set_get_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)

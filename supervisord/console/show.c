@@ -71,7 +71,7 @@ static int check_probe_name(const struct show_request *request, struct err *err)
     const char *nearest_name = NULL;
     size_t min_distance = 4;
 
-    if (probes && probe_set_find(probes, request->argument))
+    if (probes && probe_set_find_state(probes, request->argument))
         return 0;
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const char *name = probe_set_get_state(probes, i)->params.name;

@@ -292,7 +292,7 @@ int assemble_state_from_settings(struct core *core, struct settings *settings, s
                 : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
 
     if (r == 0)
-        r = probe_set_apply_params(world->probes, settings->probes, settings->probe_count, err);
+        r = probe_set_reconfigure(world->probes, settings->probes, settings->probe_count, err);
     if (r < 0) {
         free_unused_objects(&next_world, world);
         return r;

@@ -236,7 +236,7 @@ static void poll_starting_registries(struct loop_timer *timer, struct monotime n
             core->world.registries[i]->ready_pid == registry->status.pid ||
             monotime_is_deadline_reached(start_deadline, now))
             continue;
-        probe_set_run_now(core->world.probes, registry->settings.readiness_probe, now);
+        probe_set_run_probe_now(core->world.probes, registry->settings.readiness_probe, now);
         is_any_registry_starting = true;
     }
     if (is_any_registry_starting)

@@ -17,7 +17,7 @@
 static bool build_exec_request(const struct probe_params *params, uint32_t run_serial,
                                struct registry_exec_probe_goal *ret_exec_request)
 {
-    const char *program = probe_target_url_program(params);
+    const char *program = probe_target_url_get_program(params);
     const size_t program_bytes = strlen(program) + 1;
 
     memset(ret_exec_request, 0, sizeof(*ret_exec_request));
@@ -43,8 +43,9 @@ static int request_probe_run(void *owner, const struct probe_params *params, uin
 
 void exec_probes_register_runner(struct core *core)
 {
-    probe_set_use_exec_runner(core->world.probes,
-                              (struct probe_exec_runner){.owner = core, .run = request_probe_run});
+    probe_set_use_exec_runner(
+        core->world.probes,
+        (struct probe_exec_runner){.owner = core, .run_command = request_probe_run});
 }
 
 int exec_probes_resend_pending(struct core *core)
@@ -55,7 +56,7 @@ int exec_probes_resend_pending(struct core *core)
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
-        const uint32_t run_serial = probe_set_get_exec_serial(probes, i);
+        const uint32_t run_serial = probe_set_get_exec_attempt_id(probes, i);
 
         if (run_serial == 0 || !build_exec_request(params, run_serial, &exec_request))
             continue;
@@ -77,7 +78,7 @@ void exec_probes_handle_status(struct core *core, const struct registry_exec_pro
         [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,
     };
     struct probe_exec_result result = {.termination = kind_by_outcome[status->outcome],
-                                       .code = status->code};
+                                       .status_or_signal = status->code};
 
     snprintf(result.output, sizeof(result.output), "%.95s", status->output);
     probe_set_deliver_exec_result(core->world.probes, status->name, status->serial, &result, now);

@@ -179,7 +179,7 @@ int core_operator_set_probe_enabled(struct core *core, const char *name, bool en
     struct operator_probe_override probe = {.disabled_at_wall_ns = wall_clock_ns(), .uid = uid};
 
     /* A disabled probe can be enabled even if it is no longer configured. */
-    if (!probe_set_find(core->world.probes, name) &&
+    if (!probe_set_find_state(core->world.probes, name) &&
         (!enabled || !operator_probe_override(state, name)))
         return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", name);
     snprintf(probe.name, sizeof(probe.name), "%s", name);

@@ -121,14 +121,14 @@ static void add_probe_results_to_status(const struct probe_set *probes, struct p
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
 
-        if (state->params.scope != PROBE_SCOPE_SHARED ||
+        if (state->params.failure_scope != PROBE_FAILURE_SCOPE_SHARED ||
             status->probe_count == PEER_STATUS_PROBES_MAX)
             continue;
         status->probes[status->probe_count++] = (struct peer_status_probe){
             .name_hash = peer_status_hash_name(state->params.name),
             .health = (uint8_t)state->health,
-            .success_age_ns = compute_age_ns(state->success_started_at, now),
-            .failure_age_ns = compute_age_ns(state->failure_started_at, now),
+            .success_age_ns = compute_age_ns(state->last_success_started_at, now),
+            .failure_age_ns = compute_age_ns(state->first_failure_started_at, now),
             .pull_blocker = (uint8_t)state->pull_error,
         };
     }
@@ -219,11 +219,11 @@ static struct monotime find_local_failure_start(const struct probe_set *probes, 
         const struct probe_state *state = probe_set_get_state(probes, i);
 
         if (peer_status_hash_name(state->params.name) == name_hash &&
-            state->health != PROBE_NOT_APPLICABLE)
-            return state->failure_started_at;
-        if (state->failure_started_at.ns > dependent_probe_failed_at.ns &&
+            state->health != PROBE_HEALTH_NOT_APPLICABLE)
+            return state->first_failure_started_at;
+        if (state->first_failure_started_at.ns > dependent_probe_failed_at.ns &&
             peer_status_hash_name(state->params.storage_probe_name) == name_hash)
-            dependent_probe_failed_at = state->failure_started_at;
+            dependent_probe_failed_at = state->first_failure_started_at;
     }
     return dependent_probe_failed_at;
 }

@@ -584,10 +584,11 @@ static void update_probe_schedules(struct core *core, struct monotime now)
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 
-        probe_set_mark_applicable(probes, i,
-                                  world_readiness_should_run_probe(&core->world, params->name) &&
-                                      world_readiness_may_probe_write(&core->world, params),
-                                  now);
+        probe_set_update_applicability(
+            probes, i,
+            world_readiness_should_run_probe(&core->world, params->name) &&
+                world_readiness_may_probe_write(&core->world, params),
+            now);
     }
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];

@@ -81,8 +81,8 @@ static void run_vip_probes_now(struct core *core, const struct world_router *rou
 {
     for (size_t i = 0; i < core->world.registry_count; i++)
         if (core->world.registries[i]->tracked_router == router)
-            probe_set_run_now(core->world.probes, core->world.registries[i]->settings.vip_probe,
-                              now);
+            probe_set_run_probe_now(core->world.probes,
+                                    core->world.registries[i]->settings.vip_probe, now);
 }
 
 static void handle_router_status(struct core *core, const struct vrrp_status *status,
@@ -454,7 +454,7 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
 {
     if (strcmp(registry->settings.readiness_probe, state->params.name) != 0 ||
         state->outcome != PROBE_OUTCOME_SUCCESS || registry->status.pid == 0 ||
-        state->started_at.ns < registry->status.started_ns)
+        state->attempt_started_at.ns < registry->status.started_ns)
         return;
     /*
      * The time until readiness is unknown if the registry was already running before the failover
@@ -463,11 +463,13 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
     const bool is_measurable = registry->ready_pid != registry->status.pid &&
                                registry->status.started_ns >= core->world.started_at.ns;
     if (registry->ready_pid != registry->status.pid)
-        storage_watch_handle_registry_ready(core, registry, state->ended_at);
+        storage_watch_handle_registry_ready(core, registry, state->attempt_ended_at);
     registry->ready_pid = registry->status.pid;
     if (is_measurable)
-        histogram_add(&registry->time_to_ready, state->ended_at.ns - registry->status.started_ns);
-    finish_failover_timing(core, registry->settings.router_name, state->ended_at, is_measurable);
+        histogram_add(&registry->time_to_ready,
+                      state->attempt_ended_at.ns - registry->status.started_ns);
+    finish_failover_timing(core, registry->settings.router_name, state->attempt_ended_at,
+                           is_measurable);
 }
 
 /*
@@ -512,7 +514,7 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
                          sizeof(previous_health));
     const struct journal_entry entry = {
         WORLD_EVENT_PROBE,
-        state->health == PROBE_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        state->health == PROBE_HEALTH_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         state->params.name, health_changed ? previous_health : "",
         health_changed ? probe_health_name(state->health) : ""};
     core->world.probe_health_change_count += health_changed;

@@ -29,8 +29,9 @@
  */
 static bool is_caused_by_dependency(const struct role_required_probe *requirement)
 {
-    return requirement->fault == PROBE_ORIGIN_STORAGE_ERROR ||
-           (requirement->fault == PROBE_ORIGIN_STORAGE_TIMEOUT && !requirement->reads_storage);
+    return requirement->fault == PROBE_FAILURE_ORIGIN_STORAGE_ERROR ||
+           (requirement->fault == PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT &&
+            !requirement->reads_storage);
 }
 
 static bool has_failed_elsewhere(const struct role_inputs *inputs, size_t registry)
@@ -46,7 +47,7 @@ static bool is_registry_failing(const struct role_inputs *inputs, size_t registr
 {
     for (size_t i = 0; i < inputs->required_probe_count; i++)
         if (inputs->required_probes[i].registry_index == (int)registry &&
-            inputs->required_probes[i].health == PROBE_DOWN)
+            inputs->required_probes[i].health == PROBE_HEALTH_DOWN)
             return true;
     return false;
 }
@@ -217,7 +218,8 @@ static bool is_probe_result_relevant(const struct role_inputs *inputs,
                                      const struct role_required_probe *requirement,
                                      struct monotime now)
 {
-    if (requirement->health == PROBE_UNKNOWN || requirement->health == PROBE_NOT_APPLICABLE)
+    if (requirement->health == PROBE_HEALTH_UNKNOWN ||
+        requirement->health == PROBE_HEALTH_NOT_APPLICABLE)
         return false;
     if (requirement->registry_index == ROLE_NO_REGISTRY)
         return true;
@@ -246,7 +248,7 @@ static bool is_waiting_for_first_results(const struct role_inputs *inputs)
     if (is_waiting_for_peers(inputs))
         return true;
     for (size_t i = 0; i < inputs->required_probe_count; i++)
-        if (inputs->required_probes[i].health == PROBE_UNKNOWN &&
+        if (inputs->required_probes[i].health == PROBE_HEALTH_UNKNOWN &&
             inputs->required_probes[i].registry_index == ROLE_NO_REGISTRY)
             return true;
     for (size_t i = 0; i < inputs->registry_count; i++)
@@ -497,7 +499,7 @@ static bool is_isolated(const struct role_inputs *inputs)
         return false;
     switch (inputs->policy.on_isolated) {
     case ROLE_ISOLATED_KEEP_VIPS_IF_GATEWAY_UP:
-        return inputs->gateway_health == PROBE_DOWN;
+        return inputs->gateway_health == PROBE_HEALTH_DOWN;
     case ROLE_ISOLATED_RELEASE_VIPS:
         return true;
     case ROLE_ISOLATED_KEEP_VIPS:

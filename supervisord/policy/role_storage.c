@@ -10,10 +10,10 @@
 bool role_storage_is_local_fault(const struct role_required_probe *requirement,
                                  bool is_storage_unstable)
 {
-    if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
+    if (requirement->health != PROBE_HEALTH_DOWN || requirement->scope != PROBE_FAILURE_SCOPE_LOCAL)
         return false;
     /* The registry fails even requests that need no storage, so the storage is not the cause. */
-    if (requirement->fault == PROBE_ORIGIN_REGISTRY_SERVER)
+    if (requirement->fault == PROBE_FAILURE_ORIGIN_REGISTRY_SERVER)
         return true;
     return !requirement->reads_storage ||
            (!requirement->is_storage_suspected && !is_storage_unstable);
@@ -39,7 +39,8 @@ bool role_storage_may_explain_failure(const struct role_storage_read_state *read
                                       struct monotime failing_since, int64_t recovery_ns,
                                       struct monotime now)
 {
-    if (read_state->health != PROBE_UP || read_state->success_started_at.ns < failing_since.ns)
+    if (read_state->health != PROBE_HEALTH_UP ||
+        read_state->success_started_at.ns < failing_since.ns)
         return true;
     const struct monotime recovered_at =
         monotime_max(read_state->changed_at, read_state->last_failure_at);
@@ -59,7 +60,8 @@ bool role_storage_is_peer_success_newer(struct monotime success_started_at,
 
 struct monotime role_storage_probe_state_since(const struct role_cluster_probe_state *probe_state)
 {
-    const bool is_failing = probe_state->health == PROBE_DOWN && probe_state->failing_since.ns != 0;
+    const bool is_failing =
+        probe_state->health == PROBE_HEALTH_DOWN && probe_state->failing_since.ns != 0;
 
     return is_failing ? probe_state->failing_since : probe_state->changed_at;
 }
@@ -76,7 +78,7 @@ bool role_storage_fails_only_locally(const struct role_cluster_probe_state *prob
         monotime_add(probe_state->peer_succeeded_since,
                      use_short_wait ? ROLE_STORAGE_REFUSAL_GRACE_NS : probe_cycle_ns);
 
-    if (probe_state->health != PROBE_DOWN || probe_state->failing_since.ns == 0 ||
+    if (probe_state->health != PROBE_HEALTH_DOWN || probe_state->failing_since.ns == 0 ||
         probe_state->peer_succeeded_since.ns == 0)
         return false;
     /*
@@ -99,7 +101,7 @@ int role_storage_find_local_failure(const struct role_inputs *inputs, struct mon
                                             inputs->is_storage_unstable, now, ret_next_check))
             return (int)i;
     for (size_t i = 0; i < inputs->required_probe_count; i++)
-        if (inputs->required_probes[i].scope == PROBE_SCOPE_SHARED &&
+        if (inputs->required_probes[i].scope == PROBE_FAILURE_SCOPE_SHARED &&
             role_storage_fails_only_locally(&inputs->required_probes[i].cluster_state,
                                             inputs->is_storage_unstable, now, ret_next_check))
             return (int)(inputs->storage_probe_count + i);
@@ -120,7 +122,7 @@ static struct monotime all_probes_disabled_since(const struct role_inputs *input
 
         if (!(storage_probe->operation_mask & operation))
             continue;
-        if (storage_probe->cluster_state.health != PROBE_NOT_APPLICABLE)
+        if (storage_probe->cluster_state.health != PROBE_HEALTH_NOT_APPLICABLE)
             return (struct monotime){0};
         last_disabled_at = monotime_max(storage_probe->cluster_state.changed_at, last_disabled_at);
     }
@@ -147,10 +149,10 @@ static struct operation_health combine_probe_health(const struct role_inputs *in
     operation_health.is_up = operation_health.state_since.ns != 0;
     for (size_t i = 0; i < inputs->storage_probe_count; i++) {
         const struct role_storage_probe *storage_probe = &inputs->storage_probes[i];
-        const bool is_down = storage_probe->cluster_state.health == PROBE_DOWN;
+        const bool is_down = storage_probe->cluster_state.health == PROBE_HEALTH_DOWN;
 
         if (!(storage_probe->operation_mask & operation) ||
-            (!is_down && storage_probe->cluster_state.health != PROBE_UP))
+            (!is_down && storage_probe->cluster_state.health != PROBE_HEALTH_UP))
             continue;
         const struct monotime since = role_storage_probe_state_since(&storage_probe->cluster_state);
         if (is_down && !operation_health.is_down)
@@ -198,7 +200,7 @@ static bool are_reads_stalled(const struct role_inputs *inputs)
         const struct role_required_probe *requirement = &inputs->required_probes[i];
 
         if (inputs->is_storage_unstable && requirement->registry_index != ROLE_NO_REGISTRY &&
-            requirement->reads_storage && requirement->health == PROBE_DOWN &&
+            requirement->reads_storage && requirement->health == PROBE_HEALTH_DOWN &&
             inputs->registries[requirement->registry_index].state == REGISTRY_RUNNING)
             return true;
     }

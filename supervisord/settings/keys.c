@@ -19,8 +19,8 @@ static const char *const probe_type_names[PROBE_TYPE_COUNT] = {
 };
 
 static const char *const probe_scope_names[] = {
-    [PROBE_SCOPE_LOCAL] = "local",
-    [PROBE_SCOPE_SHARED] = "shared",
+    [PROBE_FAILURE_SCOPE_LOCAL] = "local",
+    [PROBE_FAILURE_SCOPE_SHARED] = "shared",
 };
 
 static const char *const minio_check_names[] = {
@@ -49,13 +49,13 @@ const struct config_key settings_keys_probe_table[] = {
      KEY_DEFAULT_HELP("live, of a minio probe"),
      KEY_HELP("the health page that MinIO is asked for, of a minio probe only")},
     {"read",
-     KEY_BOUNDED_STRING(KEY_KIND_TEXT, probe_params, read_reference, 3,
-                        KEY_MAX_LENGTH(probe_params, read_reference)),
+     KEY_BOUNDED_STRING(KEY_KIND_TEXT, probe_params, image_reference, 3,
+                        KEY_MAX_LENGTH(probe_params, image_reference)),
      KEY_DEFAULT_HELP("regha/any:latest, of a registry probe"),
      KEY_HELP("repository:tag of the manifest or repository@digest of the blob to ask for, of a "
               "registry probe only")},
-    {"pull", KEY_BOOL(probe_params, test_pull), KEY_DEFAULT_HELP("false, of a registry probe"),
-     KEY_OMIT_IF_UNSET,
+    {"pull", KEY_BOOL(probe_params, test_image_pull),
+     KEY_DEFAULT_HELP("false, of a registry probe"), KEY_OMIT_IF_UNSET,
      KEY_HELP("whether to go on to a blob as a client does, of a registry probe only")},
     {"debug_url", KEY_TEXT(probe_params, debug_url), KEY_DEFAULT_HELP("none"), KEY_OMIT_IF_UNSET,
      KEY_HELP("the registry's debug server, whose /debug/health must be well, too, of a registry "
@@ -67,7 +67,7 @@ const struct config_key settings_keys_probe_table[] = {
     {"method", KEY_ENUM(probe_params, method), KEY_CHOICES(http_method_names),
      KEY_DEFAULT_HELP("GET, of an http or s3 probe"), KEY_OMIT_IF_UNSET,
      KEY_HELP("how to ask, of an http or s3 probe only")},
-    {"host", KEY_TEXT(probe_params, host), KEY_DEFAULT_HELP("the url's"), KEY_OMIT_IF_UNSET,
+    {"host", KEY_TEXT(probe_params, host_header), KEY_DEFAULT_HELP("the url's"), KEY_OMIT_IF_UNSET,
      KEY_HELP("the Host header, of an http probe only")},
     {"header", KEY_TEXT(probe_params, expected.header), KEY_DEFAULT_HELP("none"), KEY_OMIT_IF_UNSET,
      KEY_HELP("a header that the answer must have, as \"Name\" or \"Name: value\", of an http "
@@ -81,7 +81,8 @@ const struct config_key settings_keys_probe_table[] = {
               "only")},
     {"json_value", KEY_TEXT(probe_params, expected.json_value), KEY_DEFAULT_HELP("anything"),
      KEY_OMIT_IF_UNSET, KEY_HELP("the value that must be there, of an http probe only")},
-    {"components", KEY_PACKED_STRINGS(KEY_KIND_NAME, probe_params, components, components_bytes),
+    {"components",
+     KEY_PACKED_STRINGS(KEY_KIND_NAME, probe_params, harbor_components, harbor_components_bytes),
      KEY_LIST_LENGTH(1, 16), KEY_RANGE(1, PROBE_NAME_BYTES - 1),
      KEY_DEFAULT_HELP("all that Harbor names"), KEY_OMIT_IF_UNSET,
      KEY_HELP("the components that must be healthy, of a harbor probe only")},
@@ -114,12 +115,13 @@ const struct config_key settings_keys_probe_table[] = {
      KEY_RANGE(NS_PER_S, 365 * 24 * NS_PER_HOUR), KEY_DEFAULT_HELP("any, of a file probe"),
      KEY_OMIT_IF_UNSET,
      KEY_HELP("how long ago its content may have changed, of a file probe only")},
-    {"mount", KEY_BOOL(probe_params, file.require_mount),
+    {"mount", KEY_BOOL(probe_params, file.require_mount_point),
      KEY_DEFAULT_HELP("false, of a file probe"), KEY_OMIT_IF_UNSET,
      KEY_HELP("whether something must be mounted there, of a file probe only")},
-    {"room", KEY_BOOL(probe_params, file.require_space), KEY_DEFAULT_HELP("false, of a file probe"),
-     KEY_OMIT_IF_UNSET, KEY_HELP("whether its file system must take more, of a file probe only")},
-    {"scope", KEY_ENUM(probe_params, scope), KEY_CHOICES(probe_scope_names),
+    {"room", KEY_BOOL(probe_params, file.require_free_space),
+     KEY_DEFAULT_HELP("false, of a file probe"), KEY_OMIT_IF_UNSET,
+     KEY_HELP("whether its file system must take more, of a file probe only")},
+    {"scope", KEY_ENUM(probe_params, failure_scope), KEY_CHOICES(probe_scope_names),
      KEY_DEFAULT_HELP("shared for s3 and the cluster checks of MinIO, else local"),
      KEY_HELP("whether a failure is this node's, or that of something that all nodes share")},
     {"ca_file", KEY_PATH(probe_params, ca_file), KEY_DEFAULT_HELP("the system's"),

@@ -202,7 +202,7 @@ static void write_allowlist_entries(const struct settings *settings,
     allow_hooks(writer, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (settings->probes[i].type == PROBE_TYPE_EXEC)
-            allow_program(writer, "exec", probe_target_url_program(&settings->probes[i]));
+            allow_program(writer, "exec", probe_target_url_get_program(&settings->probes[i]));
 }
 
 void settings_write_allowlist(const struct settings *settings, FILE *out)

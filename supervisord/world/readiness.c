@@ -60,7 +60,7 @@ const struct probe_state *world_readiness_find_probe(const struct world *world,
     const char *name = registry->settings.readiness_probe;
 
     return world->probes && name[0] != '\0' && !operator_probe_override(&world->overrides, name)
-               ? probe_set_find(world->probes, name)
+               ? probe_set_find_state(world->probes, name)
                : NULL;
 }
 
@@ -69,8 +69,8 @@ const struct probe_state *world_readiness_find_bucket_probe(const struct world *
 {
     const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);
 
-    if (!readiness_probe ||
-        (readiness_probe->params.type == PROBE_TYPE_REGISTRY && !readiness_probe->storage_untested))
+    if (!readiness_probe || (readiness_probe->params.type == PROBE_TYPE_REGISTRY &&
+                             !readiness_probe->storage_test_skipped))
         return NULL;
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
@@ -89,7 +89,7 @@ bool world_readiness_has_passed_probe(const struct world *world,
 {
     const struct probe_state *probe = world_readiness_find_probe(world, registry);
 
-    return probe ? probe->success_started_at.ns > registry->status.started_ns
+    return probe ? probe->last_success_started_at.ns > registry->status.started_ns
                  : registry->status.state == REGISTRY_RUNNING;
 }
 
@@ -99,7 +99,7 @@ bool world_readiness_is_unstartable(const struct world *world,
     const struct world_process *launcher = &world->processes[WORLD_PROCESS_LAUNCHER];
     const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);
     const bool is_registry_up = world_readiness_is_registry_alive(registry) &&
-                                !(readiness_probe && readiness_probe->health == PROBE_DOWN);
+                                !(readiness_probe && readiness_probe->health == PROBE_HEALTH_DOWN);
 
     /* Nothing is known about a registry that regha-launcher has never reported. */
     return registry->should_run && registry->status.name[0] != '\0' && !is_registry_up &&

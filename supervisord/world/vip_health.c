@@ -29,10 +29,10 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                 ? peer_status_probe(&node->status, registry->settings.vip_probe)
                 : NULL;
 
-        reachable_count += result && result->health == PROBE_UP;
+        reachable_count += result && result->health == PROBE_HEALTH_UP;
         pull_failure_count += result && result->pull_blocker != PROBE_PULL_ERROR_NONE;
-        unreachable_count += result && result->health == PROBE_DOWN;
-        if (result && result->health == PROBE_DOWN)
+        unreachable_count += result && result->health == PROBE_HEALTH_DOWN;
+        if (result && result->health == PROBE_HEALTH_DOWN)
             append_name(names, node->settings.name);
     }
     if (ret_node_names)
@@ -49,11 +49,13 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
                                                             const char **ret_reason)
 {
     static const char *const reasons[PROBE_PULL_ERROR_COUNT] = {
-        [PROBE_PULL_ERROR_BLOB] = "a manifest is read, but not its blob",
-        [PROBE_PULL_ERROR_REDIRECT] =
+        [PROBE_PULL_ERROR_BLOB_UNAVAILABLE] = "a manifest is read, but not its blob",
+        [PROBE_PULL_ERROR_REDIRECT_FAILED] =
             "blobs are redirected to a server that does not hand them out",
-        [PROBE_PULL_ERROR_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
-        [PROBE_PULL_ERROR_CERT_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_PULL_ERROR_LOOPBACK_REDIRECT] =
+            "blobs are redirected to the loopback, the client itself",
+        [PROBE_PULL_ERROR_CERT_NAME_MISMATCH] =
+            "its certificate lacks the name or address that clients use",
         [PROBE_PULL_ERROR_TOKEN_SERVER] = "its token server is away, or fails",
     };
 

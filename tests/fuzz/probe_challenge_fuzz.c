@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 static void check_token_url(const struct probe_auth_challenge *challenge, const char *registry_url)
 {
-    struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .read_reference = "a/b:c"};
+    struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .image_reference = "a/b:c"};
     char url[PROBE_REQUEST_URL_BYTES];
 
     memcpy(params.url, registry_url, strlen(registry_url) + 1);
@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(text != NULL);
     memcpy(text, bytes, size);
     text[size] = '\0';
-    probe_challenge_decode(text, &challenge);
+    probe_challenge_parse_www_authenticate(text, &challenge);
     assert(memchr(challenge.realm, '\0', sizeof(challenge.realm)) != NULL);
     assert(memchr(challenge.service, '\0', sizeof(challenge.service)) != NULL);
     assert(challenge.scheme <= PROBE_AUTH_SCHEME_BEARER);

@@ -16,27 +16,27 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 static void check_printable(const char *text)
 {
-    const size_t length = strnlen(text, PROBE_JSON_TEXT_BYTES);
+    const size_t length = strnlen(text, PROBE_JSON_VALUE_TEXT_BYTES);
 
-    assert(length < PROBE_JSON_TEXT_BYTES);
+    assert(length < PROBE_JSON_VALUE_TEXT_BYTES);
     for (size_t i = 0; i < length; i++)
         assert(text[i] >= ' ' && text[i] <= '~');
 }
 
 static void check_lookups(const char *body, size_t bytes, struct probe_params *params)
 {
-    char display_text[PROBE_JSON_TEXT_BYTES], token[PROBE_JSON_TOKEN_BYTES];
+    char display_text[PROBE_JSON_VALUE_TEXT_BYTES], token[PROBE_JSON_BEARER_TOKEN_BYTES];
     int lifetime_s;
 
     (void)probe_json_check_value(body, bytes, &params->expected, display_text);
     check_printable(display_text);
     (void)probe_json_check_harbor_health(body, bytes, params, display_text);
     check_printable(display_text);
-    params->components_bytes = sizeof("core");
-    memcpy(params->components, "core", sizeof("core"));
+    params->harbor_components_bytes = sizeof("core");
+    memcpy(params->harbor_components, "core", sizeof("core"));
     (void)probe_json_check_harbor_health(body, bytes, params, display_text);
     check_printable(display_text);
-    if (!probe_json_parse_token(body, bytes, token, &lifetime_s))
+    if (!probe_json_parse_bearer_token(body, bytes, token, &lifetime_s))
         return;
     assert(strlen(token) > 0 && strpbrk(token, " \r\n\t\"") == NULL);
     assert(lifetime_s >= 0 && lifetime_s <= 86400);

@@ -18,9 +18,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 static enum probe_redis_parse_status
 feed_in_chunks(struct probe_redis_reply *reply, const char *input, size_t size, size_t chunk_bytes)
 {
-    enum probe_redis_parse_status progress = PROBE_REDIS_NEED_MORE;
+    enum probe_redis_parse_status progress = PROBE_REDIS_PARSE_INCOMPLETE;
 
-    for (size_t from = 0; from < size && progress == PROBE_REDIS_NEED_MORE; from += chunk_bytes)
+    for (size_t from = 0; from < size && progress == PROBE_REDIS_PARSE_INCOMPLETE;
+         from += chunk_bytes)
         progress = probe_redis_reply_feed(reply, input + from, MIN(size - from, chunk_bytes));
     return progress;
 }
@@ -40,7 +41,7 @@ static void check_redis(bool with_login, const char *input, size_t size, size_t 
 /* An input that is accepted as an echo reply must contain the request's token. */
 static void check_echo(bool is_ipv6, const uint8_t *input, size_t size)
 {
-    const struct probe_echo echo = {is_ipv6, 7, UINT64_C(0x4142434445464748)};
+    const struct probe_echo_request echo = {is_ipv6, 7, UINT64_C(0x4142434445464748)};
 
     if (probe_echo_is_reply(&echo, input, size))
         assert(size >= 16 && memcmp(input + 8, "ABCDEFGH", 8) == 0);

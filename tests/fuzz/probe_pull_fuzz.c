@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(strncmp(url, REGISTRY_ORIGIN, strlen(REGISTRY_ORIGIN)) == 0 &&
                strchr("/?#", url[strlen(REGISTRY_ORIGIN)]));
     free(url);
-    (void)probe_json_find_pull_target(input, size, digest);
+    (void)probe_json_find_next_pull_object(input, size, digest);
     assert(digest[strspn(digest, "sh:0123456789abcdef")] == '\0');
     (void)certificate_lacks_host(input, size, &(struct certificate_host){"a.b.c", address, 4});
     return 0;

@@ -29,10 +29,10 @@ static void check_locator(const struct probe_params *params)
     char host[PROBE_TARGET_URL_HOST_BYTES];
 
     if (params->type == PROBE_TYPE_FILE) {
-        assert(probe_target_url_path(params)[0] == '/');
+        assert(probe_target_url_get_file_path(params)[0] == '/');
         return;
     }
-    probe_target_url_host(params, host);
+    probe_target_url_get_ping_address(params, host);
     assert(host[0] != '\0' && strpbrk(host, "[]/") == NULL);
 }
 
@@ -61,7 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     copy_truncated(params.url, sizeof(params.url), bytes + HEAD_BYTES, url_bytes);
     if (separator != NULL)
-        copy_truncated(params.read_reference, sizeof(params.read_reference), separator + 1,
+        copy_truncated(params.image_reference, sizeof(params.image_reference), separator + 1,
                        size - HEAD_BYTES - url_bytes - 1);
     if (probe_request_validate_params(&params) != NULL)
         return 0;
@@ -73,7 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         memcpy(params.server_name, "name.example", sizeof("name.example"));
     memcpy(params.debug_url, "http://h:1/", sizeof("http://h:1/"));
     if (params.type != PROBE_TYPE_TCP)
-        probe_request_build_connect_to(&params, connect_to);
+        probe_request_build_curl_connect_to(&params, connect_to);
     probe_request_build_url(&params, bytes[2] % PROBE_STEP_COUNT, url);
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "://") != NULL);
     assert(strlen(url) < sizeof(url) - 1); /* Not truncated. */

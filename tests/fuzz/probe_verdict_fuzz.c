@@ -70,10 +70,11 @@ static void check_verdict(const struct probe_observation *facts,
      * Exceptions: a registry counts as up even if its token server fails, and a write counts even
      * if its cleanup fails.
      */
-    assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->storage_untested ||
+    assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->storage_test_skipped ||
            verdict->pull_error != PROBE_PULL_ERROR_NONE || facts->step == PROBE_STEP_S3_DELETE ||
            (verdict->reason == PROBE_REASON_NONE && facts->transfer == PROBE_TRANSFER_DONE));
-    assert(memchr(verdict->server_status, '\0', sizeof(verdict->server_status)) != NULL);
+    assert(memchr(verdict->minio_server_status, '\0', sizeof(verdict->minio_server_status)) !=
+           NULL);
     assert(verdict->write_quorum >= 0 && verdict->read_quorum >= 0);
 }
 
@@ -87,24 +88,25 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const struct probe_params params = {
         .type = types[bytes[0] % sizeof(types)],
         .minio_check = bytes[1] % (PROBE_MINIO_CHECK_MAINTENANCE + 1),
-        .test_pull = bytes[3] & 0x80,
+        .test_image_pull = bytes[3] & 0x80,
         .status_range_count = 1,
         .status_ranges = {{200, 299}},
         .timeout_ns = NS_PER_S,
         .rise = 1,
         .fall = 1,
     };
-    static const uint8_t steps[] = {PROBE_STEP_INITIAL, PROBE_STEP_S3_WRITE, PROBE_STEP_S3_DELETE};
-    struct probe_web_observation web = {
-        .credentials = bytes[4] % (PROBE_WEB_CREDENTIALS_LOADED + 1),
-        .token = bytes[4] / 4 % (PROBE_WEB_TOKEN_VALID + 1),
+    static const uint8_t steps[] = {PROBE_STEP_FIRST_REQUEST, PROBE_STEP_S3_WRITE,
+                                    PROBE_STEP_S3_DELETE};
+    struct probe_http_observation web = {
+        .credential_state = bytes[4] % (PROBE_HTTP_CREDENTIALS_LOADED + 1),
+        .token_state = bytes[4] / 4 % (PROBE_HTTP_TOKEN_VALID + 1),
         .token_requested = bytes[4] & 0x80,
-        .body = bytes[4] % (PROBE_WEB_BODY_UNCHECKED + 1),
-        .read_status = 404,
-        .read_error_code = "NoSuchKey",
+        .body_check = bytes[4] % (PROBE_HTTP_BODY_CHECK_NO_MEMORY + 1),
+        .s3_read_status = 404,
+        .s3_read_error_code = "NoSuchKey",
         .version_id = {(char)(bytes[4] & 1)},
         .found_json_value = "found",
-        .pull_target = bytes[0] / 8 % (PROBE_JSON_PULL_BLOB + 1),
+        .next_pull_object = bytes[0] / 8 % (PROBE_JSON_PULL_BLOB + 1),
         .redirect = {bytes[0] / 64, {(char)bytes[4]}},
         .redirect_count = bytes[2] / 16,
     };
@@ -120,7 +122,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const struct probe_observation facts = {
         .params = &params,
         .step = params.type == PROBE_TYPE_REGISTRY
-                    ? bytes[1] % (params.test_pull ? PROBE_STEP_COUNT : PROBE_STEP_S3_WRITE)
+                    ? bytes[1] % (params.test_image_pull ? PROBE_STEP_COUNT : PROBE_STEP_S3_WRITE)
                 : params.type == PROBE_TYPE_S3 ? steps[bytes[1] % sizeof(steps)]
                                                : 0,
         .transfer = bytes[2] % (PROBE_TRANSFER_OTHER_ERROR + 1),
@@ -128,7 +130,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .elapsed_ns = NS_PER_MS,
         .detail = "words of the library",
         .reply = &reply,
-        .web = &web,
+        .http = &web,
         .redis = &redis,
         .file = &file,
     };
@@ -136,14 +138,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     probe_redis_reply_clear(&redis, bytes[1] & 1);
     (void)probe_redis_reply_feed(&redis, (const char *)bytes + HEAD_BYTES, size - HEAD_BYTES);
     feed_response(&reply, bytes + HEAD_BYTES, size - HEAD_BYTES);
-    probe_challenge_decode(reply.www_authenticate, &web.challenge);
+    probe_challenge_parse_www_authenticate(reply.www_authenticate, &web.auth_challenge);
     if (probe_verdict_evaluate(&facts, &verdict)) {
         check_verdict(&facts, &verdict);
         probe_health_reset(&state, true, (struct monotime){1});
-        (void)probe_health_record(&state, &verdict, (struct monotime){1}, (struct monotime){2});
+        (void)probe_health_record_attempt(&state, &verdict, (struct monotime){1},
+                                          (struct monotime){2});
         if (verdict.outcome == PROBE_OUTCOME_UNKNOWN)
             return 0;
-        assert((state.health == PROBE_UP) == (verdict.outcome == PROBE_OUTCOME_SUCCESS));
+        assert((state.health == PROBE_HEALTH_UP) == (verdict.outcome == PROBE_OUTCOME_SUCCESS));
     }
     return 0;
 }

@@ -28,14 +28,14 @@ static const struct s3_config *load(const char *url, const char *bucket)
 {
     static struct probe_bucket_state state;
     struct probe_params params = {.type = PROBE_TYPE_S3, .registry_config_path = "/config.yml"};
-    const struct probe_s3_config_source keys = {.find = find_settings};
+    const struct probe_s3_config_source keys = {.get_s3_config = find_settings};
     struct err err;
 
     snprintf(params.url, sizeof(params.url), "%s", url);
     snprintf(params.bucket.name, sizeof(params.bucket.name), "%s", bucket);
     assert_int_equal(probe_bucket_load_s3_config(&state, &params, &keys, &err), 0);
-    assert_string_equal(state.config.access_key, "key");
-    return &state.config;
+    assert_string_equal(state.s3_config.access_key, "key");
+    return &state.s3_config;
 }
 
 static void another_scheme_is_another_endpoint(void **unused)

@@ -43,7 +43,7 @@ static void test_parses_challenges(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_auth_challenge got;
 
-        probe_challenge_decode(rows[i].text, &got);
+        probe_challenge_parse_www_authenticate(rows[i].text, &got);
         if (got.scheme != rows[i].scheme || strcmp(got.realm, rows[i].realm) != 0 ||
             strcmp(got.service, rows[i].service) != 0)
             fail_msg("%s: %d \"%s\" \"%s\"", rows[i].description, (int)got.scheme, got.realm,
@@ -54,14 +54,14 @@ static void test_parses_challenges(void **unused)
 /* An overlong realm is dropped, because a truncated URL would be a different URL. */
 static void test_drops_overlong_realm(void **unused)
 {
-    char text[PROBE_CHALLENGE_REALM_BYTES + 40];
+    char text[PROBE_AUTH_CHALLENGE_REALM_BYTES + 40];
     struct probe_auth_challenge got;
 
     (void)unused;
     memset(text, 'a', sizeof(text));
     memcpy(text, "Bearer realm=\"", strlen("Bearer realm=\""));
     memcpy(text + sizeof(text) - 2, "\"", 2);
-    probe_challenge_decode(text, &got);
+    probe_challenge_parse_www_authenticate(text, &got);
     assert_int_equal(got.scheme, BEARER);
     assert_string_equal(got.realm, "");
 }

@@ -10,8 +10,8 @@
 #include "base/macro.h"
 #include "probes/prober/echo.h"
 
-static const struct probe_echo echo4 = {false, 0x1234, UINT64_C(0x0102030405060708)};
-static const struct probe_echo echo6 = {true, 0x1234, UINT64_C(0x0102030405060708)};
+static const struct probe_echo_request echo4 = {false, 0x1234, UINT64_C(0x0102030405060708)};
+static const struct probe_echo_request echo6 = {true, 0x1234, UINT64_C(0x0102030405060708)};
 
 static void test_encodes_echo_request(void **unused)
 {

@@ -46,7 +46,9 @@ static const struct {
 
 static enum probe_health health_of(char letter)
 {
-    return letter == 'U' ? PROBE_UP : letter == 'D' ? PROBE_DOWN : PROBE_UNKNOWN;
+    return letter == 'U'   ? PROBE_HEALTH_UP
+           : letter == 'D' ? PROBE_HEALTH_DOWN
+                           : PROBE_HEALTH_UNKNOWN;
 }
 
 static struct probe_verdict verdict_of(char letter)
@@ -58,7 +60,7 @@ static struct probe_verdict verdict_of(char letter)
     else if (letter == 'F')
         verdict.outcome = PROBE_OUTCOME_FAILURE;
     if (letter != 'S')
-        verdict.reason = letter == 'R'   ? PROBE_REASON_DENIED
+        verdict.reason = letter == 'R'   ? PROBE_REASON_ACCESS_DENIED
                          : letter == 'P' ? PROBE_REASON_BAD_CONTENT
                                          : PROBE_REASON_TIMEOUT;
     return verdict;
@@ -81,7 +83,8 @@ static bool record_result(struct probe_state *state, char letter, size_t step)
 {
     const struct probe_verdict verdict = verdict_of(letter);
 
-    return probe_health_record(state, &verdict, time_at(step, 0), time_at(step, DURATION_NS));
+    return probe_health_record_attempt(state, &verdict, time_at(step, 0),
+                                       time_at(step, DURATION_NS));
 }
 
 static void test_rise_and_fall_thresholds(void **unused)
@@ -101,8 +104,8 @@ static void test_rise_and_fall_thresholds(void **unused)
                          probe_health_name(state.health));
             before = state.health;
         }
-        assert_int_equal(state.attempts, strlen(rows[row].results));
-        assert_int_equal(state.duration_histogram.count, state.attempts);
+        assert_int_equal(state.attempt_count, strlen(rows[row].results));
+        assert_int_equal(state.duration_histogram.count, state.attempt_count);
     }
 }
 
@@ -112,20 +115,20 @@ static void test_records_success_and_failure_times(void **unused)
 
     (void)unused;
     record_result(&state, 'S', 0);
-    assert_int_equal(state.success_started_at.ns, time_at(0, 0).ns);
-    assert_int_equal(state.failure_started_at.ns, 0);
+    assert_int_equal(state.last_success_started_at.ns, time_at(0, 0).ns);
+    assert_int_equal(state.first_failure_started_at.ns, 0);
     record_result(&state, '?', 1);
     record_result(&state, 'F', 2);
     record_result(&state, 'F', 3);
-    assert_int_equal(state.success_started_at.ns, time_at(0, 0).ns);
-    assert_int_equal(state.failure_started_at.ns, time_at(2, 0).ns);
-    assert_int_equal(state.failures[PROBE_REASON_TIMEOUT], 3);
+    assert_int_equal(state.last_success_started_at.ns, time_at(0, 0).ns);
+    assert_int_equal(state.first_failure_started_at.ns, time_at(2, 0).ns);
+    assert_int_equal(state.failure_counts[PROBE_REASON_TIMEOUT], 3);
     assert_int_equal(state.duration_ns, DURATION_NS);
-    assert_int_equal(state.consecutive_count, 2);
+    assert_int_equal(state.streak_length, 2);
     record_result(&state, 'S', 4);
-    assert_int_equal(state.success_started_at.ns, time_at(4, 0).ns);
-    assert_int_equal(state.failure_started_at.ns, 0);
-    assert_int_equal(state.ended_at.ns, time_at(4, DURATION_NS).ns);
+    assert_int_equal(state.last_success_started_at.ns, time_at(4, 0).ns);
+    assert_int_equal(state.first_failure_started_at.ns, 0);
+    assert_int_equal(state.attempt_ended_at.ns, time_at(4, DURATION_NS).ns);
 }
 
 static void test_pending_while_health_may_change(void **unused)
@@ -155,17 +158,17 @@ static void test_inapplicable_probe_ignores_results(void **unused)
     (void)unused;
     record_result(&state, 'S', 0);
     probe_health_reset(&state, false, time_at(1, 0));
-    assert_int_equal(state.health, PROBE_NOT_APPLICABLE);
+    assert_int_equal(state.health, PROBE_HEALTH_NOT_APPLICABLE);
     assert_int_equal(state.health_changed_at.ns, time_at(1, 0).ns);
     assert_false(record_result(&state, 'F', 2));
-    assert_int_equal(state.attempts, 1);
+    assert_int_equal(state.attempt_count, 1);
     probe_health_reset(&state, true, time_at(3, 0));
-    assert_int_equal(state.health, PROBE_UNKNOWN);
-    assert_int_equal(state.success_started_at.ns, 0);
+    assert_int_equal(state.health, PROBE_HEALTH_UNKNOWN);
+    assert_int_equal(state.last_success_started_at.ns, 0);
     /* Failures from before the restart do not count. */
     record_result(&state, 'F', 4);
     record_result(&state, 'F', 5);
-    assert_int_equal(state.health, PROBE_UNKNOWN);
+    assert_int_equal(state.health, PROBE_HEALTH_UNKNOWN);
 }
 
 /*
@@ -177,21 +180,21 @@ static void test_startup_grace_period(void **unused)
     struct probe_state state = started_state();
 
     (void)unused;
-    state.grace_until = time_at(10, 0);
+    state.grace_period_ends_at = time_at(10, 0);
     for (size_t step = 0; step < 10; step++)
         assert_false(record_result(&state, 'F', step));
-    assert_int_equal(state.health, PROBE_UNKNOWN);
-    assert_int_equal(state.failures[PROBE_REASON_TIMEOUT], 10);
+    assert_int_equal(state.health, PROBE_HEALTH_UNKNOWN);
+    assert_int_equal(state.failure_counts[PROBE_REASON_TIMEOUT], 10);
     for (size_t step = 10; step < 13; step++)
         assert_int_equal(record_result(&state, 'F', step), step == 12);
-    assert_int_equal(state.health, PROBE_DOWN);
+    assert_int_equal(state.health, PROBE_HEALTH_DOWN);
     /* The first success ends the grace period. */
     state = started_state();
-    state.grace_until = time_at(10, 0);
+    state.grace_period_ends_at = time_at(10, 0);
     record_result(&state, 'S', 0);
     for (size_t step = 1; step < 4; step++)
         record_result(&state, 'F', step);
-    assert_int_equal(state.health, PROBE_DOWN);
+    assert_int_equal(state.health, PROBE_HEALTH_DOWN);
 }
 
 static void test_keeps_last_server_report(void **unused)
@@ -202,30 +205,30 @@ static void test_keeps_last_server_report(void **unused)
     (void)unused;
     verdict.server_responded = true;
     verdict.write_quorum = 3;
-    verdict.storage_untested = true;
-    memcpy(verdict.server_status, "offline", sizeof("offline"));
-    probe_health_record(&state, &verdict, time_at(0, 0), time_at(0, DURATION_NS));
+    verdict.storage_test_skipped = true;
+    memcpy(verdict.minio_server_status, "offline", sizeof("offline"));
+    probe_health_record_attempt(&state, &verdict, time_at(0, 0), time_at(0, DURATION_NS));
     /* Without a response, the values that the server last reported are kept. */
     record_result(&state, '?', 1);
     assert_int_equal(state.write_quorum, 3);
-    assert_true(state.storage_untested);
-    assert_string_equal(state.server_status, "offline");
+    assert_true(state.storage_test_skipped);
+    assert_string_equal(state.minio_server_status, "offline");
     verdict = verdict_of('S');
     verdict.server_responded = true;
-    probe_health_record(&state, &verdict, time_at(2, 0), time_at(2, DURATION_NS));
+    probe_health_record_attempt(&state, &verdict, time_at(2, 0), time_at(2, DURATION_NS));
     assert_int_equal(state.write_quorum, 0);
-    assert_false(state.storage_untested);
-    assert_string_equal(state.server_status, "");
+    assert_false(state.storage_test_skipped);
+    assert_string_equal(state.minio_server_status, "");
 }
 
 static void test_enum_names(void **unused)
 {
     (void)unused;
-    assert_string_equal(probe_health_name(PROBE_UP), "up");
-    assert_string_equal(probe_health_name(PROBE_NOT_APPLICABLE), "not-applicable");
+    assert_string_equal(probe_health_name(PROBE_HEALTH_UP), "up");
+    assert_string_equal(probe_health_name(PROBE_HEALTH_NOT_APPLICABLE), "not-applicable");
     assert_string_equal(probe_health_name(PROBE_HEALTH_COUNT), "unknown");
     assert_string_equal(probe_params_type_name(PROBE_TYPE_REGISTRY), "registry");
-    assert_string_equal(probe_params_scope_name(PROBE_SCOPE_SHARED), "shared");
+    assert_string_equal(probe_params_scope_name(PROBE_FAILURE_SCOPE_SHARED), "shared");
     for (enum probe_failure_reason reason = 0; reason < PROBE_REASON_COUNT; reason++)
         assert_non_null(probe_verdict_reason_name(reason));
 }
@@ -238,30 +241,31 @@ static void test_history_wraps_and_keeps_abilities(void **unused)
 {
     struct probe_state state = {.params = {.rise = 1, .fall = 1}};
     struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                    .readable = PROBE_ACCESS_WORKS,
-                                    .writable = PROBE_ACCESS_FAILS};
+                                    .read_access = PROBE_STORAGE_ACCESS_WORKS,
+                                    .write_access = PROBE_STORAGE_ACCESS_FAILS};
 
     (void)unused;
     probe_health_reset(&state, true, (struct monotime){1});
     for (unsigned i = 0; i < PROBE_HISTORY_LENGTH + 2; i++) {
         verdict.outcome = i == PROBE_HISTORY_LENGTH ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
         verdict.reason = i == PROBE_HISTORY_LENGTH ? PROBE_REASON_BAD_STATUS : PROBE_REASON_NONE;
-        (void)probe_health_record(&state, &verdict, (struct monotime){i + 2},
-                                  (struct monotime){i + 3});
-        verdict.readable = verdict.writable = PROBE_ACCESS_UNKNOWN;
+        (void)probe_health_record_attempt(&state, &verdict, (struct monotime){i + 2},
+                                          (struct monotime){i + 3});
+        verdict.read_access = verdict.write_access = PROBE_STORAGE_ACCESS_UNKNOWN;
     }
     assert_int_equal(state.history_count, PROBE_HISTORY_LENGTH);
-    assert_int_equal(state.history_next, 2);
+    assert_int_equal(state.history_next_index, 2);
     assert_int_equal(state.outcome_history[0], PROBE_OUTCOME_FAILURE);
     assert_int_equal(state.outcome_history[1], PROBE_OUTCOME_SUCCESS);
-    assert_int_equal(state.readable, PROBE_ACCESS_WORKS);
-    assert_int_equal(state.writable, PROBE_ACCESS_FAILS);
-    assert_int_equal(state.readable_changed_at.ns, 3);
-    verdict.readable = PROBE_ACCESS_FAILS;
-    (void)probe_health_record(&state, &verdict, (struct monotime){98}, (struct monotime){99});
-    assert_int_equal(state.readable_changed_at.ns, 99);
+    assert_int_equal(state.read_access, PROBE_STORAGE_ACCESS_WORKS);
+    assert_int_equal(state.write_access, PROBE_STORAGE_ACCESS_FAILS);
+    assert_int_equal(state.read_access_changed_at.ns, 3);
+    verdict.read_access = PROBE_STORAGE_ACCESS_FAILS;
+    (void)probe_health_record_attempt(&state, &verdict, (struct monotime){98},
+                                      (struct monotime){99});
+    assert_int_equal(state.read_access_changed_at.ns, 99);
     probe_health_reset(&state, true, (struct monotime){100});
-    assert_int_equal(state.writable, PROBE_ACCESS_UNKNOWN);
+    assert_int_equal(state.write_access, PROBE_STORAGE_ACCESS_UNKNOWN);
 }
 
 int main(void)

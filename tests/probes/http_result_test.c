@@ -17,14 +17,14 @@ static const struct {
     struct probe_http_result end;
     enum probe_transfer_result transfer;
 } rows[] = {
-    {{.code = 0, .detail = ""}, PROBE_TRANSFER_DONE},
+    {{.curl_code = 0, .detail = ""}, PROBE_TRANSFER_DONE},
     /*
      * For a 100 KB header line, libcurl 7 reports "out of memory" and libcurl 8.6 reports "too
      * large".
      */
-    {{.code = 27, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
-    {{.code = 100, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
-    {{.code = 27, .detail = ""}, PROBE_TRANSFER_LOCAL_ERROR},
+    {{.curl_code = 27, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
+    {{.curl_code = 100, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
+    {{.curl_code = 27, .detail = ""}, PROBE_TRANSFER_LOCAL_ERROR},
 };
 
 static void test_maps_codes_of_all_curl_versions(void **state)

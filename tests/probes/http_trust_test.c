@@ -101,7 +101,7 @@ static void ca_file_replaces_system_trust(void **state)
 
 static void the_registrys_file_adds_to_the_system(void **state)
 {
-    struct probe_params params = {.ca_file = "/etc/regha/ca.pem", .keep_system_cas = true};
+    struct probe_params params = {.ca_file = "/etc/regha/ca.pem", .also_trust_system_cas = true};
     CURL *const easy = curl_easy_init();
 
     (void)state;

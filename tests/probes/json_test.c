@@ -15,7 +15,7 @@
 
 #define MATCHES   PROBE_JSON_MATCH
 #define MALFORMED PROBE_JSON_INVALID
-#define MISSING   PROBE_JSON_MISSING
+#define MISSING   PROBE_JSON_VALUE_MISSING
 #define DIFFERS   PROBE_JSON_MISMATCH
 
 static const struct {
@@ -47,8 +47,8 @@ static void test_matches_json_pointer_values(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(pointer_cases); i++) {
-        struct probe_expectation criteria = {.header = ""};
-        char found[PROBE_JSON_TEXT_BYTES];
+        struct probe_expected_response criteria = {.header = ""};
+        char found[PROBE_JSON_VALUE_TEXT_BYTES];
         enum probe_json_result got;
 
         memcpy(criteria.json_pointer, pointer_cases[i].pointer,
@@ -91,12 +91,13 @@ static void test_lists_unhealthy_harbor_components(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(harbor_cases); i++) {
         struct probe_params params = {.type = PROBE_TYPE_HARBOR};
-        char unhealthy[PROBE_JSON_TEXT_BYTES];
+        char unhealthy[PROBE_JSON_VALUE_TEXT_BYTES];
         enum probe_json_result got;
 
         if (harbor_cases[i].component[0] != '\0') {
-            params.components_bytes = strlen(harbor_cases[i].component) + 1;
-            memcpy(params.components, harbor_cases[i].component, params.components_bytes);
+            params.harbor_components_bytes = strlen(harbor_cases[i].component) + 1;
+            memcpy(params.harbor_components, harbor_cases[i].component,
+                   params.harbor_components_bytes);
         }
         got = probe_json_check_harbor_health(harbor_cases[i].body, strlen(harbor_cases[i].body),
                                              &params, unhealthy);
@@ -128,10 +129,10 @@ static void test_parses_token_and_lifetime(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(token_cases); i++) {
-        char token[PROBE_JSON_TOKEN_BYTES];
+        char token[PROBE_JSON_BEARER_TOKEN_BYTES];
         int lifetime_s = 0;
-        const bool got = probe_json_parse_token(token_cases[i].body, strlen(token_cases[i].body),
-                                                token, &lifetime_s);
+        const bool got = probe_json_parse_bearer_token(
+            token_cases[i].body, strlen(token_cases[i].body), token, &lifetime_s);
 
         if (got != (token_cases[i].token != NULL) || lifetime_s != token_cases[i].lifetime_s ||
             (got && strcmp(token, token_cases[i].token) != 0))

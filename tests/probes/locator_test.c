@@ -62,8 +62,8 @@ static void test_validates_urls_and_extracts_target(void **unused)
         assert_int_equal(probe_target_url_validate(&params) == NULL, rows[i].host_or_path != NULL);
         if (rows[i].host_or_path == NULL)
             continue;
-        probe_target_url_host(&params, host);
-        assert_string_equal(rows[i].type == PING ? host : probe_target_url_path(&params),
+        probe_target_url_get_ping_address(&params, host);
+        assert_string_equal(rows[i].type == PING ? host : probe_target_url_get_file_path(&params),
                             rows[i].host_or_path);
     }
 }

@@ -43,10 +43,10 @@ static void test_truncates_long_messages(void **unused)
     struct probe_verdict verdict = {.text = "status"};
 
     (void)unused;
-    probe_outcome_append_text(&verdict, " %d", 200);
+    probe_outcome_append_message(&verdict, " %d", 200);
     assert_string_equal(verdict.text, "status 200");
-    probe_outcome_append_text(&verdict, "%*s", PROBE_RESULT_TEXT_BYTES, "");
-    probe_outcome_append_text(&verdict, "more");
+    probe_outcome_append_message(&verdict, "%*s", PROBE_RESULT_TEXT_BYTES, "");
+    probe_outcome_append_message(&verdict, "more");
     assert_int_equal(strlen(verdict.text), PROBE_RESULT_TEXT_BYTES - 1);
 }
 

@@ -17,20 +17,20 @@ static void fill_all_fields(struct probe_params *params)
 {
     memset(params, 'x', sizeof(*params));
     params->tls_verify = true;
-    params->file.require_mount = true;
+    params->file.require_mount_point = true;
     params->status_range_count = PROBE_STATUS_RANGES_MAX;
-    params->components_bytes = sizeof(params->components);
+    params->harbor_components_bytes = sizeof(params->harbor_components);
     params->arguments_bytes = sizeof(params->arguments);
 #define TERMINATE(field) params->field[sizeof(params->field) - 1] = '\0'
     TERMINATE(name);
     TERMINATE(url);
-    TERMINATE(read_reference);
+    TERMINATE(image_reference);
     TERMINATE(debug_url);
     TERMINATE(expected.header);
     TERMINATE(expected.body_pattern);
     TERMINATE(expected.json_pointer);
     TERMINATE(expected.json_value);
-    TERMINATE(host);
+    TERMINATE(host_header);
     TERMINATE(bucket.name);
     TERMINATE(bucket.region);
     TERMINATE(bucket.read_key);
@@ -64,13 +64,13 @@ static void test_compares_every_field(void **unused)
 
         memcpy(&b, &a, sizeof(a));
         if (i == offsetof(struct probe_params, tls_verify) ||
-            i == offsetof(struct probe_params, file.require_mount))
+            i == offsetof(struct probe_params, file.require_mount_point))
             *byte = 0;
         else if (i == offsetof(struct probe_params, status_range_count))
             *byte = 1;
-        else if (is_in_range(i, offsetof(struct probe_params, components_bytes),
-                             sizeof(a.components_bytes)))
-            b.components_bytes = 1;
+        else if (is_in_range(i, offsetof(struct probe_params, harbor_components_bytes),
+                             sizeof(a.harbor_components_bytes)))
+            b.harbor_components_bytes = 1;
         else if (is_in_range(i, offsetof(struct probe_params, arguments_bytes),
                              sizeof(a.arguments_bytes)))
             b.arguments_bytes = 1;
@@ -94,7 +94,7 @@ static void test_ignores_unused_bytes(void **unused)
     memset(b.name + 2, 'x', sizeof(b.name) - 2);
     memset(b.expected.json_pointer + 1, 'x', sizeof(b.expected.json_pointer) - 1);
     b.status_ranges[0].max = 3;
-    b.components[0] = 'x';
+    b.harbor_components[0] = 'x';
     assert_true(probe_params_are_equal(&a, &b));
     b.name[1] = 'x';
     b.name[2] = '\0';

@@ -65,7 +65,7 @@ struct text_key {
 static const struct text_key text_keys[] = {
     TEXT("name", name),
     TEXT("url", url),
-    TEXT("read", read_reference),
+    TEXT("read", image_reference),
     TEXT("ca_file", ca_file),
     TEXT("cert_file", cert_file),
     TEXT("key_file", key_file),
@@ -80,7 +80,7 @@ static const struct text_key text_keys[] = {
     TEXT("body", expected.body_pattern),
     TEXT("json", expected.json_pointer),
     TEXT("json_value", expected.json_value),
-    TEXT("host", host),
+    TEXT("host", host_header),
 };
 
 static int set_text(struct probe_params *params, const char *key, const char *value)
@@ -95,8 +95,8 @@ static int add_component(struct probe_params *params, const char *value)
 {
     const size_t bytes = strlen(value) + 1;
 
-    memcpy(params->components + params->components_bytes, value, bytes);
-    params->components_bytes += bytes;
+    memcpy(params->harbor_components + params->harbor_components_bytes, value, bytes);
+    params->harbor_components_bytes += bytes;
     return 0;
 }
 
@@ -117,11 +117,11 @@ static int set_key(struct probe_params *params, const char *key, const char *val
     if (strcmp(key, "max_age") == 0)
         return duration_parse(value, &params->file.max_age_ns);
     if (strcmp(key, "room") == 0)
-        params->file.require_space = strcmp(value, "true") == 0;
+        params->file.require_free_space = strcmp(value, "true") == 0;
     else if (strcmp(key, "mount") == 0)
-        params->file.require_mount = strcmp(value, "true") == 0;
+        params->file.require_mount_point = strcmp(value, "true") == 0;
     else if (strcmp(key, "pull") == 0)
-        params->test_pull = strcmp(value, "true") == 0;
+        params->test_image_pull = strcmp(value, "true") == 0;
     else if (strcmp(key, "tls_verify") == 0)
         params->tls_verify = strcmp(value, "true") == 0;
     else
@@ -162,7 +162,7 @@ static void print_state(void *owner, const struct probe_state *state, bool healt
     (void)now;
     printf("%s %s %s %s %s %lld %s\n", state->params.name, probe_health_name(state->health),
            outcomes[state->outcome], probe_verdict_reason_name(state->reason),
-           state->storage_untested ? "shallow" : "deep",
+           state->storage_test_skipped ? "shallow" : "deep",
            (long long)(state->duration_ns / NS_PER_US), state->text);
     fflush(stdout);
 }
@@ -194,7 +194,7 @@ int main(int argc, char **argv)
     }
     if (loop_new(STALL_NS, &loop, &err) < 0 ||
         probe_set_new(loop, print_state, NULL, &set, &err) < 0 ||
-        probe_set_apply_params(set, params, count, &err) < 0) {
+        probe_set_reconfigure(set, params, count, &err) < 0) {
         fprintf(stderr, "print: %s\n", err.text);
         return 1;
     }

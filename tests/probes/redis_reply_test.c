@@ -14,8 +14,8 @@
 #include "base/macro.h"
 #include "probes/prober/redis_reply.h"
 
-#define MORE    PROBE_REDIS_NEED_MORE
-#define DONE    PROBE_REDIS_DONE
+#define MORE    PROBE_REDIS_PARSE_INCOMPLETE
+#define DONE    PROBE_REDIS_PARSE_DONE
 #define GARBAGE PROBE_REDIS_BAD_PROTOCOL
 
 static const struct {
@@ -86,7 +86,7 @@ static void test_limits_line_length(void **unused)
     memcpy(line + 200, "\r\n", 2);
     probe_redis_reply_clear(&reply, false);
     assert_int_equal(probe_redis_reply_feed(&reply, line, 202), DONE);
-    assert_int_equal(strlen(reply.text), PROBE_REDIS_TEXT_BYTES - 1);
+    assert_int_equal(strlen(reply.text), PROBE_REDIS_REPLY_TEXT_BYTES - 1);
 }
 
 static void test_matches_whole_error_codes(void **unused)

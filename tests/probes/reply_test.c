@@ -34,7 +34,7 @@ static void test_extracts_known_headers(void **unused)
     assert_true(feed_header(&reply, "\r\n"));
     assert_int_equal(reply.status, 200);
     assert_string_equal(reply.server_header, "MinIO");
-    assert_string_equal(reply.server_status, "iam-offline");
+    assert_string_equal(reply.minio_server_status, "iam-offline");
     assert_int_equal(reply.write_quorum, 3);
     assert_int_equal(reply.read_quorum, 2);
     assert_true(reply.has_registry_api_header);
@@ -206,9 +206,9 @@ static void test_stores_body_in_caller_buffer(void **unused)
     probe_reply_clear(&reply);
     assert_true(probe_reply_add_body(&reply, "abc", 3));
     assert_true(probe_reply_add_body(&reply, "def", 3));
-    assert_false(probe_reply_is_truncated(&reply));
+    assert_false(probe_reply_is_body_truncated(&reply));
     assert_true(probe_reply_add_body(&reply, "ghi", 3));
-    assert_true(probe_reply_is_truncated(&reply));
+    assert_true(probe_reply_is_body_truncated(&reply));
     assert_int_equal(reply.body_buffer_used_bytes, 6);
     assert_memory_equal(body_buffer, "abcdef#", 7);
 }

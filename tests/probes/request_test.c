@@ -29,7 +29,7 @@ static struct probe_params make_params(enum probe_type type, const char *url, co
                                   .status_ranges = {{200, 399}}};
 
     snprintf(params.url, sizeof(params.url), "%s", url);
-    snprintf(params.read_reference, sizeof(params.read_reference), "%s", read);
+    snprintf(params.image_reference, sizeof(params.image_reference), "%s", read);
     return params;
 }
 
@@ -47,7 +47,7 @@ static const struct {
      "http://h/minio/health/cluster/read"},
     {MINIO, PROBE_MINIO_CHECK_MAINTENANCE, 0, "http://h", "",
      "http://h/minio/health/cluster?maintenance=true"},
-    {REGISTRY, 0, PROBE_STEP_INITIAL, "http://h:5000/", "a/b:c", "http://h:5000/v2/"},
+    {REGISTRY, 0, PROBE_STEP_FIRST_REQUEST, "http://h:5000/", "a/b:c", "http://h:5000/v2/"},
     {REGISTRY, 0, PROBE_STEP_REGISTRY_READ, "http://h:5000/", "a/b:c",
      "http://h:5000/v2/a/b/manifests/c"},
     {REGISTRY, 0, PROBE_STEP_REGISTRY_READ, "http://h", "a/b", "http://h/v2/a/b/manifests/latest"},
@@ -130,7 +130,7 @@ static void test_rejects_invalid_urls_and_images(void **unused)
 
         if ((got == NULL) != (expected == NULL) ||
             (expected != NULL && strstr(got, expected) == NULL))
-            fail_msg("%s %s: %s", params.url, params.read_reference,
+            fail_msg("%s %s: %s", params.url, params.image_reference,
                      got != NULL ? got : "no mistake");
     }
 }
@@ -174,7 +174,7 @@ static void test_builds_and_validates_s3_requests(void **unused)
 
     (void)unused;
     assert_null(probe_request_validate_params(&params));
-    probe_request_build_url(&params, PROBE_STEP_INITIAL, url);
+    probe_request_build_url(&params, PROBE_STEP_FIRST_REQUEST, url);
     assert_string_equal(url, "https://[fd00::1]:9000/");
     params.credential_name[0] = '\0';
     assert_string_equal(probe_request_validate_params(&params), "it has no credentials");
@@ -220,7 +220,7 @@ static void test_server_name_replaces_url_host(void **unused)
                strlen(server_name_cases[i].name) + 1);
         probe_request_build_url(&params, 0, text);
         assert_string_equal(text, server_name_cases[i].expected);
-        probe_request_build_connect_to(&params, text);
+        probe_request_build_curl_connect_to(&params, text);
         assert_string_equal(text, server_name_cases[i].connect_to);
     }
 }
@@ -237,13 +237,13 @@ static void test_builds_escaped_token_urls(void **unused)
     assert_string_equal(url, "https://auth/t?service=a%20registry%26x%3D1&"
                              "scope=repository%3Alib.rary%2Fa_b-c%3Apull");
     challenge = (struct probe_auth_challenge){PROBE_AUTH_SCHEME_BEARER, "https://auth/t?a=b", ""};
-    params.read_reference[0] = '\0';
+    params.image_reference[0] = '\0';
     assert_true(probe_request_build_token_url(&params, &challenge, url));
     assert_string_equal(url, "https://auth/t?a=b&scope=repository%3Aregha%2Fprobe%3Apull");
     /* The URL must fit even if every part has its maximum length. */
     memset(challenge.realm, 'a', sizeof(challenge.realm) - 1);
     memset(challenge.service, '&', sizeof(challenge.service) - 1);
-    memset(params.read_reference, '/', sizeof(params.read_reference) - 1);
+    memset(params.image_reference, '/', sizeof(params.image_reference) - 1);
     assert_true(probe_request_build_token_url(&params, &challenge, url));
 }
 
@@ -285,7 +285,7 @@ static void test_builds_debug_health_url(void **unused)
 
     (void)unused;
     memcpy(params.debug_url, "http://127.0.0.1:5001/", sizeof("http://127.0.0.1:5001/"));
-    probe_request_build_url(&params, PROBE_STEP_DEBUG_HEALTH, url);
+    probe_request_build_url(&params, PROBE_STEP_GET_DEBUG_HEALTH, url);
     assert_string_equal(url, "http://127.0.0.1:5001/debug/health");
 }
 

@@ -53,7 +53,7 @@ static void test_next_start_is_within_jitter_bounds(void **unused)
         int64_t min_ns = INT64_MAX, max_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
-            const struct monotime next = probe_schedule_next_start(&params, seed, &last);
+            const struct monotime next = probe_schedule_next_start_time(&params, seed, &last);
             const int64_t delay_ns = monotime_since(last.started_at, next);
 
             min_ns = MIN(delay_ns, min_ns);
@@ -79,9 +79,9 @@ static void test_starts_are_aligned_to_grid(void **unused)
 
     (void)unused;
     for (uint64_t seed = 0; seed < SEEDS; seed++)
-        assert_int_equal(probe_schedule_next_start(&params, seed, &last).ns % GRID_NS, 0);
+        assert_int_equal(probe_schedule_next_start_time(&params, seed, &last).ns % GRID_NS, 0);
     last.ended_at.ns = NOW + 2 * NS_PER_S + 1;
-    assert_int_equal(probe_schedule_next_start(&params, 1, &last).ns,
+    assert_int_equal(probe_schedule_next_start_time(&params, 1, &last).ns,
                      last.ended_at.ns + NS_PER_S / 20);
 }
 
@@ -90,16 +90,19 @@ static void test_same_seed_same_time(void **unused)
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
     struct probe_schedule_last_attempt last = {
         .attempt_number = 3, .started_at = {NOW}, .ended_at = {NOW + 1}};
-    const struct monotime first_result = probe_schedule_next_start(&params, 42, &last);
+    const struct monotime first_result = probe_schedule_next_start_time(&params, 42, &last);
 
     (void)unused;
-    assert_int_equal(first_result.ns, probe_schedule_next_start(&params, 42, &last).ns);
-    assert_int_not_equal(first_result.ns, probe_schedule_next_start(&params, 43, &last).ns);
+    assert_int_equal(first_result.ns, probe_schedule_next_start_time(&params, 42, &last).ns);
+    assert_int_not_equal(first_result.ns, probe_schedule_next_start_time(&params, 43, &last).ns);
     last.attempt_number = 4;
-    assert_int_not_equal(first_result.ns, probe_schedule_next_start(&params, 42, &last).ns);
-    assert_int_not_equal(probe_schedule_jitter_seed(1, "a"), probe_schedule_jitter_seed(1, "b"));
-    assert_int_not_equal(probe_schedule_jitter_seed(1, "a"), probe_schedule_jitter_seed(2, "a"));
-    assert_int_equal(probe_schedule_jitter_seed(1, "a"), probe_schedule_jitter_seed(1, "a"));
+    assert_int_not_equal(first_result.ns, probe_schedule_next_start_time(&params, 42, &last).ns);
+    assert_int_not_equal(probe_schedule_compute_jitter_seed(1, "a"),
+                         probe_schedule_compute_jitter_seed(1, "b"));
+    assert_int_not_equal(probe_schedule_compute_jitter_seed(1, "a"),
+                         probe_schedule_compute_jitter_seed(2, "a"));
+    assert_int_equal(probe_schedule_compute_jitter_seed(1, "a"),
+                     probe_schedule_compute_jitter_seed(1, "a"));
 }
 
 static void test_probe_now_is_rate_limited(void **unused)
@@ -108,12 +111,14 @@ static void test_probe_now_is_rate_limited(void **unused)
     const struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(probe_schedule_earliest_start(&params, (struct monotime){0}, now).ns, NOW);
+    assert_int_equal(probe_schedule_earliest_start_time(&params, (struct monotime){0}, now).ns,
+                     NOW);
     assert_int_equal(
-        probe_schedule_earliest_start(&params, (struct monotime){NOW - NS_PER_S}, now).ns, NOW);
+        probe_schedule_earliest_start_time(&params, (struct monotime){NOW - NS_PER_S}, now).ns,
+        NOW);
     /* Immediate probes are rate-limited, however often they are requested. */
     assert_int_equal(
-        probe_schedule_earliest_start(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
+        probe_schedule_earliest_start_time(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
         NOW + 49 * NS_PER_MS);
 }
 
@@ -129,7 +134,8 @@ static void test_worst_case_bound_holds(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct probe_params params = {.interval_ns = cases[i].interval_ms * NS_PER_MS,
                                             .timeout_ns = cases[i].timeout_ms * NS_PER_MS};
-        const int64_t bound_ns = probe_schedule_worst_case_ns(&params, cases[i].attempts);
+        const int64_t bound_ns =
+            probe_schedule_max_time_for_attempts_ns(&params, cases[i].attempts);
         int64_t longest_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
@@ -138,7 +144,7 @@ static void test_worst_case_bound_holds(void **unused)
              */
             struct probe_schedule_last_attempt last = {7, {NOW}, {NOW + params.timeout_ns}, false};
             for (unsigned attempt = 0; attempt < cases[i].attempts; attempt++) {
-                last.started_at = probe_schedule_next_start(&params, seed, &last);
+                last.started_at = probe_schedule_next_start_time(&params, seed, &last);
                 last.ended_at = monotime_add(last.started_at, params.timeout_ns);
                 last.health_change_pending = true;
                 last.attempt_number++;

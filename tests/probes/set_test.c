@@ -40,7 +40,7 @@ static void handle_test_timeout(struct loop_timer *timer, struct monotime now)
     for (size_t i = 0; i < probe_set_count(fixture->set); i++) {
         const struct probe_state *const state = probe_set_get_state(fixture->set, i);
         print_message("%s: %s, %lu attempts: %s\n", state->params.name,
-                      probe_health_name(state->health), (unsigned long)state->attempts,
+                      probe_health_name(state->health), (unsigned long)state->attempt_count,
                       state->text);
     }
     loop_stop(fixture->loop, 1);
@@ -109,7 +109,7 @@ static void apply_params(struct fixture *fixture, const struct probe_params *par
 {
     struct err err;
 
-    if (probe_set_apply_params(fixture->set, params, count, &err) < 0)
+    if (probe_set_reconfigure(fixture->set, params, count, &err) < 0)
         fail_msg("%s", err.text);
 }
 
@@ -179,9 +179,10 @@ static const struct {
     {"not even accepted", BEHAVIOR_NO_ACCEPT, NULL, PROBE_TYPE_REGISTRY, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 300 ms"},
     {"reset", BEHAVIOR_RESET, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
-     PROBE_REASON_RESET, "the connection ended before the answer did"},
+     PROBE_REASON_CONNECTION_RESET, "the connection ended before the answer did"},
     {"cut in the middle", BEHAVIOR_TRUNCATE, NULL, PROBE_TYPE_HTTP, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_RESET, "the connection ended before the answer did"},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONNECTION_RESET,
+     "the connection ended before the answer did"},
     {"headers without end", BEHAVIOR_ENDLESS_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "the answer's headers do not end"},
     {"a header line without end", BEHAVIOR_ENDLESS_LINE, NULL, PROBE_TYPE_HTTP, 0, "http",
@@ -197,7 +198,7 @@ static const struct {
     {"another protocol", BEHAVIOR_SSH_BANNER, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "what answers is not an HTTP server"},
     {"no TLS", BEHAVIOR_GARBAGE, NULL, PROBE_TYPE_HTTP, 0, "https", PROBE_OUTCOME_FAILURE,
-     PROBE_REASON_TLS, "TLS failed: "},
+     PROBE_REASON_TLS_ERROR, "TLS failed: "},
     {"a handshake that hangs", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "https",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "connected, but the TLS handshake was not done"},
 };
@@ -207,7 +208,7 @@ static const struct {
 static bool have_all_run(struct fixture *fixture)
 {
     for (size_t i = 0; i < probe_set_count(fixture->set); i++)
-        if (probe_set_get_state(fixture->set, i)->attempts == 0)
+        if (probe_set_get_state(fixture->set, i)->attempt_count == 0)
             return false;
     return true;
 }
@@ -289,7 +290,7 @@ static void test_reports_refused_and_unreachable(void **unused)
     for (size_t i = 0; i < 5; i++) {
         const struct probe_state *const state = probe_set_get_state(fixture.set, i);
         assert_int_equal(state->outcome, PROBE_OUTCOME_FAILURE);
-        assert_int_equal(state->failures[state->reason], 1);
+        assert_int_equal(state->failure_counts[state->reason], 1);
         if (strcmp(state->params.name, "broadcast") == 0)
             assert_int_equal(state->reason, PROBE_REASON_UNREACHABLE);
         else if (strcmp(state->params.name, "refused-v6") != 0 /* The host may have no IPv6. */)
@@ -320,13 +321,13 @@ static void test_staggers_initial_attempts(void **unused)
     apply_params(&fixture, params, 3);
     fixture_run(&fixture, have_three_ended);
     for (size_t i = 0; i < 3; i++) {
-        const struct probe_state *const state = probe_set_find(fixture.set, params[i].name);
+        const struct probe_state *const state = probe_set_find_state(fixture.set, params[i].name);
         assert_true(state->start_delay_ns >= 0);
-        due[i] = monotime_add(state->started_at, -state->start_delay_ns);
+        due[i] = monotime_add(state->attempt_started_at, -state->start_delay_ns);
     }
     assert_int_equal(monotime_since(due[0], due[1]), 200 * NS_PER_US);
     assert_int_equal(monotime_since(due[1], due[2]), 200 * NS_PER_US);
-    assert_int_equal(probe_set_get_start_delays(fixture.set)->count, 3);
+    assert_int_equal(probe_set_get_start_delay_histogram(fixture.set)->count, 3);
     fixture_close(&fixture);
 }
 
@@ -349,7 +350,7 @@ static void test_fd_exhaustion_is_inconclusive(void **unused)
     fixture_run(&fixture, have_all_run);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     assert_int_equal(probe_set_get_state(fixture.set, 0)->outcome, PROBE_OUTCOME_UNKNOWN);
-    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UNKNOWN);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_HEALTH_UNKNOWN);
     assert_memory_equal(probe_set_get_state(fixture.set, 0)->text, "regha itself could not ask",
                         26);
     server_close(&server);
@@ -377,8 +378,8 @@ static void test_reuses_connections(void **unused)
     fixture_run(&fixture, have_ten_ended);
     assert_int_equal(server.requests, 20);
     assert_int_equal(server.accepted, 1);
-    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UP);
-    assert_int_equal(probe_set_get_state(fixture.set, 0)->consecutive_count, 10);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_HEALTH_UP);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->streak_length, 10);
     assert_int_equal(fixture.health_changes, 1);
     server_close(&server);
     fixture_close(&fixture);
@@ -400,8 +401,8 @@ static void test_reconnects_after_idle_close(void **unused)
     apply_params(&fixture, params, 2);
     fixture_run(&fixture, have_ten_ended);
     assert_int_equal(fixture.health_changes, 2);
-    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UP);
-    assert_int_equal(probe_set_get_state(fixture.set, 1)->health, PROBE_UP);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_HEALTH_UP);
+    assert_int_equal(probe_set_get_state(fixture.set, 1)->health, PROBE_HEALTH_UP);
     assert_true(server.max_open <= 2);
     server_close(&server);
     fixture_close(&fixture);
@@ -409,12 +410,12 @@ static void test_reconnects_after_idle_close(void **unused)
 
 static bool is_down(struct fixture *fixture)
 {
-    return probe_set_get_state(fixture->set, 0)->health == PROBE_DOWN;
+    return probe_set_get_state(fixture->set, 0)->health == PROBE_HEALTH_DOWN;
 }
 
 static bool is_up(struct fixture *fixture)
 {
-    return probe_set_get_state(fixture->set, 0)->health == PROBE_UP;
+    return probe_set_get_state(fixture->set, 0)->health == PROBE_HEALTH_UP;
 }
 
 static void test_down_and_up_again(void **unused)
@@ -435,12 +436,12 @@ static void test_down_and_up_again(void **unused)
     fixture_run(&fixture, is_up);
     server.behavior = BEHAVIOR_RESET;
     fixture_run(&fixture, is_down);
-    assert_int_equal(state->consecutive_count, params.fall);
-    assert_true(state->failure_started_at.ns > state->success_started_at.ns);
-    assert_int_equal(state->health_changed_at.ns, state->ended_at.ns);
+    assert_int_equal(state->streak_length, params.fall);
+    assert_true(state->first_failure_started_at.ns > state->last_success_started_at.ns);
+    assert_int_equal(state->health_changed_at.ns, state->attempt_ended_at.ns);
     server.behavior = BEHAVIOR_RESPOND;
     fixture_run(&fixture, is_up);
-    assert_int_equal(state->consecutive_count, params.rise);
+    assert_int_equal(state->streak_length, params.rise);
     assert_int_equal(fixture.health_changes, 3);
     server_close(&server);
     fixture_close(&fixture);
@@ -462,14 +463,14 @@ static void test_apply_keeps_unchanged_probes(void **unused)
     params[2] = make_params("gone", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
     apply_params(&fixture, params, 3);
     fixture_run(&fixture, have_all_run);
-    kept = probe_set_find(fixture.set, "kept");
+    kept = probe_set_find_state(fixture.set, "kept");
 
     /* An invalid set is rejected as a whole and changes nothing. */
     params[2].timeout_ns = 0;
-    assert_int_equal(probe_set_apply_params(fixture.set, params, 3, &err), -22);
+    assert_int_equal(probe_set_reconfigure(fixture.set, params, 3, &err), -22);
     assert_non_null(strstr(err.text, "\"gone\""));
     params[2] = params[0];
-    assert_int_equal(probe_set_apply_params(fixture.set, params, 3, &err), -17);
+    assert_int_equal(probe_set_reconfigure(fixture.set, params, 3, &err), -17);
     assert_int_equal(probe_set_count(fixture.set), 3);
 
     params[1].fall++;
@@ -478,12 +479,12 @@ static void test_apply_keeps_unchanged_probes(void **unused)
     apply_params(&fixture, (struct probe_params[]){params[1], params[2]}, 2);
     assert_int_equal(probe_set_count(fixture.set), 2);
     assert_ptr_equal(probe_set_get_state(fixture.set, 1), kept);
-    assert_int_equal(kept->health, PROBE_UP);
-    assert_int_equal(kept->attempts, 1);
-    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UNKNOWN);
-    assert_null(probe_set_find(fixture.set, "gone"));
+    assert_int_equal(kept->health, PROBE_HEALTH_UP);
+    assert_int_equal(kept->attempt_count, 1);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_HEALTH_UNKNOWN);
+    assert_null(probe_set_find_state(fixture.set, "gone"));
     fixture_run(&fixture, have_all_run);
-    assert_int_equal(kept->attempts, 1);
+    assert_int_equal(kept->attempt_count, 1);
     apply_params(&fixture, NULL, 0);
     assert_int_equal(probe_set_count(fixture.set), 0);
     server_close(&server);
@@ -537,19 +538,19 @@ static void test_inapplicable_probe_does_not_run(void **unused)
     params[1] = make_params("port", PROBE_TYPE_TCP, "tcp://127.0.0.1:%d", server.port);
     params[1].interval_ns = 50 * NS_PER_MS;
     apply_params(&fixture, params, 2);
-    state = probe_set_find(fixture.set, "registry");
-    probe_set_mark_applicable(fixture.set, 0, false, monotime_now());
-    probe_set_run_now(fixture.set, "registry", monotime_now());
-    assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
+    state = probe_set_find_state(fixture.set, "registry");
+    probe_set_update_applicability(fixture.set, 0, false, monotime_now());
+    probe_set_run_probe_now(fixture.set, "registry", monotime_now());
+    assert_int_equal(state->health, PROBE_HEALTH_NOT_APPLICABLE);
     assert_false(state->is_applicable);
     fixture_run(&fixture, have_ten_ended);
-    assert_int_equal(state->attempts, 0);
+    assert_int_equal(state->attempt_count, 0);
     assert_int_equal(server.requests, 0);
     /* A reload keeps the probe's "not applicable" state. */
     apply_params(&fixture, params, 2);
-    assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
-    probe_set_mark_applicable(fixture.set, 0, true, monotime_now());
-    assert_int_equal(state->health, PROBE_UNKNOWN);
+    assert_int_equal(state->health, PROBE_HEALTH_NOT_APPLICABLE);
+    probe_set_update_applicability(fixture.set, 0, true, monotime_now());
+    assert_int_equal(state->health, PROBE_HEALTH_UNKNOWN);
     fixture_run(&fixture, have_all_run);
     assert_int_equal(state->reason, PROBE_REASON_TIMEOUT);
     server_close(&server);
@@ -559,8 +560,8 @@ static void test_inapplicable_probe_does_not_run(void **unused)
 static void request_probe_now(struct fixture *fixture, const struct probe_state *state,
                               struct monotime now)
 {
-    probe_set_run_now(fixture->set, state->params.name, now);
-    probe_set_run_now(fixture->set, state->params.name, now);
+    probe_set_run_probe_now(fixture->set, state->params.name, now);
+    probe_set_run_probe_now(fixture->set, state->params.name, now);
 }
 
 static void test_probe_now_shortens_interval(void **unused)
@@ -580,8 +581,9 @@ static void test_probe_now_shortens_interval(void **unused)
     fixture_run(&fixture, have_ten_ended);
     state = probe_set_get_state(fixture.set, 0);
     /* Nine pauses of 1/20 of the interval, instead of nine full intervals. */
-    assert_true(monotime_since(state->health_changed_at, state->ended_at) >= 9 * 50 * NS_PER_MS);
-    assert_true(monotime_since(state->health_changed_at, state->ended_at) < 4 * NS_PER_S);
+    assert_true(monotime_since(state->health_changed_at, state->attempt_ended_at) >=
+                9 * 50 * NS_PER_MS);
+    assert_true(monotime_since(state->health_changed_at, state->attempt_ended_at) < 4 * NS_PER_S);
     assert_int_equal(server.max_open, 1);
     server_close(&server);
     fixture_close(&fixture);
@@ -591,12 +593,12 @@ static void request_slow_probe_now(struct fixture *fixture, const struct probe_s
                                    struct monotime now)
 {
     if (strcmp(state->params.name, "quick") == 0)
-        probe_set_run_now(fixture->set, "slow", now);
+        probe_set_run_probe_now(fixture->set, "slow", now);
 }
 
 static bool has_slow_run_twice(struct fixture *fixture)
 {
-    return probe_set_find(fixture->set, "slow")->attempts == 2;
+    return probe_set_find_state(fixture->set, "slow")->attempt_count == 2;
 }
 
 /*
@@ -620,11 +622,13 @@ static void test_probe_now_during_attempt_runs_again(void **unused)
     fixture.on_ended = request_slow_probe_now;
     apply_params(&fixture, params, 2);
     fixture_run(&fixture, has_slow_run_twice);
-    slow = probe_set_find(fixture.set, "slow");
-    assert_int_equal(slow->consecutive_count, 2);
+    slow = probe_set_find_state(fixture.set, "slow");
+    assert_int_equal(slow->streak_length, 2);
     /* The first attempt ran to its timeout, followed by a pause of 1/20 of the interval. */
-    assert_true(monotime_since(slow->failure_started_at, slow->started_at) >= 800 * NS_PER_MS);
-    assert_true(monotime_since(slow->failure_started_at, slow->started_at) < 4 * NS_PER_S);
+    assert_true(monotime_since(slow->first_failure_started_at, slow->attempt_started_at) >=
+                800 * NS_PER_MS);
+    assert_true(monotime_since(slow->first_failure_started_at, slow->attempt_started_at) <
+                4 * NS_PER_S);
     assert_int_equal(servers[0].max_open, 1);
     server_close(&servers[0]);
     server_close(&servers[1]);

@@ -20,7 +20,7 @@
 #define CONTENT    PROBE_REASON_BAD_CONTENT
 #define STATUS     PROBE_REASON_BAD_STATUS
 #define OTHER      PROBE_REASON_OTHER
-#define DENIED     PROBE_REASON_DENIED
+#define DENIED     PROBE_REASON_ACCESS_DENIED
 #define MAX_AGE_NS (10 * NS_PER_S)
 
 static struct probe_verdict evaluate(const struct probe_observation *facts)
@@ -75,7 +75,7 @@ static void test_redis_verdicts(void **unused)
         probe_redis_reply_clear(&reply, redis_cases[i].with_login);
         assert_int_equal(
             probe_redis_reply_feed(&reply, redis_cases[i].wire, strlen(redis_cases[i].wire)),
-            PROBE_REDIS_DONE);
+            PROBE_REDIS_PARSE_DONE);
         const struct probe_verdict verdict = evaluate(&facts);
         assert_verdict(&verdict, redis_cases[i].outcome, redis_cases[i].reason,
                        redis_cases[i].text);
@@ -131,10 +131,10 @@ static void test_file_verdicts(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(file_cases); i++) {
-        const struct probe_params params = {
-            .type = PROBE_TYPE_FILE,
-            .timeout_ns = NS_PER_S,
-            .file = {.max_age_ns = file_cases[i].max_age_ns, .require_mount = file_cases[i].mount}};
+        const struct probe_params params = {.type = PROBE_TYPE_FILE,
+                                            .timeout_ns = NS_PER_S,
+                                            .file = {.max_age_ns = file_cases[i].max_age_ns,
+                                                     .require_mount_point = file_cases[i].mount}};
         const struct probe_observation facts = {.params = &params,
                                                 .transfer = PROBE_TRANSFER_DONE,
                                                 .elapsed_ns = 2 * NS_PER_MS,
@@ -155,15 +155,24 @@ static void test_full_file_system_is_not_writable(void **unused)
         enum probe_storage_access readable, writable;
         const char *text;
     } cases[] = {
-        {{0}, PROBE_ACCESS_WORKS, PROBE_ACCESS_WORKS, "there, with room, seen in 2 ms"},
-        {{.is_full = true}, PROBE_ACCESS_WORKS, PROBE_ACCESS_FAILS, "its file system is full"},
+        {{0},
+         PROBE_STORAGE_ACCESS_WORKS,
+         PROBE_STORAGE_ACCESS_WORKS,
+         "there, with room, seen in 2 ms"},
+        {{.is_full = true},
+         PROBE_STORAGE_ACCESS_WORKS,
+         PROBE_STORAGE_ACCESS_FAILS,
+         "its file system is full"},
         {{.is_readonly = true},
-         PROBE_ACCESS_WORKS,
-         PROBE_ACCESS_FAILS,
+         PROBE_STORAGE_ACCESS_WORKS,
+         PROBE_STORAGE_ACCESS_FAILS,
          "its file system is mounted read-only"},
-        {{.error = ENOENT}, PROBE_ACCESS_FAILS, PROBE_ACCESS_UNKNOWN, "there is no such file"},
+        {{.error = ENOENT},
+         PROBE_STORAGE_ACCESS_FAILS,
+         PROBE_STORAGE_ACCESS_UNKNOWN,
+         "there is no such file"},
     };
-    const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.require_space = true};
+    const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.require_free_space = true};
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -175,8 +184,8 @@ static void test_full_file_system_is_not_writable(void **unused)
         const struct probe_verdict verdict = evaluate(&facts);
 
         assert_string_equal(verdict.text, cases[i].text);
-        assert_int_equal(verdict.readable, cases[i].readable);
-        assert_int_equal(verdict.writable, cases[i].writable);
+        assert_int_equal(verdict.read_access, cases[i].readable);
+        assert_int_equal(verdict.write_access, cases[i].writable);
         assert_int_equal(verdict.is_storage_full, cases[i].file.is_full);
     }
 }

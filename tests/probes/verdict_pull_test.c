@@ -21,7 +21,7 @@
 
 static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY,
                                            .url = "https://192.0.2.1:5000",
-                                           .test_pull = true,
+                                           .test_image_pull = true,
                                            .timeout_ns = NS_PER_S,
                                            .rise = 1,
                                            .fall = 2};
@@ -30,7 +30,7 @@ static void test_finds_next_digest_in_manifest(void **unused)
 {
     static const struct {
         const char *body;
-        enum probe_json_pull_target part;
+        enum probe_json_next_pull_object part;
     } rows[] = {
         {"{\"config\":{\"digest\":\"sha256:" HEX "\"}}", PROBE_JSON_PULL_BLOB},
         {"{\"manifests\":[{\"digest\":\"sha512:" HEX HEX "\"}]}", PROBE_JSON_PULL_MANIFEST},
@@ -43,7 +43,8 @@ static void test_finds_next_digest_in_manifest(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (probe_json_find_pull_target(rows[i].body, strlen(rows[i].body), digest) != rows[i].part)
+        if (probe_json_find_next_pull_object(rows[i].body, strlen(rows[i].body), digest) !=
+            rows[i].part)
             fail_msg("%s", rows[i].body);
 }
 
@@ -82,34 +83,35 @@ static const struct {
     const char *text;
 } redirect_cases[] = {
     {STORAGE_URL, DONE, 200, "", false, PROBE_PULL_ERROR_NONE, "with a blob from s3.example"},
-    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB, "but not its blob: 404"},
-    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB, "but not its blob: 500"},
-    {"", DONE, 307, "", false, PROBE_PULL_ERROR_BLOB, "307 without a place"},
-    {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_PULL_ERROR_REDIRECT,
+    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but not its blob: 404"},
+    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but not its blob: 500"},
+    {"", DONE, 307, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "307 without a place"},
+    {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "403, AccessDenied"},
-    {STORAGE_URL, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_PULL_ERROR_REDIRECT,
+    {STORAGE_URL, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "NotMatch"},
-    {STORAGE_URL, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_PULL_ERROR_REDIRECT,
+    {STORAGE_URL, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "no answer in 1 s"},
-    {STORAGE_URL, PROBE_TRANSFER_DNS_ERROR, 0, "", false, PROBE_PULL_ERROR_REDIRECT,
+    {STORAGE_URL, PROBE_TRANSFER_DNS_ERROR, 0, "", false, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "s3.example: detail"},
-    {STORAGE_URL, DONE, 302, "", true, PROBE_PULL_ERROR_REDIRECT, "the redirects do not end"},
-    {"http://[::1]/", DONE, 307, "", true, PROBE_PULL_ERROR_LOOPBACK, "the client itself"},
+    {STORAGE_URL, DONE, 302, "", true, PROBE_PULL_ERROR_REDIRECT_FAILED,
+     "the redirects do not end"},
+    {"http://[::1]/", DONE, 307, "", true, PROBE_PULL_ERROR_LOOPBACK_REDIRECT, "the client itself"},
 };
 
 static void test_redirect_verdicts(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(redirect_cases); i++) {
-        struct probe_web_observation web = {
+        struct probe_http_observation web = {
             .redirect = probe_redirect_classify(&params, redirect_cases[i].location)};
         struct probe_reply reply = {.status = redirect_cases[i].status};
         const struct probe_observation facts = {.params = &params,
-                                                .step = PROBE_STEP_PULL_REDIRECT,
+                                                .step = PROBE_STEP_FOLLOW_BLOB_REDIRECT,
                                                 .transfer = redirect_cases[i].transfer,
                                                 .detail = "detail",
                                                 .reply = &reply,
-                                                .web = &web};
+                                                .http = &web};
         struct probe_verdict verdict;
 
         probe_reply_add_body(&reply, redirect_cases[i].body, strlen(redirect_cases[i].body));
@@ -125,10 +127,10 @@ static void test_redirect_verdicts(void **unused)
 
 static void test_nested_index_ends_the_pull(void **unused)
 {
-    const struct probe_web_observation web = {.pull_target = PROBE_JSON_PULL_MANIFEST};
+    const struct probe_http_observation web = {.next_pull_object = PROBE_JSON_PULL_MANIFEST};
     const struct probe_reply reply = {.status = 200};
     const struct probe_observation facts = {
-        .params = &params, .step = PROBE_STEP_PULL_MANIFEST, .reply = &reply, .web = &web};
+        .params = &params, .step = PROBE_STEP_PULL_MANIFEST, .reply = &reply, .http = &web};
     struct probe_verdict verdict;
 
     (void)unused;
@@ -146,12 +148,13 @@ static void test_blocker_is_reported_only_if_repeated(void **unused)
     probe_health_reset(&state, true, now);
     for (size_t i = 0; i < ARRAY_SIZE(occurred); i++) {
         const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                              .pull_error = occurred[i] ? PROBE_PULL_ERROR_CERT_NAME
-                                                                        : PROBE_PULL_ERROR_NONE};
+                                              .pull_error =
+                                                  occurred[i] ? PROBE_PULL_ERROR_CERT_NAME_MISMATCH
+                                                              : PROBE_PULL_ERROR_NONE};
 
-        probe_health_record(&state, &verdict, now, now);
-        assert_int_equal(state.pull_error == PROBE_PULL_ERROR_CERT_NAME, reported[i]);
-        assert_int_equal(state.health, PROBE_UP);
+        probe_health_record_attempt(&state, &verdict, now, now);
+        assert_int_equal(state.pull_error == PROBE_PULL_ERROR_CERT_NAME_MISMATCH, reported[i]);
+        assert_int_equal(state.health, PROBE_HEALTH_UP);
     }
 }
 
@@ -162,7 +165,7 @@ static void test_token_server_outage_is_a_blocker(void **unused)
         int status;
         enum probe_pull_error blocker;
     } rows[] = {
-        {PROBE_TRANSFER_REFUSED, 0, PROBE_PULL_ERROR_TOKEN_SERVER},
+        {PROBE_TRANSFER_CONNECTION_REFUSED, 0, PROBE_PULL_ERROR_TOKEN_SERVER},
         {PROBE_TRANSFER_TIMEOUT, 0, PROBE_PULL_ERROR_TOKEN_SERVER},
         {DONE, 503, PROBE_PULL_ERROR_TOKEN_SERVER},
         {DONE, 401, PROBE_PULL_ERROR_NONE},
@@ -177,7 +180,8 @@ static void test_token_server_outage_is_a_blocker(void **unused)
             .transfer = rows[i].transfer,
             .detail = "",
             .reply = &(struct probe_reply){.status = rows[i].status},
-            .web = &(struct probe_web_observation){.credentials = PROBE_WEB_CREDENTIALS_LOADED}};
+            .http = &(struct probe_http_observation){.credential_state =
+                                                         PROBE_HTTP_CREDENTIALS_LOADED}};
         struct probe_verdict verdict;
 
         assert_true(probe_verdict_evaluate(&facts, &verdict));

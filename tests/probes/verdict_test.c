@@ -14,7 +14,7 @@
 #define SUCCESS       PROBE_OUTCOME_SUCCESS
 #define FAILURE       PROBE_OUTCOME_FAILURE
 #define UNKNOWN       PROBE_OUTCOME_UNKNOWN
-#define PING          PROBE_STEP_INITIAL
+#define PING          PROBE_STEP_FIRST_REQUEST
 #define READ          PROBE_STEP_REGISTRY_READ
 #define API_HEADER    "Docker-Distribution-Api-Version: registry/2.0\n"
 #define JSON          "Content-Type: application/json\n"
@@ -174,10 +174,10 @@ static void check_response(const struct response_case *row, const struct probe_o
         fail_msg("%s: outcome %d, reason %s: %s", row->description, (int)verdict.outcome,
                  probe_verdict_reason_name(verdict.reason), verdict.text);
     assert_string_equal(verdict.text, row->text);
-    assert_int_equal(verdict.storage_untested,
+    assert_int_equal(verdict.storage_test_skipped,
                      facts->reply->status == 401 && verdict.outcome == PROBE_OUTCOME_SUCCESS);
     assert_int_equal(verdict.write_quorum, facts->reply->write_quorum);
-    assert_string_equal(verdict.server_status, facts->reply->server_status);
+    assert_string_equal(verdict.minio_server_status, facts->reply->minio_server_status);
 }
 
 static void check_responses(const struct response_case *rows, size_t count, enum probe_type type)
@@ -225,8 +225,8 @@ static const struct {
 } transfer_cases[] = {
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_DONE, 0, 0, "", SUCCESS, PROBE_REASON_NONE,
      "connected in 2 ms"},
-    {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_REFUSED, PROBE_STAGE_CONNECT, 0, "Failed to connect",
-     FAILURE, PROBE_REASON_REFUSED, "connection refused"},
+    {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_CONNECTION_REFUSED, PROBE_STAGE_CONNECT, 0,
+     "Failed to connect", FAILURE, PROBE_REASON_CONNECTION_REFUSED, "connection refused"},
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_CONNECT, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "no connection in 500 ms"},
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_UNREACHABLE, PROBE_STAGE_CONNECT, 0, "No route to host",
@@ -238,9 +238,11 @@ static const struct {
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_TLS_HANDSHAKE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but the TLS handshake was not done in 500 ms"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TLS_ERROR, PROBE_STAGE_TLS_HANDSHAKE, 0,
-     "self-signed certificate", FAILURE, PROBE_REASON_TLS, "TLS failed: self-signed certificate"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_RESET, PROBE_STAGE_AWAIT_RESPONSE, 0, "Empty reply",
-     FAILURE, PROBE_REASON_RESET, "the connection ended before the answer did: Empty reply"},
+     "self-signed certificate", FAILURE, PROBE_REASON_TLS_ERROR,
+     "TLS failed: self-signed certificate"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_CONNECTION_RESET, PROBE_STAGE_AWAIT_RESPONSE, 0,
+     "Empty reply", FAILURE, PROBE_REASON_CONNECTION_RESET,
+     "the connection ended before the answer did: Empty reply"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_AWAIT_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_BAD_CONTENT, "what answers is not an HTTP server"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_HEADERS_TOO_LONG, PROBE_STAGE_AWAIT_RESPONSE, 0, "",
@@ -276,8 +278,8 @@ static const struct {
     {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_MAINTENANCE, PROBE_TRANSFER_TIMEOUT,
      PROBE_STAGE_AWAIT_RESPONSE, 0, "", UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
-    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_CLUSTER, PROBE_TRANSFER_REFUSED, PROBE_STAGE_CONNECT, 0,
-     "", FAILURE, PROBE_REASON_REFUSED, "connection refused"},
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_CLUSTER, PROBE_TRANSFER_CONNECTION_REFUSED,
+     PROBE_STAGE_CONNECT, 0, "", FAILURE, PROBE_REASON_CONNECTION_REFUSED, "connection refused"},
 };
 
 static void test_failed_transfer_verdicts(void **unused)
@@ -296,7 +298,7 @@ static void test_failed_transfer_verdicts(void **unused)
             .transfer = transfer_cases[i].transfer,
             .stage = transfer_cases[i].stage,
             .elapsed_ns = 2 * NS_PER_MS,
-            .timer_delay_ns = transfer_cases[i].stall_ms * NS_PER_MS,
+            .timeout_lateness_ns = transfer_cases[i].stall_ms * NS_PER_MS,
             .detail = transfer_cases[i].detail,
             .reply = &reply,
         };

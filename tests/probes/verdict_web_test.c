@@ -17,19 +17,19 @@
 #define SUCCESS          PROBE_OUTCOME_SUCCESS
 #define FAILURE          PROBE_OUTCOME_FAILURE
 #define UNKNOWN          PROBE_OUTCOME_UNKNOWN
-#define PING             PROBE_STEP_INITIAL
+#define PING             PROBE_STEP_FIRST_REQUEST
 #define READ             PROBE_STEP_REGISTRY_READ
 #define TOKEN            PROBE_STEP_GET_TOKEN
-#define HEALTH           PROBE_STEP_DEBUG_HEALTH
+#define HEALTH           PROBE_STEP_GET_DEBUG_HEALTH
 #define WRITE            PROBE_STEP_S3_WRITE
 #define DELETE_VERSION   PROBE_STEP_S3_DELETE
 #define NONE             PROBE_REASON_NONE
 #define STATUS           PROBE_REASON_BAD_STATUS
 #define CONTENT          PROBE_REASON_BAD_CONTENT
-#define DENIED           PROBE_REASON_DENIED
-#define YES              PROBE_ACCESS_WORKS
-#define NO               PROBE_ACCESS_FAILS
-#define MAYBE            PROBE_ACCESS_UNKNOWN
+#define DENIED           PROBE_REASON_ACCESS_DENIED
+#define YES              PROBE_STORAGE_ACCESS_WORKS
+#define NO               PROBE_STORAGE_ACCESS_FAILS
+#define MAYBE            PROBE_STORAGE_ACCESS_UNKNOWN
 #define API_HEADER       "Docker-Distribution-Api-Version: registry/2.0\n"
 #define BASIC            API_HEADER "WWW-Authenticate: Basic realm=\"lab\"\n"
 #define BEARER           API_HEADER "WWW-Authenticate: Bearer realm=\"http://t/x\",service=\"s\"\n"
@@ -41,7 +41,7 @@ struct verdict_case {
     const char *description;
     unsigned step;
     enum probe_transfer_result transfer;
-    struct probe_web_observation web;
+    struct probe_http_observation web;
     const char *wire;
     /* The expected verdict. If `text` is NULL, the probe must continue with step `next`. */
     enum probe_outcome outcome;
@@ -54,12 +54,12 @@ struct verdict_case {
 
 #define AFTER_READ                                                                                 \
     {                                                                                              \
-        .read_status = 404, .read_duration_ns = NS_PER_MS, .read_error_code = "NoSuchKey"          \
+        .s3_read_status = 404, .read_duration_ns = NS_PER_MS, .s3_read_error_code = "NoSuchKey"    \
     }
 
 #define AFTER_VERSIONED_WRITE                                                                      \
     {                                                                                              \
-        .read_status = 404, .read_duration_ns = NS_PER_MS, .read_error_code = "NoSuchKey",         \
+        .s3_read_status = 404, .read_duration_ns = NS_PER_MS, .s3_read_error_code = "NoSuchKey",   \
         .write_duration_ns = 2 * NS_PER_MS, .version_id = "v"                                      \
     }
 
@@ -265,8 +265,8 @@ static const struct verdict_case s3_cases[] = {
      PROBE_REASON_TIMEOUT,
      "read 404 in 1 ms (NoSuchKey), but the write did not end in time: a silent peer delays it", 0,
      YES, MAYBE, false},
-    {"nor one that is cut", WRITE, PROBE_TRANSFER_RESET, AFTER_READ, "", UNKNOWN,
-     PROBE_REASON_RESET,
+    {"nor one that is cut", WRITE, PROBE_TRANSFER_CONNECTION_RESET, AFTER_READ, "", UNKNOWN,
+     PROBE_REASON_CONNECTION_RESET,
      "read 404 in 1 ms (NoSuchKey), but the write was cut: whether it happened is unknown", 0, YES,
      MAYBE, false},
     {"a read that hangs",
@@ -283,11 +283,11 @@ static const struct verdict_case s3_cases[] = {
      false},
     {"nobody there",
      PING,
-     PROBE_TRANSFER_REFUSED,
+     PROBE_TRANSFER_CONNECTION_REFUSED,
      {0},
      "",
      FAILURE,
-     PROBE_REASON_REFUSED,
+     PROBE_REASON_CONNECTION_REFUSED,
      "connection refused",
      0,
      NO,
@@ -309,16 +309,17 @@ static const struct verdict_case s3_cases[] = {
 
 #define WITH_CREDENTIALS(...)                                                                      \
     {                                                                                              \
-        .credentials = PROBE_WEB_CREDENTIALS_LOADED, __VA_ARGS__                                   \
+        .credential_state = PROBE_HTTP_CREDENTIALS_LOADED, __VA_ARGS__                             \
     }
-#define BY_BASIC       .challenge.scheme = PROBE_AUTH_SCHEME_BASIC
-#define BY_BEARER      .challenge.scheme = PROBE_AUTH_SCHEME_BEARER, .challenge.realm = "http://t/x"
-#define VALID_TOKEN    .token = PROBE_WEB_TOKEN_VALID
-#define EXPIRING_TOKEN .token = PROBE_WEB_TOKEN_EXPIRING
+#define BY_BASIC .auth_challenge.scheme = PROBE_AUTH_SCHEME_BASIC
+#define BY_BEARER                                                                                  \
+    .auth_challenge.scheme = PROBE_AUTH_SCHEME_BEARER, .auth_challenge.realm = "http://t/x"
+#define VALID_TOKEN    .token_state = PROBE_HTTP_TOKEN_VALID
+#define EXPIRING_TOKEN .token_state = PROBE_HTTP_TOKEN_EXPIRING
 
 static const struct verdict_case registry_cases[] = {
-    {"nobody asks", PING, 0, WITH_CREDENTIALS(.token = 0), "HTTP/1.1 200 OK\n" API_HEADER "\n{}", 0,
-     0, NULL, READ, 0, 0, false},
+    {"nobody asks", PING, 0, WITH_CREDENTIALS(.token_state = 0),
+     "HTTP/1.1 200 OK\n" API_HEADER "\n{}", 0, 0, NULL, READ, 0, 0, false},
     {"Basic", PING, 0, WITH_CREDENTIALS(BY_BASIC), "HTTP/1.1 401 No\n" BASIC, 0, 0, NULL, READ, 0,
      0, false},
     {"Bearer", PING, 0, WITH_CREDENTIALS(BY_BEARER), "HTTP/1.1 401 No\n" BEARER, 0, 0, NULL, TOKEN,
@@ -342,7 +343,7 @@ static const struct verdict_case registry_cases[] = {
     {"credentials that are not there",
      PING,
      0,
-     {.credentials = PROBE_WEB_CREDENTIALS_UNREADABLE, BY_BASIC},
+     {.credential_state = PROBE_HTTP_CREDENTIALS_UNREADABLE, BY_BASIC},
      "HTTP/1.1 401 No\n" BASIC,
      SUCCESS,
      NONE,
@@ -351,27 +352,27 @@ static const struct verdict_case registry_cases[] = {
      0,
      0,
      true},
-    {"a scheme of others", PING, 0, WITH_CREDENTIALS(.token = 0), "HTTP/1.1 401 No\n" API_HEADER,
-     SUCCESS, NONE, "401 in 3 ms, asks for neither Basic nor Bearer: nothing was read", 0, 0, 0,
-     true},
+    {"a scheme of others", PING, 0, WITH_CREDENTIALS(.token_state = 0),
+     "HTTP/1.1 401 No\n" API_HEADER, SUCCESS, NONE,
+     "401 in 3 ms, asks for neither Basic nor Bearer: nothing was read", 0, 0, 0, true},
     {"a realm that is none", PING, 0,
-     WITH_CREDENTIALS(.challenge = {PROBE_AUTH_SCHEME_BEARER, "lab", ""}),
+     WITH_CREDENTIALS(.auth_challenge = {PROBE_AUTH_SCHEME_BEARER, "lab", ""}),
      "HTTP/1.1 401 No\n" API_HEADER, SUCCESS, NONE,
      "401 in 3 ms, but its realm \"lab\" is no http(s) URL: nothing was read", 0, 0, 0, true},
     {"a token", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER, VALID_TOKEN), "HTTP/1.1 200 OK\n", 0, 0, NULL,
      READ, 0, 0, false},
     {"an old one is better than none", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER, EXPIRING_TOKEN),
      "HTTP/1.1 500 No\n", 0, 0, NULL, READ, 0, 0, false},
-    {"also where nobody answers", TOKEN, PROBE_TRANSFER_REFUSED,
+    {"also where nobody answers", TOKEN, PROBE_TRANSFER_CONNECTION_REFUSED,
      WITH_CREDENTIALS(BY_BEARER, EXPIRING_TOKEN), "", 0, 0, NULL, READ, 0, 0, false},
     {"refused", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER), "HTTP/1.1 401 No\n", SUCCESS, NONE,
      "/v2/ is well, the token server answers 401, the credentials are refused: nothing was read", 0,
      0, 0, true},
     {"no token in it", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER), "HTTP/1.1 200 OK\n", SUCCESS, NONE,
      "/v2/ is well, the token server answers 200 without a token: nothing was read", 0, 0, 0, true},
-    {"the token server is gone", TOKEN, PROBE_TRANSFER_REFUSED, WITH_CREDENTIALS(BY_BEARER), "",
-     SUCCESS, NONE, "/v2/ is well, the token server cannot be asked: nothing was read", 0, 0, 0,
-     true},
+    {"the token server is gone", TOKEN, PROBE_TRANSFER_CONNECTION_REFUSED,
+     WITH_CREDENTIALS(BY_BEARER), "", SUCCESS, NONE,
+     "/v2/ is well, the token server cannot be asked: nothing was read", 0, 0, 0, true},
     {"the token server is not trusted", TOKEN, PROBE_TRANSFER_TLS_ERROR,
      WITH_CREDENTIALS(BY_BEARER), "", SUCCESS, NONE,
      "/v2/ is well, the token server: no trust: nothing was read", 0, 0, 0, true},
@@ -432,11 +433,11 @@ static const struct verdict_case registry_cases[] = {
      false},
     {"no debug server",
      HEALTH,
-     PROBE_TRANSFER_REFUSED,
+     PROBE_TRANSFER_CONNECTION_REFUSED,
      {0},
      "",
      FAILURE,
-     PROBE_REASON_REFUSED,
+     PROBE_REASON_CONNECTION_REFUSED,
      "the read is well, the debug server: connection refused",
      0,
      0,
@@ -489,7 +490,7 @@ static const struct verdict_case harbor_cases[] = {
     {"200, and ill",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_JSON_VALUE_MISMATCH, .found_json_value = "redis"},
+     {.body_check = PROBE_HTTP_BODY_JSON_VALUE_MISMATCH, .found_json_value = "redis"},
      "HTTP/1.1 200 OK\n",
      FAILURE,
      CONTENT,
@@ -501,7 +502,7 @@ static const struct verdict_case harbor_cases[] = {
     {"without one that is wanted",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_JSON_MEMBER_MISSING, .found_json_value = "trivy"},
+     {.body_check = PROBE_HTTP_BODY_JSON_MEMBER_MISSING, .found_json_value = "trivy"},
      "HTTP/1.1 200 OK\n",
      FAILURE,
      CONTENT,
@@ -513,7 +514,7 @@ static const struct verdict_case harbor_cases[] = {
     {"something else",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_INVALID_JSON},
+     {.body_check = PROBE_HTTP_BODY_INVALID_JSON},
      "HTTP/1.1 200 OK\nServer: nginx\n",
      FAILURE,
      CONTENT,
@@ -589,7 +590,7 @@ static const struct verdict_case http_cases[] = {
     {"another body",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_PATTERN_MISMATCH},
+     {.body_check = PROBE_HTTP_BODY_PATTERN_MISMATCH},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      FAILURE,
      CONTENT,
@@ -601,7 +602,7 @@ static const struct verdict_case http_cases[] = {
     {"another value in it",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_JSON_VALUE_MISMATCH, .found_json_value = "down"},
+     {.body_check = PROBE_HTTP_BODY_JSON_VALUE_MISMATCH, .found_json_value = "down"},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      FAILURE,
      CONTENT,
@@ -613,7 +614,7 @@ static const struct verdict_case http_cases[] = {
     {"our memory is no fault of theirs",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_UNCHECKED},
+     {.body_check = PROBE_HTTP_BODY_CHECK_NO_MEMORY},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      UNKNOWN,
      PROBE_REASON_OTHER,
@@ -650,12 +651,12 @@ static void check_case(const struct verdict_case *row, const struct probe_params
         .transfer = row->transfer,
         .stage = PROBE_STAGE_AWAIT_RESPONSE,
         .elapsed_ns = 3 * NS_PER_MS,
-        .timer_delay_ns = -1,
+        .timeout_lateness_ns = -1,
         .detail = row->transfer == PROBE_TRANSFER_LOCAL_ERROR ? "x does not exist"
                   : row->transfer == PROBE_TRANSFER_TLS_ERROR ? "no trust"
                                                               : "",
         .reply = &reply,
-        .web = &row->web,
+        .http = &row->web,
     };
 
     feed_response(&reply, params, row->wire);
@@ -666,11 +667,11 @@ static void check_case(const struct verdict_case *row, const struct probe_params
     if (row->text == NULL)
         return;
     if (got.outcome != row->outcome || got.reason != row->reason ||
-        got.storage_untested != row->shallow || got.readable != row->readable ||
-        got.writable != row->writable)
+        got.storage_test_skipped != row->shallow || got.read_access != row->readable ||
+        got.write_access != row->writable)
         fail_msg("%s: %d %s %d, readable %d, writable %d: %s", row->description, (int)got.outcome,
-                 probe_verdict_reason_name(got.reason), got.storage_untested, (int)got.readable,
-                 (int)got.writable, got.text);
+                 probe_verdict_reason_name(got.reason), got.storage_test_skipped,
+                 (int)got.read_access, (int)got.write_access, got.text);
     if (strcmp(got.text, row->text) != 0)
         fail_msg("%s: %s", row->description, got.text);
 }
@@ -736,21 +737,21 @@ static void test_classifies_registry_faults(void **unused)
         enum probe_failure_origin fault;
         const char *cause;
     } faults[] = {
-        {"refused", PING, PROBE_TRANSFER_REFUSED, "", PROBE_ORIGIN_REGISTRY_SERVER,
-         "connection refused"},
-        {"frozen", PING, PROBE_TRANSFER_TIMEOUT, "", PROBE_ORIGIN_REGISTRY_SERVER,
+        {"refused", PING, PROBE_TRANSFER_CONNECTION_REFUSED, "",
+         PROBE_FAILURE_ORIGIN_REGISTRY_SERVER, "connection refused"},
+        {"frozen", PING, PROBE_TRANSFER_TIMEOUT, "", PROBE_FAILURE_ORIGIN_REGISTRY_SERVER,
          "connected, but no answer in 1 s"},
-        {"a proxy without it", PING, 0, "HTTP/1.1 502 No\n", PROBE_ORIGIN_REGISTRY_SERVER,
+        {"a proxy without it", PING, 0, "HTTP/1.1 502 No\n", PROBE_FAILURE_ORIGIN_REGISTRY_SERVER,
          "502 in 3 ms"},
         {"its own health checks", PING, 0,
-         "HTTP/1.1 503 No\n\n{\"errors\":[{\"code\":\"UNAVAILABLE\"}]}", PROBE_ORIGIN_STORAGE_ERROR,
-         "503 in 3 ms, UNAVAILABLE"},
+         "HTTP/1.1 503 No\n\n{\"errors\":[{\"code\":\"UNAVAILABLE\"}]}",
+         PROBE_FAILURE_ORIGIN_STORAGE_ERROR, "503 in 3 ms, UNAVAILABLE"},
         {"a read", READ, 0, "HTTP/1.1 500 No\n\n{\"errors\":[{\"code\":\"UNKNOWN\"}]}",
-         PROBE_ORIGIN_STORAGE_ERROR, "500 in 3 ms, UNKNOWN"},
-        {"a read that hangs", READ, PROBE_TRANSFER_TIMEOUT, "", PROBE_ORIGIN_STORAGE_TIMEOUT,
-         "the read hangs: connected, but no answer in 1 s"},
-        {"it ends meanwhile", READ, PROBE_TRANSFER_REFUSED, "", PROBE_ORIGIN_REGISTRY_SERVER,
-         "connection refused"},
+         PROBE_FAILURE_ORIGIN_STORAGE_ERROR, "500 in 3 ms, UNKNOWN"},
+        {"a read that hangs", READ, PROBE_TRANSFER_TIMEOUT, "",
+         PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT, "the read hangs: connected, but no answer in 1 s"},
+        {"it ends meanwhile", READ, PROBE_TRANSFER_CONNECTION_REFUSED, "",
+         PROBE_FAILURE_ORIGIN_REGISTRY_SERVER, "connection refused"},
     };
     const struct probe_params params = {
         .type = PROBE_TYPE_REGISTRY, .url = "http://h:5000", .timeout_ns = NS_PER_S};
@@ -803,7 +804,7 @@ static void test_registry_auth_verdicts(void **unused)
 
     (void)unused;
     CHECK_CASES(registry_cases, &params);
-    memcpy(params.read_reference, "a@sha256:00", sizeof("a@sha256:00"));
+    memcpy(params.image_reference, "a@sha256:00", sizeof("a@sha256:00"));
     memcpy(params.debug_url, "http://h:1", sizeof("http://h:1"));
     CHECK_CASES(blob_cases, &params);
 }

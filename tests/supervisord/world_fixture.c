@@ -19,8 +19,8 @@
 
 REPLACE(probe_set_count);
 REPLACE(probe_set_get_state);
-REPLACE(probe_set_find);
-REPLACE(probe_set_get_start_delays);
+REPLACE(probe_set_find_state);
+REPLACE(probe_set_get_start_delay_histogram);
 REPLACE(settings_dump);
 
 size_t __wrap_probe_set_count(const struct probe_set *set)
@@ -34,7 +34,7 @@ const struct probe_state *__wrap_probe_set_get_state(const struct probe_set *set
     return &set->states[probe_index];
 }
 
-const struct probe_state *__wrap_probe_set_find(const struct probe_set *set, const char *name)
+const struct probe_state *__wrap_probe_set_find_state(const struct probe_set *set, const char *name)
 {
     for (size_t i = 0; i < set->count; i++) {
         if (strcmp(set->states[i].params.name, name) == 0)
@@ -43,7 +43,7 @@ const struct probe_state *__wrap_probe_set_find(const struct probe_set *set, con
     return NULL;
 }
 
-const struct histogram *__wrap_probe_set_get_start_delays(const struct probe_set *set)
+const struct histogram *__wrap_probe_set_get_start_delay_histogram(const struct probe_set *set)
 {
     return &set->lateness;
 }
@@ -175,21 +175,21 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
     SET_TEXT(probe->params.name, name);
     SET_TEXT(probe->params.url, url);
     probe->params.type = (uint8_t)type;
-    probe->params.scope = (uint8_t)scope;
+    probe->params.failure_scope = (uint8_t)scope;
     probe->params.interval_ns = NS_PER_S;
     probe->params.timeout_ns = 500 * NS_PER_MS;
     probe->params.rise = 2;
     probe->params.fall = 3;
-    probe->health = PROBE_UP;
+    probe->health = PROBE_HEALTH_UP;
     probe->outcome = PROBE_OUTCOME_SUCCESS;
     probe->is_applicable = true;
-    probe->consecutive_count = 899;
+    probe->streak_length = 899;
     probe->health_changed_at = AGO(899);
-    probe->started_at = AGO(0.4);
-    probe->ended_at = AGO(0.398);
-    probe->success_started_at = AGO(0.4);
+    probe->attempt_started_at = AGO(0.4);
+    probe->attempt_ended_at = AGO(0.398);
+    probe->last_success_started_at = AGO(0.4);
     probe->duration_ns = 2 * NS_PER_MS;
-    probe->attempts = 900;
+    probe->attempt_count = 900;
     SET_TEXT(probe->text, "200 in 2 ms");
     histogram_add(&probe->duration_histogram, 2 * NS_PER_MS);
     memset(probe->outcome_history, PROBE_OUTCOME_SUCCESS, sizeof(probe->outcome_history));
@@ -202,28 +202,28 @@ static void init_probes(struct world_fixture *fixture)
     const char *minio = "http://127.0.0.1:9000";
     struct probe_state *probe;
 
-    init_probe(fixture, "minio-here", PROBE_TYPE_MINIO, PROBE_SCOPE_LOCAL, minio);
-    probe = init_probe(fixture, "minio-write", PROBE_TYPE_MINIO, PROBE_SCOPE_SHARED, minio);
+    init_probe(fixture, "minio-here", PROBE_TYPE_MINIO, PROBE_FAILURE_SCOPE_LOCAL, minio);
+    probe = init_probe(fixture, "minio-write", PROBE_TYPE_MINIO, PROBE_FAILURE_SCOPE_SHARED, minio);
     probe->params.minio_check = PROBE_MINIO_CHECK_CLUSTER;
-    probe->health = PROBE_DOWN;
+    probe->health = PROBE_HEALTH_DOWN;
     probe->outcome = PROBE_OUTCOME_FAILURE;
     probe->reason = PROBE_REASON_BAD_STATUS;
-    probe->failures[PROBE_REASON_BAD_STATUS] = 4;
-    probe->failures[PROBE_REASON_TIMEOUT] = 1;
-    probe->failure_started_at = AGO(75);
+    probe->failure_counts[PROBE_REASON_BAD_STATUS] = 4;
+    probe->failure_counts[PROBE_REASON_TIMEOUT] = 1;
+    probe->first_failure_started_at = AGO(75);
     probe->health_changed_at = AGO(60);
     probe->write_quorum = 9;
-    probe->writable = PROBE_ACCESS_FAILS;
+    probe->write_access = PROBE_STORAGE_ACCESS_FAILS;
     memset(probe->outcome_history + 20, PROBE_OUTCOME_FAILURE, 4);
     probe->outcome_history[24] = PROBE_OUTCOME_UNKNOWN;
-    probe->history_next = 25;
+    probe->history_next_index = 25;
     SET_TEXT(probe->text, "503 in 2 ms");
-    probe = init_probe(fixture, "minio-read", PROBE_TYPE_MINIO, PROBE_SCOPE_SHARED, minio);
+    probe = init_probe(fixture, "minio-read", PROBE_TYPE_MINIO, PROBE_FAILURE_SCOPE_SHARED, minio);
     probe->params.minio_check = PROBE_MINIO_CHECK_CLUSTER_READ;
     probe->read_quorum = 8;
-    probe = init_probe(fixture, "registry-read", PROBE_TYPE_REGISTRY, PROBE_SCOPE_LOCAL,
+    probe = init_probe(fixture, "registry-read", PROBE_TYPE_REGISTRY, PROBE_FAILURE_SCOPE_LOCAL,
                        "http://127.0.0.1:5000");
-    SET_TEXT(probe->params.read_reference, "library/any:latest");
+    SET_TEXT(probe->params.image_reference, "library/any:latest");
     SET_TEXT(probe->params.storage_probe_name, "minio-read");
     SET_TEXT(probe->text, "404 MANIFEST_UNKNOWN in 2 ms");
     histogram_add(&fixture->probes.lateness, 90 * NS_PER_US);
@@ -433,7 +433,7 @@ void world_fixture_init_healthy(struct world_fixture *fixture)
     fixture->world.breakers.peers[1].verdict = (struct breaker_peer_verdict){.reason = 0};
     fixture->world.breakers.peers[1].unanswered_since.ns = 0;
     fixture->world.breakers.peers[2].has_seen_connection = true;
-    fixture->probes.states[1].health = PROBE_UP;
+    fixture->probes.states[1].health = PROBE_HEALTH_UP;
     fixture->routers[0].counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] = 0;
     fixture->world.processes[WORLD_PROCESS_LAUNCHER].restart_count = 0;
 }
@@ -470,9 +470,9 @@ void world_fixture_init_down(struct world_fixture *fixture)
     SET_TEXT(fixture->registries[0].config_error, "line 3: no mapping");
     fixture->registries[0].has_config_drift = true;
     SET_TEXT(fixture->registries[0].drift_description, "n1 runs 9c1b, this node 3f2a");
-    fixture->probes.states[2].health = PROBE_UNKNOWN;
+    fixture->probes.states[2].health = PROBE_HEALTH_UNKNOWN;
     SET_TEXT(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
-    fixture->probes.states[3].storage_untested = true;
+    fixture->probes.states[3].storage_test_skipped = true;
     world->overrides.disabled_probes[0] =
         (struct operator_probe_override){"minio-read", world->wall_ns - 300 * NS_PER_S, 1000};
     world->overrides.disabled_probe_count = 1;

@@ -71,7 +71,7 @@ static const struct error_source {
                                           VRRP_DROP_REASON_COUNT)}}},
     {"probe", &probe_field_table,
      .counters = {{"failed",
-                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failures, reason_name,
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failure_counts, reason_name,
                                           PROBE_REASON_NONE + 1, PROBE_REASON_COUNT)}}},
     {"registry", &registry_field_table,
      .counters = {{"ended", FIELD_COUNTERS_BY_ENUM(

@@ -20,7 +20,8 @@ FIELD_DEFINE_STRUCT_GETTER(get_local_node_settings, world,
                                : &object->settings->nodes[object->settings->self_index])
 FIELD_DEFINE_STRUCT_GETTER(get_request_counters, world, object->request_counters)
 FIELD_DEFINE_STRUCT_GETTER(get_probe_delay_histogram, world,
-                           object->probes ? probe_set_get_start_delays(object->probes) : NULL)
+                           object->probes ? probe_set_get_start_delay_histogram(object->probes)
+                                          : NULL)
 FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
 FIELD_DEFINE_TEXT_WRITER(write_version, world, REGHA_VERSION)
 FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_overall_state_name(object))

@@ -33,8 +33,8 @@ static bool is_storage_event(const struct world *world, const struct world_event
     const struct probe_state *probe = NULL;
 
     if (event->kind == WORLD_EVENT_PROBE && world->probes)
-        probe = probe_set_find(world->probes, event->object_name);
-    return probe && probe->params.scope == PROBE_SCOPE_SHARED;
+        probe = probe_set_find_state(world->probes, event->object_name);
+    return probe && probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED;
 }
 
 static bool is_state_change(const struct world *world, const struct world_event *event)

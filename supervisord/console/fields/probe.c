@@ -30,8 +30,9 @@ static void add_probe_labels(const struct field_context *ctx, struct metric_labe
 
     add_probe_name_label(ctx, labels);
     metric_add_label(labels, "type", probe_params_type_name((enum probe_type)probe->params.type));
-    metric_add_label(labels, "scope",
-                     probe_params_scope_name((enum probe_failure_scope)probe->params.scope));
+    metric_add_label(
+        labels, "scope",
+        probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope));
 }
 
 FIELD_DEFINE_ENUM_NAME_FN(type_name, probe_params_type_name, probe_type)
@@ -42,8 +43,8 @@ FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_
 FIELD_DEFINE_TEXT_WRITER(write_health, probe_state,
                          world_readiness_probe_health_name(ctx->world, object))
 FIELD_DEFINE_NUMBER_GETTER(is_health_known, probe_state,
-                           object->health == PROBE_UP || object->health == PROBE_DOWN)
-FIELD_DEFINE_NUMBER_GETTER(is_probe_up, probe_state, object->health == PROBE_UP)
+                           object->health == PROBE_HEALTH_UP || object->health == PROBE_HEALTH_DOWN)
+FIELD_DEFINE_NUMBER_GETTER(is_probe_up, probe_state, object->health == PROBE_HEALTH_UP)
 
 /* Writes the recent attempts, newest last: '+' passed, '!' failed, '?' inconclusive. */
 static void write_attempt_history(const struct field_context *ctx, FILE *out)
@@ -54,7 +55,8 @@ static void write_attempt_history(const struct field_context *ctx, FILE *out)
     const struct probe_state *probe = ctx->object;
 
     for (unsigned i = 0; i < probe->history_count; i++) {
-        const unsigned slot = probe->history_next + PROBE_HISTORY_LENGTH - probe->history_count + i;
+        const unsigned slot =
+            probe->history_next_index + PROBE_HISTORY_LENGTH - probe->history_count + i;
 
         fputc(outcome_symbols[probe->outcome_history[slot % PROBE_HISTORY_LENGTH]], out);
     }
@@ -68,7 +70,7 @@ static void write_object_to_read(const struct field_context *ctx, FILE *out)
     if (params->type == PROBE_TYPE_S3)
         fprintf(out, "%s/%s", params->bucket.name, params->bucket.read_key);
     else
-        fputs(params->read_reference, out);
+        fputs(params->image_reference, out);
 }
 
 static void write_object_to_write(const struct field_context *ctx, FILE *out)
@@ -85,7 +87,7 @@ static void write_expected_response(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const struct probe_params *params = &probe->params;
-    const struct probe_expectation *expectation = &params->expected;
+    const struct probe_expected_response *expectation = &params->expected;
 
     for (size_t i = 0; i < params->status_range_count; i++)
         fprintf(out, i > 0 ? " or %u-%u" : "status %u-%u", params->status_ranges[i].min,
@@ -96,8 +98,9 @@ static void write_expected_response(const struct field_context *ctx, FILE *out)
         fprintf(out, ", body %s", expectation->body_pattern);
     if (expectation->json_pointer[0] != '\0')
         fprintf(out, ", json %s %s", expectation->json_pointer, expectation->json_value);
-    for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
-        fprintf(out, "%s%s", i > 0 ? " " : "components ", params->components + i);
+    for (size_t i = 0; i < params->harbor_components_bytes;
+         i += strlen(params->harbor_components + i) + 1)
+        fprintf(out, "%s%s", i > 0 ? " " : "components ", params->harbor_components + i);
 }
 
 static void write_routers_requiring_probe(const struct field_context *ctx, FILE *out)
@@ -119,13 +122,14 @@ static void write_routers_requiring_probe(const struct field_context *ctx, FILE 
 
 static int64_t tristate_to_field_value(enum probe_storage_access value)
 {
-    return value == PROBE_ACCESS_UNKNOWN ? FIELD_NO_VALUE : value == PROBE_ACCESS_WORKS;
+    return value == PROBE_STORAGE_ACCESS_UNKNOWN ? FIELD_NO_VALUE
+                                                 : value == PROBE_STORAGE_ACCESS_WORKS;
 }
 
 FIELD_DEFINE_NUMBER_GETTER(did_last_read_succeed, probe_state,
-                           tristate_to_field_value(object->readable))
+                           tristate_to_field_value(object->read_access))
 FIELD_DEFINE_NUMBER_GETTER(did_last_write_succeed, probe_state,
-                           tristate_to_field_value(object->writable))
+                           tristate_to_field_value(object->write_access))
 
 /*
  * Returns whether the storage is readable (or writable, for the other caller), or FIELD_NO_VALUE if
@@ -137,7 +141,7 @@ static int64_t get_storage_access_result(const struct field_context *ctx,
 {
     const struct probe_state *probe = ctx->object;
 
-    if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space)
+    if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_free_space)
         return direct_result;
     return probe->params.type == PROBE_TYPE_MINIO && probe->params.minio_check == check &&
                    is_health_known(ctx)
@@ -162,7 +166,7 @@ static const struct field probe_fields[] = {
     {"name", "NAME", "name", PROBE_MEMBER(STRING, params.name), .help = "Name of the probe."},
     {"type", "TYPE", "type", FIELD_ENUM_MEMBER(probe_state, params.type, type_name),
      .help = "Type of the probe."},
-    {"scope", "SCOPE", "scope", FIELD_ENUM_MEMBER(probe_state, params.scope, scope_name),
+    {"scope", "SCOPE", "scope", FIELD_ENUM_MEMBER(probe_state, params.failure_scope, scope_name),
      .help = "local for a service of this node, shared for the storage of all nodes."},
     {"health", "HEALTH", "health", FIELD_FROM_WRITER(STRING, write_health),
      .help = "Health of the probe: up, down, unknown, disabled or not-applicable."},
@@ -173,11 +177,11 @@ static const struct field probe_fields[] = {
      FIELD_GAUGE("regha_probe_state", "state"), .help = "Health of the probe."},
     {"health_seconds", "FOR", "for", PROBE_MEMBER(OPTIONAL_ELAPSED, health_changed_at),
      .help = "Time since the health last changed."},
-    {"age_seconds", "ASKED", "asked, ago", PROBE_MEMBER(OPTIONAL_ELAPSED, ended_at),
+    {"age_seconds", "ASKED", "asked, ago", PROBE_MEMBER(OPTIONAL_ELAPSED, attempt_ended_at),
      .help = "Time since the last attempt ended."},
     {"duration_seconds", "TOOK", "took", PROBE_MEMBER(DURATION, duration_ns),
-     .valid_if = FIELD_IF_SET(probe_state, attempts), .help = "Duration of the last attempt."},
-    {"shallow", "SHALLOW", "shallow", PROBE_MEMBER(FLAG, storage_untested),
+     .valid_if = FIELD_IF_SET(probe_state, attempt_count), .help = "Duration of the last attempt."},
+    {"shallow", "SHALLOW", "shallow", PROBE_MEMBER(FLAG, storage_test_skipped),
      FIELD_GAUGE("regha_probe_shallow"),
      .help = "Whether the registry demanded credentials, so that nothing was read."},
     {"url", NULL, "url", PROBE_MEMBER(STRING, params.url), .help = "URL that the probe asks."},
@@ -205,12 +209,12 @@ static const struct field probe_fields[] = {
      .help = "Successful attempts in a row after which the probe is up."},
     {"fall", NULL, "fall", PROBE_MEMBER(NUMBER, params.fall),
      .help = "Failed attempts in a row after which the probe is down."},
-    {"streak", NULL, "equal in a row", PROBE_MEMBER(NUMBER, consecutive_count),
+    {"streak", NULL, "equal in a row", PROBE_MEMBER(NUMBER, streak_length),
      .help = "Attempts in a row with the same result, up to now."},
-    {"attempts", NULL, "attempts", PROBE_MEMBER(NUMBER, attempts),
+    {"attempts", NULL, "attempts", PROBE_MEMBER(NUMBER, attempt_count),
      .help = "Attempts since reghad started the probe."},
     {"failures", NULL, "failures",
-     FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failures, reason_name,
+     FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failure_counts, reason_name,
                             PROBE_REASON_NONE + 1, PROBE_REASON_COUNT),
      FIELD_COUNTER("regha_probe_failures_total", "reason"),
      .help = "Attempts that failed or had no clear result, by reason."},
@@ -227,13 +231,13 @@ static const struct field probe_fields[] = {
     {"history", "HISTORY", "history", FIELD_FROM_WRITER(OPTIONAL_STRING, write_attempt_history),
      .help = "Last attempts, the newest at the right: + passed, ! failed, ? unclear."},
     {"late_seconds", NULL, "asked late by", PROBE_MEMBER(DURATION, start_delay_ns),
-     .valid_if = FIELD_IF_SET(probe_state, attempts),
+     .valid_if = FIELD_IF_SET(probe_state, attempt_count),
      .help = "Delay of the last attempt after the time it was due."},
     {"last_success_seconds", NULL, "last success, ago",
-     PROBE_MEMBER(OPTIONAL_ELAPSED, success_started_at),
+     PROBE_MEMBER(OPTIONAL_ELAPSED, last_success_started_at),
      .help = "Time since the last successful attempt."},
     {"first_failure_seconds", NULL, "failing for",
-     PROBE_MEMBER(OPTIONAL_ELAPSED, failure_started_at),
+     PROBE_MEMBER(OPTIONAL_ELAPSED, first_failure_started_at),
      .help = "Time since the first failure after that attempt."},
     {"readable", NULL, "readable", FIELD_FROM_GETTER(FLAG, did_last_read_succeed),
      .help = "Whether the last attempt could read the storage, if the probe tests that."},
@@ -249,7 +253,7 @@ static const struct field probe_fields[] = {
      .help = "Drives that MinIO needs for writing."},
     {"read_quorum", NULL, "read quorum", PROBE_MEMBER(NONZERO_NUMBER, read_quorum),
      .help = "Drives that MinIO needs for reading."},
-    {"server_status", NULL, "server status", PROBE_MEMBER(OPTIONAL_STRING, server_status),
+    {"server_status", NULL, "server status", PROBE_MEMBER(OPTIONAL_STRING, minio_server_status),
      .help = "Status that MinIO reports."},
     {"last_result", "LAST RESULT", "last result", PROBE_MEMBER(OPTIONAL_STRING, text),
      .help = "Result of the last attempt in words."},

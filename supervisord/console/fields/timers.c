@@ -109,10 +109,10 @@ static void add_probe_timers(struct field_iterator *iterator, const struct probe
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 
         add_timer_row(iterator, "judged-down", params->name,
-                      probe_schedule_worst_case_ns(params, params->fall),
+                      probe_schedule_max_time_for_attempts_ns(params, params->fall),
                       "from when it begins to fail until it is down");
         add_timer_row(iterator, "judged-up", params->name,
-                      probe_schedule_worst_case_ns(params, params->rise),
+                      probe_schedule_max_time_for_attempts_ns(params, params->rise),
                       "from when it is well again until it is up");
     }
 }

@@ -32,10 +32,10 @@ static bool does_probe_fail_on_all_nodes(struct health_report *report, const cha
         if (node->is_local || (!node->is_reachable && node->last_seen_at.ns != 0) ||
             (node->settings.is_witness && !peer_probe))
             continue;
-        if (peer_probe && peer_probe->health == PROBE_UP)
+        if (peer_probe && peer_probe->health == PROBE_HEALTH_UP)
             return false;
         peer_count++;
-        down_count += peer_probe && peer_probe->health == PROBE_DOWN;
+        down_count += peer_probe && peer_probe->health == PROBE_HEALTH_DOWN;
     }
     return peer_count == 0 || down_count > 0;
 }
@@ -55,7 +55,7 @@ static bool is_non_minio_storage(struct health_report *report,
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
 
-        if (state->params.type == PROBE_TYPE_S3 && state->health == PROBE_UP)
+        if (state->params.type == PROBE_TYPE_S3 && state->health == PROBE_HEALTH_UP)
             return true;
     }
     return false;
@@ -67,12 +67,13 @@ static bool is_non_minio_storage(struct health_report *report,
  */
 static bool is_storage_unreadable(struct health_report *report, const struct probe_state *probe)
 {
-    const bool read_failed = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
-                                 ? probe->readable != PROBE_ACCESS_WORKS
-                                 : probe->params.type == PROBE_TYPE_MINIO &&
-                                       probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
+    const bool read_failed =
+        probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_free_space
+            ? probe->read_access != PROBE_STORAGE_ACCESS_WORKS
+            : probe->params.type == PROBE_TYPE_MINIO &&
+                  probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
 
-    return read_failed && probe->params.scope == PROBE_SCOPE_SHARED &&
+    return read_failed && probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
            does_probe_fail_on_all_nodes(report, probe->params.name);
 }
 
@@ -87,36 +88,37 @@ static void check_probe(struct health_report *report, const struct probe_state *
         return;
     health_report_set_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
-    if (probe->health == PROBE_DOWN && is_storage_unreadable(report, probe))
+    if (probe->health == PROBE_HEALTH_DOWN && is_storage_unreadable(report, probe))
         health_report_add(
             report, HEALTH_DOWN, hint,
             "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
             health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
             probe->params.name, probe->text);
-    else if (probe->health == PROBE_DOWN && probe->writable == PROBE_ACCESS_FAILS &&
-             probe->readable == PROBE_ACCESS_WORKS)
+    else if (probe->health == PROBE_HEALTH_DOWN &&
+             probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
+             probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
         health_report_add(
             report, HEALTH_DEGRADED, hint,
             "pushes fail: %s; probe %s can read the storage, and not write to it %s",
             probe->text + probe->cause_text_offset, probe->params.name,
             health_report_format_since(probe->health_changed_at.ns, report->now, duration_text));
-    else if (probe->health == PROBE_DOWN)
+    else if (probe->health == PROBE_HEALTH_DOWN)
         health_report_add(
             report, HEALTH_DEGRADED, hint, "probe %s (%s, %s) is down %s: %s", probe->params.name,
             probe_params_type_name((enum probe_type)probe->params.type),
-            probe_params_scope_name((enum probe_failure_scope)probe->params.scope),
+            probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
             health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
             probe->text);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
         health_report_add(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
                           probe->params.name, probe->text);
-    else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
+    else if (probe->health == PROBE_HEALTH_UNKNOWN && probe->attempt_count > 0 &&
              monotime_since(report->world->started_at, report->now) >
                  INCONCLUSIVE_PROBE_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
         health_report_add(report, HEALTH_NOTICE, hint, "probe %s has no clear result: %s",
                           probe->params.name, probe->text);
-    if (probe->storage_untested && probe->health != PROBE_NOT_APPLICABLE)
+    if (probe->storage_test_skipped && probe->health != PROBE_HEALTH_NOT_APPLICABLE)
         health_report_add(
             report, HEALTH_NOTICE, hint,
             "probe %s is shallow: the registry asks for credentials, so nothing is read from "
@@ -160,9 +162,9 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
 static bool are_storage_reads_failing(const struct probe_state *ready_probe)
 {
     return ready_probe && ready_probe->outcome == PROBE_OUTCOME_FAILURE &&
-           (ready_probe->failure_origin == PROBE_ORIGIN_STORAGE_ERROR ||
-            ready_probe->failure_origin == PROBE_ORIGIN_STORAGE_TIMEOUT) &&
-           (ready_probe->health != PROBE_UP || ready_probe->consecutive_count > 1);
+           (ready_probe->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_ERROR ||
+            ready_probe->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT) &&
+           (ready_probe->health != PROBE_HEALTH_UP || ready_probe->streak_length > 1);
 }
 
 /*
@@ -174,7 +176,7 @@ static const char *get_read_failure_cause(const struct health_report *report,
 {
     const struct probe_state *storage_probe =
         ready_probe->params.storage_probe_name[0]
-            ? probe_set_find(report->world->probes, ready_probe->params.storage_probe_name)
+            ? probe_set_find_state(report->world->probes, ready_probe->params.storage_probe_name)
             : NULL;
     const struct probe_state *source =
         storage_probe && storage_probe->outcome == PROBE_OUTCOME_FAILURE ? storage_probe
@@ -224,12 +226,12 @@ static void check_registry_that_should_run(struct health_report *report,
             report, HEALTH_DOWN, hint,
             "reads fail: %s; registry %s answers, and its storage does not serve it %s",
             get_read_failure_cause(report, ready_probe), name,
-            health_report_format_since(ready_probe->failure_started_at.ns != 0
-                                           ? ready_probe->failure_started_at.ns
+            health_report_format_since(ready_probe->first_failure_started_at.ns != 0
+                                           ? ready_probe->first_failure_started_at.ns
                                            : registry->status.started_ns,
                                        report->now, duration_text));
     else if (is_registry_running(report->world, registry) && ready_probe &&
-             ready_probe->health == PROBE_DOWN)
+             ready_probe->health == PROBE_HEALTH_DOWN)
         health_report_add(report, HEALTH_DOWN, hint,
                           "registry %s runs here and does not serve %s: probe %s: %s", name,
                           health_report_format_since(ready_probe->health_changed_at.ns, report->now,
@@ -354,9 +356,10 @@ static void check_client_reachability(struct health_report *report,
                                       const struct world_registry *registry)
 {
     const struct probe_state *local_vip_probe =
-        report->world->probes ? probe_set_find(report->world->probes, registry->settings.vip_probe)
-                              : NULL;
-    const bool fails_locally = local_vip_probe && local_vip_probe->health == PROBE_DOWN;
+        report->world->probes
+            ? probe_set_find_state(report->world->probes, registry->settings.vip_probe)
+            : NULL;
+    const bool fails_locally = local_vip_probe && local_vip_probe->health == PROBE_HEALTH_DOWN;
     char names[128], hint[80];
     const enum world_vip_health reachability =
         world_vip_health_evaluate(report->world, registry, report->now, names);

@@ -68,14 +68,14 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
          * A storage that only refuses writes may be full. That must not block garbage collection,
          * which frees space.
          */
-        const bool may_storage_be_full =
-            probe->params.type == PROBE_TYPE_FILE ||
-            (probe->params.type == PROBE_TYPE_S3 && probe->readable == PROBE_ACCESS_WORKS);
+        const bool may_storage_be_full = probe->params.type == PROBE_TYPE_FILE ||
+                                         (probe->params.type == PROBE_TYPE_S3 &&
+                                          probe->read_access == PROBE_STORAGE_ACCESS_WORKS);
 
-        if (probe->healing_drives > 0)
+        if (probe->healing_drive_count > 0)
             return err_set(err, EAGAIN, "the storage is healing, says probe %s",
                            probe->params.name);
-        if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_DOWN &&
+        if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_HEALTH_DOWN &&
             !may_storage_be_full)
             return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
                            probe->text);

@@ -44,7 +44,7 @@ static bool are_local_registries_ready(const struct world *world, const struct w
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
         const struct probe_state *ready_probe = world_readiness_find_probe(world, registry);
-        const bool is_serving = ready_probe ? ready_probe->health == PROBE_UP
+        const bool is_serving = ready_probe ? ready_probe->health == PROBE_HEALTH_UP
                                             : registry->status.state == REGISTRY_RUNNING;
 
         if (world_sync_group_has_registry(router, registry) &&

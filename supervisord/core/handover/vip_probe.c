@@ -71,7 +71,7 @@ static int create_vip_probes(struct core *core, struct world_router *router, str
                        : probe_set_new(core->loop, handle_probe_result, core,
                                        &router->handover_probes, err);
     if (r == 0 && count > 0)
-        r = probe_set_apply_params(router->handover_probes, params, count, err);
+        r = probe_set_reconfigure(router->handover_probes, params, count, err);
     free(params);
     return r;
 }
@@ -107,8 +107,8 @@ enum handover_vip_probe_result vip_probe_get_result(const struct world_router *r
         const struct probe_state *state = probe_set_get_state(router->handover_probes, i);
 
         *ret_text = state->text;
-        is_pending |= state->attempts == 0;
-        if (state->attempts > 0 && state->outcome != PROBE_OUTCOME_SUCCESS)
+        is_pending |= state->attempt_count == 0;
+        if (state->attempt_count > 0 && state->outcome != PROBE_OUTCOME_SUCCESS)
             return HANDOVER_VIP_PROBE_FAILED;
     }
     return is_pending ? HANDOVER_VIP_PROBE_PENDING : HANDOVER_VIP_PROBE_SUCCEEDED;

@@ -70,13 +70,14 @@ static struct role_cluster_probe_state collect_shared_probe_inputs(const struct 
     struct role_cluster_probe_state shared_probe = {
         .health = state->health,
         .changed_at = state->health_changed_at,
-        .failing_since = state->failure_started_at,
-        .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started_at.ns
-                                                                         : 0},
+        .failing_since = state->first_failure_started_at,
+        .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE
+                                     ? state->attempt_started_at.ns
+                                     : 0},
         .interval_ns = state->params.interval_ns,
         .timeout_ns = state->params.timeout_ns,
-        .was_connection_refused =
-            state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_REFUSED,
+        .was_connection_refused = state->outcome == PROBE_OUTCOME_FAILURE &&
+                                  state->reason == PROBE_REASON_CONNECTION_REFUSED,
         .has_timed_out =
             state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_TIMEOUT,
     };
@@ -94,8 +95,8 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
 {
     const struct probe_state *ready_probe = world_readiness_find_probe(world, registry);
     const struct monotime started = {registry->status.started_ns};
-    const bool is_up = !ready_probe ||
-                       (ready_probe->health == PROBE_UP && ready_probe->failure_started_at.ns == 0);
+    const bool is_up = !ready_probe || (ready_probe->health == PROBE_HEALTH_UP &&
+                                        ready_probe->first_failure_started_at.ns == 0);
 
     return is_up && world_readiness_is_registry_alive(registry) &&
            world_readiness_has_passed_probe(world, registry) &&
@@ -166,10 +167,12 @@ static void infer_storage_health_from_peers(const struct core *core,
                                             const struct probe_state *state, struct monotime now,
                                             struct role_storage_read_state *storage)
 {
-    struct role_cluster_probe_state shared_probe = {.failing_since = state->failure_started_at};
+    struct role_cluster_probe_state shared_probe = {.failing_since =
+                                                        state->first_failure_started_at};
 
     add_peer_probe_results(&shared_probe, &core->world, state->params.storage_probe_name, now);
-    storage->health = shared_probe.peer_succeeded_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
+    storage->health =
+        shared_probe.peer_succeeded_since.ns != 0 ? PROBE_HEALTH_UP : PROBE_HEALTH_UNKNOWN;
     storage->changed_at = storage->success_started_at = shared_probe.peer_succeeded_since;
 }
 
@@ -180,20 +183,20 @@ static bool may_storage_have_caused_failure(const struct core *core,
     const struct probe_params *params = &state->params;
     const struct probe_state *storage_probe =
         params->storage_probe_name[0] != '\0'
-            ? probe_set_find(core->world.probes, params->storage_probe_name)
+            ? probe_set_find_state(core->world.probes, params->storage_probe_name)
             : NULL;
 
     if (!storage_probe)
         return false;
     struct role_storage_read_state storage = {
-        storage_probe->health, storage_probe->health_changed_at, storage_probe->success_started_at,
-        core->storage_probe_failed_at};
-    if (storage_probe->health == PROBE_NOT_APPLICABLE)
+        storage_probe->health, storage_probe->health_changed_at,
+        storage_probe->last_success_started_at, core->storage_probe_failed_at};
+    if (storage_probe->health == PROBE_HEALTH_NOT_APPLICABLE)
         infer_storage_health_from_peers(core, state, now, &storage);
     const int64_t recovery_time_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_storage_may_explain_failure(&storage, state->failure_started_at, recovery_time_ns,
-                                            now);
+    return role_storage_may_explain_failure(&storage, state->first_failure_started_at,
+                                            recovery_time_ns, now);
 }
 
 static bool is_required_probe_listed(const struct gathered_inputs *gathered_inputs,
@@ -212,7 +215,7 @@ static void gather_required_probes(const struct core *core, const struct world_r
 
     for (size_t i = 0; i < router->settings.required_probe_count; i++) {
         const char *name = router->settings.required_probes[i];
-        const struct probe_state *state = probe_set_find(core->world.probes, name);
+        const struct probe_state *state = probe_set_find_state(core->world.probes, name);
 
         if (!state || inputs->required_probe_count == ROLE_REQUIRED_PROBES_MAX ||
             is_required_probe_listed(gathered_inputs, name))
@@ -220,7 +223,7 @@ static void gather_required_probes(const struct core *core, const struct world_r
         gathered_inputs->required_probe_names[inputs->required_probe_count] = name;
         inputs->required_probes[inputs->required_probe_count++] = (struct role_required_probe){
             .health = state->health,
-            .scope = state->params.scope,
+            .scope = state->params.failure_scope,
             .is_storage_probe = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.storage_probe_name[0] != '\0',
             .is_storage_suspected = may_storage_have_caused_failure(core, state, now),
@@ -273,16 +276,16 @@ static void gather_storage_probe(const struct core *core, struct gathered_inputs
     struct role_cluster_probe_state shared_probe = collect_shared_probe_inputs(core, state, now);
 
     if (tested_operations != (ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE) ||
-        state->health != PROBE_DOWN || state->readable == PROBE_ACCESS_UNKNOWN) {
+        state->health != PROBE_HEALTH_DOWN || state->read_access == PROBE_STORAGE_ACCESS_UNKNOWN) {
         add_storage_probe(gathered_inputs, state->params.name, tested_operations, &shared_probe);
         return;
     }
     add_storage_probe(gathered_inputs, state->params.name,
                       state->is_storage_full ? 0 : ROLE_STORAGE_OPERATION_WRITE, &shared_probe);
-    shared_probe.health = PROBE_DOWN;
-    shared_probe.changed_at = shared_probe.failing_since = state->readable_changed_at;
-    if (state->readable == PROBE_ACCESS_WORKS) {
-        shared_probe.health = PROBE_UP;
+    shared_probe.health = PROBE_HEALTH_DOWN;
+    shared_probe.changed_at = shared_probe.failing_since = state->read_access_changed_at;
+    if (state->read_access == PROBE_STORAGE_ACCESS_WORKS) {
+        shared_probe.health = PROBE_HEALTH_UP;
         shared_probe.failing_since = (struct monotime){0};
     }
     add_storage_probe(gathered_inputs, state->params.name, ROLE_STORAGE_OPERATION_READ,
@@ -297,7 +300,7 @@ static void gather_storage_probes(const struct core *core, struct gathered_input
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
 
-        if (state->params.scope == PROBE_SCOPE_SHARED &&
+        if (state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
             probe_params_is_storage_probe(&state->params))
             gather_storage_probe(core, gathered_inputs, state, now);
     }
@@ -445,7 +448,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
     const struct settings *settings = core->world.settings;
     const struct operator_overrides *overrides = &core->world.overrides;
     const struct probe_state *gateway_probe =
-        probe_set_find(core->world.probes, GATEWAY_PROBE_NAME);
+        probe_set_find_state(core->world.probes, GATEWAY_PROBE_NAME);
 
     *ret_gathered = (struct gathered_inputs){
         .inputs =
@@ -458,7 +461,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .is_interface_guessed = router->settings.is_interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active_address.family != 0,
-                .gateway_health = gateway_probe ? gateway_probe->health : PROBE_UNKNOWN,
+                .gateway_health = gateway_probe ? gateway_probe->health : PROBE_HEALTH_UNKNOWN,
                 .mode = (enum role_operator_mode)overrides->mode,
                 .is_mode_forced = core->world.is_override_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
@@ -519,12 +522,12 @@ static void append_probe_health(struct text_buffer *buffer, const char *name,
     const struct monotime since = role_storage_probe_state_since(probe);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE)
+    if (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE)
         return;
     append_text(buffer, " %s=%s", name, probe_health_name(probe->health));
     if (since.ns != 0)
         append_text(buffer, "(%s)", display_format_duration(monotime_since(since, now), duration));
-    if (probe->is_up_on_other_node && probe->health == PROBE_DOWN)
+    if (probe->is_up_on_other_node && probe->health == PROBE_HEALTH_DOWN)
         append_text(buffer, "(elsewhere up)");
 }
 

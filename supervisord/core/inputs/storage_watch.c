@@ -8,7 +8,7 @@
 
 static bool is_shared_storage_probe(const struct probe_state *state)
 {
-    return state->params.scope == PROBE_SCOPE_SHARED &&
+    return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
            probe_params_is_storage_probe(&state->params);
 }
 
@@ -19,9 +19,9 @@ static int find_s3_credentials(void *owner, const char *config, struct s3_config
 
 void storage_watch_init(struct core *core)
 {
-    probe_set_use_s3_config_source(core->world.probes,
-                                   (struct probe_s3_config_source){.owner = &core->registry_cache,
-                                                                   .find = find_s3_credentials});
+    probe_set_use_s3_config_source(
+        core->world.probes, (struct probe_s3_config_source){.owner = &core->registry_cache,
+                                                            .get_s3_config = find_s3_credentials});
 }
 
 /*
@@ -30,7 +30,7 @@ void storage_watch_init(struct core *core)
  */
 static bool is_compared_between_nodes(const struct probe_state *state)
 {
-    return state->params.scope == PROBE_SCOPE_SHARED;
+    return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED;
 }
 
 void storage_watch_run_probes_now(struct core *core, struct monotime now)
@@ -40,7 +40,7 @@ void storage_watch_run_probes_now(struct core *core, struct monotime now)
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
         if (is_compared_between_nodes(state))
-            probe_set_run_now(probes, state->params.name, now);
+            probe_set_run_probe_now(probes, state->params.name, now);
     }
 }
 
@@ -51,7 +51,7 @@ void storage_watch_handle_registry_ready(struct core *core, const struct world_r
         world_readiness_find_bucket_probe(&core->world, registry);
 
     if (bucket_probe)
-        probe_set_run_now(core->world.probes, bucket_probe->params.name, now);
+        probe_set_run_probe_now(core->world.probes, bucket_probe->params.name, now);
 }
 
 void storage_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
@@ -79,7 +79,7 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
 {
     if (state->outcome == PROBE_OUTCOME_FAILURE && is_shared_storage_probe(state))
         core->storage_probe_failed_at = now;
-    if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->consecutive_count != 1 ||
+    if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->streak_length != 1 ||
         is_shared_storage_probe(state))
         return;
     if (probe_params_is_storage_probe(&state->params) ||
@@ -93,8 +93,8 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
  */
 static bool is_bucket_retry_due(const struct probe_state *state, struct monotime now)
 {
-    return state->health == PROBE_DOWN && state->params.type == PROBE_TYPE_S3 &&
-           monotime_since(state->started_at, now) >= FAILED_BUCKET_PROBE_INTERVAL_NS;
+    return state->health == PROBE_HEALTH_DOWN && state->params.type == PROBE_TYPE_S3 &&
+           monotime_since(state->attempt_started_at, now) >= FAILED_BUCKET_PROBE_INTERVAL_NS;
 }
 
 bool storage_watch_peer_needs_fresh_result(const struct world *world,
@@ -102,7 +102,7 @@ bool storage_watch_peer_needs_fresh_result(const struct world *world,
 {
     bool should_run_probe = false;
 
-    for (size_t i = 0; i < world->node_count && state->health == PROBE_UP; i++) {
+    for (size_t i = 0; i < world->node_count && state->health == PROBE_HEALTH_UP; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *peer_probe =
             node->is_local || !world_node_has_recent_status(node, now)
@@ -114,7 +114,7 @@ bool storage_watch_peer_needs_fresh_result(const struct world *world,
         const struct monotime success_needed_after = monotime_add(
             node->status_received_at, ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_age_ns);
         should_run_probe |= monotime_since(success_needed_after, now) > 0 &&
-                            state->success_started_at.ns <= success_needed_after.ns;
+                            state->last_success_started_at.ns <= success_needed_after.ns;
     }
     return should_run_probe;
 }
@@ -126,8 +126,8 @@ void storage_watch_tick(struct core *core, struct monotime now)
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
         const bool is_health_about_to_change =
-            (state->health == PROBE_UP && state->consecutive_outcome == PROBE_OUTCOME_FAILURE) ||
-            (state->health == PROBE_DOWN && state->consecutive_outcome == PROBE_OUTCOME_SUCCESS);
+            (state->health == PROBE_HEALTH_UP && state->streak_outcome == PROBE_OUTCOME_FAILURE) ||
+            (state->health == PROBE_HEALTH_DOWN && state->streak_outcome == PROBE_OUTCOME_SUCCESS);
 
         const bool should_run_probe =
             is_health_about_to_change ||
@@ -135,6 +135,6 @@ void storage_watch_tick(struct core *core, struct monotime now)
 
         if ((is_compared_between_nodes(state) && should_run_probe) ||
             (is_shared_storage_probe(state) && is_bucket_retry_due(state, now)))
-            probe_set_run_now(probes, state->params.name, now);
+            probe_set_run_probe_now(probes, state->params.name, now);
     }
 }

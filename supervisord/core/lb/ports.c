@@ -45,15 +45,16 @@
 static bool can_accept_connections(const struct world *world, const struct world_lb_port *lb_port)
 {
     const struct world_registry *registry = lb_port->registry;
-    const struct probe_state *probe = registry
-                                          ? world_readiness_find_probe(world, registry)
-                                          : probe_set_find(world->probes, lb_port->settings.probe);
+    const struct probe_state *probe =
+        registry ? world_readiness_find_probe(world, registry)
+                 : probe_set_find_state(world->probes, lb_port->settings.probe);
 
     if (!registry)
-        return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
+        return probe &&
+               (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE);
     return registry->should_run && world_readiness_is_registry_alive(registry) &&
            world_readiness_has_passed_probe(world, registry) &&
-           !(probe && probe->health == PROBE_DOWN);
+           !(probe && probe->health == PROBE_HEALTH_DOWN);
 }
 
 /*

@@ -34,10 +34,10 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
         set_result(query, MINIO_MAINT_ALLOWED, state->params.url, state->text);
     else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
         set_result(query,
-                   state->healing_drives > 0 ? MINIO_MAINT_DRIVES_HEALING
-                                             : MINIO_MAINT_WOULD_LOSE_QUORUM,
+                   state->healing_drive_count > 0 ? MINIO_MAINT_DRIVES_HEALING
+                                                  : MINIO_MAINT_WOULD_LOSE_QUORUM,
                    state->params.url, state->text);
-    else if (query->uses_node_address && state->reason == PROBE_REASON_REFUSED)
+    else if (query->uses_node_address && state->reason == PROBE_REASON_CONNECTION_REFUSED)
         set_result(query, MINIO_MAINT_NO_LOCAL_SERVER, state->params.url, state->text);
     else
         set_result(query, MINIO_MAINT_INCONCLUSIVE, state->params.url, state->text);
@@ -78,7 +78,7 @@ static bool targets_local_host(const struct probe_params *minio_probe)
     struct address address;
     struct url url;
 
-    if (minio_probe->scope == PROBE_SCOPE_LOCAL)
+    if (minio_probe->failure_scope == PROBE_FAILURE_SCOPE_LOCAL)
         return true;
     if (url_parse(minio_probe->url, &url) != URL_OK)
         return false;
@@ -157,7 +157,7 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
     query->result->kind = MINIO_MAINT_PENDING;
     int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
     if (r == 0)
-        r = probe_set_apply_params(query->probes, &params, 1, &err);
+        r = probe_set_reconfigure(query->probes, &params, 1, &err);
     if (r < 0)
         set_result(query, MINIO_MAINT_INCONCLUSIVE, "it could not be asked", err.text);
 }

@@ -523,9 +523,9 @@ static void check_required_probes(struct settings_check_state *check,
             find_probe_by_name(check->settings, router->required_probes[i]);
         check_probe_exists(check, router->required_probes[i]);
         check_unique_name(check, router->required_probes[0], sizeof(router->required_probes[0]), i);
-        if (probe && probe->name[0] && probe->scope == PROBE_SCOPE_SHARED)
+        if (probe && probe->name[0] && probe->failure_scope == PROBE_FAILURE_SCOPE_SHARED)
             settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED,
-                                       router->required_probes[i], &probe->scope);
+                                       router->required_probes[i], &probe->failure_scope);
     }
 }
 
@@ -626,10 +626,10 @@ static void check_probe_counts(struct settings_check_state *check)
 
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
-        if (probe->scope == PROBE_SCOPE_SHARED &&
+        if (probe->failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
             ++shared_probe_count == SETTINGS_SHARED_PROBES_MAX + 1)
-            settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES, &probe->scope,
-                                       NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES,
+                                       &probe->failure_scope, NULL);
         if (probe->type == PROBE_TYPE_EXEC && ++exec_probe_count == REGISTRY_EXEC_PROBES_MAX + 1)
             settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type,
                                        NULL);

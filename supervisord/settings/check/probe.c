@@ -22,25 +22,25 @@ static const struct {
     enum settings_fault fault;
 } type_specific_keys[] = {
     {FIELD_OFFSET(minio_check), PROBE_TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
-    {FIELD_OFFSET(read_reference), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
-    {FIELD_OFFSET(test_pull), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(image_reference), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(test_image_pull), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {FIELD_OFFSET(debug_url), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {FIELD_OFFSET(status_range_count), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(expected.header), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(expected.body_pattern), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(expected.json_pointer), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(expected.json_value), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(host), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(host_header), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(method), PROBE_TYPE_BIT(HTTP) | PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
     {FIELD_OFFSET(bucket.name), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(bucket.region), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(bucket.read_key), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(bucket.write_key), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(registry_config_path), PROBE_TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(components), PROBE_TYPE_BIT(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
+    {FIELD_OFFSET(harbor_components), PROBE_TYPE_BIT(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
     {FIELD_OFFSET(arguments), PROBE_TYPE_BIT(EXEC), SETTINGS_FAULT_ONLY_EXEC},
-    {FIELD_OFFSET(file.require_mount), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
-    {FIELD_OFFSET(file.require_space), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {FIELD_OFFSET(file.require_mount_point), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {FIELD_OFFSET(file.require_free_space), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
     {FIELD_OFFSET(credential_name),
      PROBE_TYPE_BIT(HTTP) | PROBE_TYPE_BIT(REDIS) | PROBE_TYPE_BIT(REGISTRY) | PROBE_TYPE_BIT(S3),
      SETTINGS_FAULT_NO_CREDENTIALS},
@@ -182,7 +182,7 @@ static bool is_visible_ascii(const char *text)
 
 static void check_http_probe(struct settings_check_state *check, const struct probe_params *probe)
 {
-    const struct probe_expectation *expected = &probe->expected;
+    const struct probe_expected_response *expected = &probe->expected;
 
     if (expected->header[0] && !is_valid_header_pattern(expected->header))
         settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
@@ -192,8 +192,8 @@ static void check_http_probe(struct settings_check_state *check, const struct pr
     if (expected->json_value[0] && !expected->json_pointer[0])
         settings_check_add_finding(check, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value,
                                    NULL);
-    if (!is_visible_ascii(probe->host))
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
+    if (!is_visible_ascii(probe->host_header))
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host_header, NULL);
     if (probe->method == PROBE_METHOD_HEAD &&
         (expected->body_pattern[0] || expected->json_pointer[0]))
         settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
@@ -204,8 +204,8 @@ static void check_registry_probe(struct settings_check_state *check,
 {
     struct url url;
 
-    if (probe->read_reference[0] && !is_image_reference(probe->read_reference))
-        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read_reference, NULL);
+    if (probe->image_reference[0] && !is_image_reference(probe->image_reference))
+        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->image_reference, NULL);
     if (probe->debug_url[0] &&
         (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
          url.has_path || url.scheme[0] != 'h'))

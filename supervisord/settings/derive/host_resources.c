@@ -65,6 +65,6 @@ void derive_host_resources_check(struct derive_context *derive)
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (probe->type == PROBE_TYPE_EXEC && probe_request_validate_url(probe) == NULL)
-            check_program(derive, probe_target_url_program(probe), probe->url);
+            check_program(derive, probe_target_url_get_program(probe), probe->url);
     }
 }

@@ -118,7 +118,7 @@ static const char *validate_lb_health_probe(const struct settings *settings, con
 {
     for (size_t i = 0; i < settings->probe_count; i++)
         if (strcmp(settings->probes[i].name, name) == 0)
-            return settings->probes[i].scope == PROBE_SCOPE_LOCAL
+            return settings->probes[i].failure_scope == PROBE_FAILURE_SCOPE_LOCAL
                        ? NULL
                        : "must have scope = \"local\", for it says whether this node serves";
     return derive_probes_may_be_added_later(settings, name) ? NULL : "is no probe's name";

@@ -123,8 +123,9 @@ void derive_probe_keys_set_defaults(struct derive_context *derive, struct probe_
     /* The default of `check`, "live", is stored as 0, so only its origin needs to be recorded. */
     if (probe->type == PROBE_TYPE_MINIO && !derive_is_field_set(derive, &probe->minio_check))
         derive_record_origin(derive, probe, "check", NULL);
-    if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_field_set(derive, probe->read_reference)) {
-        snprintf(probe->read_reference, sizeof(probe->read_reference), "regha/any:latest");
+    if (probe->type == PROBE_TYPE_REGISTRY &&
+        !derive_is_field_set(derive, probe->image_reference)) {
+        snprintf(probe->image_reference, sizeof(probe->image_reference), "regha/any:latest");
         derive_record_origin(derive, probe, "read", NULL);
     }
     if (probe->type == PROBE_TYPE_HTTP)
@@ -133,10 +134,10 @@ void derive_probe_keys_set_defaults(struct derive_context *derive, struct probe_
         set_default_region(derive, probe);
     check_credentials(derive, probe);
     check_tls_files(derive, probe);
-    if (!derive_is_field_set(derive, &probe->scope)) {
-        probe->scope = is_minio_cluster_check(probe) || probe->type == PROBE_TYPE_S3
-                           ? PROBE_SCOPE_SHARED
-                           : PROBE_SCOPE_LOCAL;
+    if (!derive_is_field_set(derive, &probe->failure_scope)) {
+        probe->failure_scope = is_minio_cluster_check(probe) || probe->type == PROBE_TYPE_S3
+                                   ? PROBE_FAILURE_SCOPE_SHARED
+                                   : PROBE_FAILURE_SCOPE_LOCAL;
         derive_record_origin(derive, probe, "scope", NULL);
     }
     set_default_interval_and_timeout(derive, probe);

@@ -237,7 +237,7 @@ static void use_registry_ca_file(const struct registry_probe_context *context,
         memcpy(probe->ca_file, path, strlen(path) + 1);
     else
         probe->tls_verify = false;
-    probe->keep_system_cas = probe->tls_verify;
+    probe->also_trust_system_cas = probe->tls_verify;
 }
 
 static void add_minio_live_probe(const struct registry_probe_context *context,
@@ -249,8 +249,9 @@ static void add_minio_live_probe(const struct registry_probe_context *context,
     const enum server_location location = classify_server_location(derive, endpoint->host, &router);
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .minio_check = PROBE_MINIO_CHECK_LIVE,
-                                 .scope = location == SERVER_ON_OTHER_HOST ? PROBE_SCOPE_SHARED
-                                                                           : PROBE_SCOPE_LOCAL,
+                                 .failure_scope = location == SERVER_ON_OTHER_HOST
+                                                      ? PROBE_FAILURE_SCOPE_SHARED
+                                                      : PROBE_FAILURE_SCOPE_LOCAL,
                                  .tls_verify = context->info->s3_tls_verify};
 
     snprintf(probe.url, sizeof(probe.url), "%s", context->info->s3_url);
@@ -272,7 +273,7 @@ static void add_minio_cluster_probe(const struct registry_probe_context *context
 {
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .minio_check = (uint8_t)check,
-                                 .scope = PROBE_SCOPE_SHARED,
+                                 .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
                                  .tls_verify = context->info->s3_tls_verify};
 
     snprintf(probe.url, sizeof(probe.url), "%s", context->info->s3_url);
@@ -310,8 +311,9 @@ static void add_redis_probe(const struct registry_probe_context *context,
     const enum server_location location = classify_server_location(derive, redis->host, &router);
     struct url endpoint = {.port = redis->port};
     struct probe_params probe = {.type = PROBE_TYPE_REDIS,
-                                 .scope = location == SERVER_ON_OTHER_HOST ? PROBE_SCOPE_SHARED
-                                                                           : PROBE_SCOPE_LOCAL,
+                                 .failure_scope = location == SERVER_ON_OTHER_HOST
+                                                      ? PROBE_FAILURE_SCOPE_SHARED
+                                                      : PROBE_FAILURE_SCOPE_LOCAL,
                                  /*
                                   * With TLS, the certificate is not verified. Without TLS,
                                   * tls_verify keeps its default, true.
@@ -522,7 +524,7 @@ static void add_read_probe(const struct registry_probe_context *context,
      * Skip certificate verification: the probe connects locally, but the certificate is for the
      * virtual address.
      */
-    struct probe_params probe = {.scope = PROBE_SCOPE_LOCAL, .tls_verify = false};
+    struct probe_params probe = {.failure_scope = PROBE_FAILURE_SCOPE_LOCAL, .tls_verify = false};
 
     if (registry->readiness_probe[0]) {
         warn_missing_credentials(context);
@@ -548,7 +550,7 @@ void derive_probes_add_gateway(struct derive_context *derive)
         origin_find(derive->settings->origins, gateway, ORIGIN_KIND_VALUE);
     struct probe_params probe = {.name = GATEWAY_PROBE_NAME,
                                  .type = PROBE_TYPE_PING,
-                                 .scope = PROBE_SCOPE_LOCAL,
+                                 .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
                                  .tls_verify = true};
 
     if (gateway->family == 0 || !origin || derive_has_probe(derive, GATEWAY_PROBE_NAME))

@@ -108,7 +108,7 @@ static bool make_bucket_probe(const struct settings_registry *registry,
 {
     struct probe_params probe = {.name = BUCKET_READ_PROBE_NAME,
                                  .type = PROBE_TYPE_S3,
-                                 .scope = PROBE_SCOPE_SHARED,
+                                 .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
                                  .tls_verify = info->s3_tls_verify,
                                  .timeout_ns = READ_PROBE_TIMEOUT_NS};
 
@@ -192,9 +192,9 @@ static const char *add_dir_probe(struct derive_context *derive,
                                  const struct registry_info *info)
 {
     struct probe_params probe = {.type = PROBE_TYPE_FILE,
-                                 .scope = PROBE_SCOPE_SHARED,
+                                 .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
                                  .tls_verify = true,
-                                 .file.require_space = true,
+                                 .file.require_free_space = true,
                                  .timeout_ns = READ_PROBE_TIMEOUT_NS,
                                  .interval_ns = WRITE_PROBE_INTERVAL_NS,
                                  .name = STORAGE_DIR_PROBE_NAME};

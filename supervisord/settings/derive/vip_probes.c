@@ -46,7 +46,7 @@ static void record_vip_probe_origins(struct derive_context *derive,
         if (derive_is_field_set(derive, (const char *)readiness_probe + key->offset) &&
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
             derive_record_origin(derive, probe, key->name, readiness_probe->name);
-    if (probe->test_pull)
+    if (probe->test_image_pull)
         derive_record_origin(derive, probe, "pull", "the virtual address");
     if (probe->server_name[0] != '\0')
         derive_record_origin(derive, probe, "server_name", readiness_probe->name);
@@ -81,8 +81,8 @@ static void add_vip_probe(struct derive_context *derive, struct settings_registr
      */
     if (!readiness_probe->tls_verify)
         memcpy(probe.server_name, readiness_probe->server_name, sizeof(probe.server_name));
-    probe.test_pull = probe.type == PROBE_TYPE_REGISTRY;
-    probe.scope = PROBE_SCOPE_SHARED;
+    probe.test_image_pull = probe.type == PROBE_TYPE_REGISTRY;
+    probe.failure_scope = PROBE_FAILURE_SCOPE_SHARED;
     probe.interval_ns = VIP_PROBE_INTERVAL_NS;
     probe.timeout_ns = readiness_probe->timeout_ns;
     probe.rise = VIP_PROBE_RISE_COUNT;

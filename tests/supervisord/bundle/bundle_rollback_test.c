@@ -57,17 +57,17 @@ static void set_bucket_probe(enum bucket bucket)
                                                    : registry->settings.params.config_path);
     if (bucket == BUCKET_OK)
         return;
-    probe->success_started_at.ns = registry->status.started_ns - 2;
+    probe->last_success_started_at.ns = registry->status.started_ns - 2;
     if (bucket == BUCKET_OK_BEFORE_START || bucket == BUCKET_DENIED_BEFORE_START)
-        probe->started_at.ns = registry->status.started_ns - 1;
+        probe->attempt_started_at.ns = registry->status.started_ns - 1;
     if (bucket == BUCKET_INCONCLUSIVE)
         probe->outcome = PROBE_OUTCOME_UNKNOWN;
     if (bucket == BUCKET_OK_BEFORE_START || bucket == BUCKET_INCONCLUSIVE)
         return;
-    probe->health = PROBE_DOWN;
+    probe->health = PROBE_HEALTH_DOWN;
     probe->outcome = PROBE_OUTCOME_FAILURE;
-    probe->reason = bucket == BUCKET_TIMEOUT ? PROBE_REASON_TIMEOUT : PROBE_REASON_DENIED;
-    probe->failure_started_at = probe->started_at;
+    probe->reason = bucket == BUCKET_TIMEOUT ? PROBE_REASON_TIMEOUT : PROBE_REASON_ACCESS_DENIED;
+    probe->first_failure_started_at = probe->attempt_started_at;
     fixture.world.overrides.disabled_probes[0] =
         (struct operator_probe_override){"bucket", 1, 1000};
     fixture.world.overrides.disabled_probe_count = bucket == BUCKET_PROBE_DISABLED;
@@ -82,7 +82,7 @@ static void test_bucket_probe_is_trial_inputs(void **state)
     (void)state;
     for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
         world_fixture_init_healthy(&fixture);
-        ready_probe->storage_untested = row->ready_probe == READY_SHALLOW;
+        ready_probe->storage_test_skipped = row->ready_probe == READY_SHALLOW;
         ready_probe->params.type = row->ready_probe == READY_CACHE          ? PROBE_TYPE_HTTP
                                    : row->ready_probe == READY_CONNECT_ONLY ? PROBE_TYPE_TCP
                                                                             : PROBE_TYPE_REGISTRY;

@@ -271,7 +271,7 @@ static void test_registry_restart_waits_until_ready(void **state)
     registry->status.pid = 4300;
     fixture->now = monotime_add(fixture->now, 44 * NS_PER_MS);
     expect(NULL, COMMAND_PENDING, ""); /* The probe's last success predates the start. */
-    fixture->probes.states[3].success_started_at = fixture->now;
+    fixture->probes.states[3].last_success_started_at = fixture->now;
     expect(NULL, WORLD_RESULT_DONE,
            "registry registry runs again as process 4300, ready after 44 ms\n");
 }

@@ -82,7 +82,7 @@ int __wrap_core_operator_restart_registry(struct core *unused_core, const char *
     (void)name;
     (void)err;
     fixture.registries[0].status.started_ns = monotime_now().ns;
-    fixture.probes.states[3].success_started_at = MONOTIME_NEVER;
+    fixture.probes.states[3].last_success_started_at = MONOTIME_NEVER;
     return 0;
 }
 

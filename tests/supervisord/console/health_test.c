@@ -142,7 +142,7 @@ static void test_health_while_registry_starts(void **state)
     world_fixture_init_healthy(&fixture);
     registry->status.state = REGISTRY_STARTING; /* Its probe has succeeded since the start. */
     expect_issue(0, NULL);
-    fixture.probes.states[3].success_started_at =
+    fixture.probes.states[3].last_success_started_at =
         (struct monotime){registry->status.started_ns - 1};
     expect_issue(2, "registry registry is to run here and is starting");
     registry->status.started_ns = fixture.now.ns - 50 * NS_PER_MS;
@@ -160,8 +160,8 @@ static void test_degraded_until_first_readiness_result(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    ready->success_started_at = (struct monotime){0};
-    ready->health = PROBE_UNKNOWN;
+    ready->last_success_started_at = (struct monotime){0};
+    ready->health = PROBE_HEALTH_UNKNOWN;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
     expect_issue(
         1, "registry registry runs here, and whether it serves is not known yet: 500 in 2 ms");
@@ -273,7 +273,7 @@ static void test_down_if_readiness_probe_fails(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    ready->health = PROBE_DOWN;
+    ready->health = PROBE_HEALTH_DOWN;
     ready->health_changed_at.ns = fixture.now.ns - 3 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
     expect_issue(2, "registry registry runs here and does not serve for 3.0 s: probe "
@@ -292,12 +292,12 @@ static void test_down_if_storage_reads_fail(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     ready->outcome = PROBE_OUTCOME_FAILURE;
-    ready->failure_origin = PROBE_ORIGIN_STORAGE_ERROR;
-    ready->consecutive_count = 1;
-    ready->failure_started_at.ns = fixture.now.ns - 2 * NS_PER_S;
+    ready->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_ERROR;
+    ready->streak_length = 1;
+    ready->first_failure_started_at.ns = fixture.now.ns - 2 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms, UNKNOWN");
     expect_issue(0, NULL);
-    ready->consecutive_count = 2;
+    ready->streak_length = 2;
     expect_issue(2, "down: reads fail: 500 in 2 ms, UNKNOWN; registry registry answers, and its "
                     "storage does not serve it for 2.0 s");
     snprintf(ready->params.storage_probe_name, sizeof(ready->params.storage_probe_name), "%s",
@@ -307,8 +307,8 @@ static void test_down_if_storage_reads_fail(void **state)
              "404 in 1 ms, NoSuchBucket: there is no such bucket");
     store->cause_text_offset = strlen("404 in 1 ms, ");
     expect_issue(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
-    ready->health = PROBE_UNKNOWN; /* Right after a start, one error is enough. */
-    ready->consecutive_count = 0;
+    ready->health = PROBE_HEALTH_UNKNOWN; /* Right after a start, one error is enough. */
+    ready->streak_length = 0;
     expect_issue(2, "down: reads fail: NoSuchBucket");
 }
 
@@ -320,9 +320,9 @@ static void test_degraded_if_storage_is_full(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     store->params.type = PROBE_TYPE_S3;
-    store->health = PROBE_DOWN;
-    store->readable = PROBE_ACCESS_WORKS;
-    store->writable = PROBE_ACCESS_FAILS;
+    store->health = PROBE_HEALTH_DOWN;
+    store->read_access = PROBE_STORAGE_ACCESS_WORKS;
+    store->write_access = PROBE_STORAGE_ACCESS_FAILS;
     snprintf(store->text, sizeof(store->text),
              "but write 507 in 2 ms, XMinioStorageFull: it is full");
     store->cause_text_offset = strlen("but write 507 in 2 ms, ");
@@ -355,20 +355,20 @@ static void test_down_if_no_node_can_read_storage(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    read_probe->health = PROBE_DOWN;
+    read_probe->health = PROBE_HEALTH_DOWN;
     expect_issue(1, "probe minio-read (minio, shared) is down"); /* No peer reports this probe. */
     other->status_received_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
-        (struct peer_status_probe){peer_status_hash_name("minio-read"), PROBE_UP, 0, -1, 0};
+        (struct peer_status_probe){peer_status_hash_name("minio-read"), PROBE_HEALTH_UP, 0, -1, 0};
     expect_issue(1, "probe minio-read (minio, shared) is down");
-    other->status.probes[0].health = PROBE_DOWN;
+    other->status.probes[0].health = PROBE_HEALTH_DOWN;
     expect_issue(
         2, "no node that is heard can read the storage for 14 m 59 s, so no image can be pulled: "
            "minio-read: 200 in 2 ms");
-    read_probe->params.scope = PROBE_SCOPE_LOCAL;
+    read_probe->params.failure_scope = PROBE_FAILURE_SCOPE_LOCAL;
     expect_issue(1, "probe minio-read (minio, local) is down");
-    read_probe->params.scope = PROBE_SCOPE_SHARED;
+    read_probe->params.failure_scope = PROBE_FAILURE_SCOPE_SHARED;
     other->status_received_at.ns = 1; /* Stale status: the peer's reghad is not running. */
     expect_issue(1, "probe minio-read (minio, shared) is down");
     for (size_t i = 0; i < fixture.world.node_count; i++) /* One peer is still reachable. */
@@ -382,7 +382,7 @@ static void test_down_if_no_node_can_read_storage(void **state)
     fixture.world.node_count = 0; /* There is no other node. */
     expect_issue(2, "no node that is heard can read the storage");
     read_probe->params.type = PROBE_TYPE_S3;
-    read_probe->readable = PROBE_ACCESS_WORKS; /* Readable but not writable. */
+    read_probe->read_access = PROBE_STORAGE_ACCESS_WORKS; /* Readable but not writable. */
     expect_issue(1, "probe minio-read (s3, shared) is down");
 }
 
@@ -395,13 +395,13 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
         int want;
         const char *line;
     } rows[] = {
-        {{PROBE_UP, PROBE_UP}, 0, NULL},
-        {{PROBE_UNKNOWN, PROBE_NOT_APPLICABLE}, 0, NULL},
-        {{PROBE_UP, PROBE_DOWN},
+        {{PROBE_HEALTH_UP, PROBE_HEALTH_UP}, 0, NULL},
+        {{PROBE_HEALTH_UNKNOWN, PROBE_HEALTH_NOT_APPLICABLE}, 0, NULL},
+        {{PROBE_HEALTH_UP, PROBE_HEALTH_DOWN},
          1,
          "does not answer at its virtual address when n3 asks, though it answers others; look at: "
          "reghactl show probes registry-vip on these nodes"},
-        {{PROBE_DOWN, PROBE_DOWN},
+        {{PROBE_HEALTH_DOWN, PROBE_HEALTH_DOWN},
          2,
          "registry registry does not answer at its virtual address when n1, n3 ask; look at"},
     };
@@ -432,7 +432,7 @@ static void test_reports_what_blocks_pulls(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    local_probe->pull_error = PROBE_PULL_ERROR_CERT_NAME;
+    local_probe->pull_error = PROBE_PULL_ERROR_CERT_NAME_MISMATCH;
     snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
     expect_issue(1, "pulls may fail: probe minio-read: the cause");
     memcpy(fixture.registries[0].settings.vip_probe, local_probe->params.name, PROBE_NAME_BYTES);
@@ -441,10 +441,10 @@ static void test_reports_what_blocks_pulls(void **state)
     fixture.peers[0].status_received_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
     fixture.peers[0].status.probes[0] =
-        (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_UP, 0, -1,
-                                   PROBE_PULL_ERROR_REDIRECT};
+        (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_HEALTH_UP,
+                                   0, -1, PROBE_PULL_ERROR_REDIRECT_FAILED};
     expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
-    fixture.peers[0].status.probes[0].health = PROBE_DOWN;
+    fixture.peers[0].status.probes[0].health = PROBE_HEALTH_DOWN;
     fixture.peers[0].status.probes[0].pull_blocker = UINT8_MAX;
     expect_issue(2, "registry fail at its virtual address: see its probe");
 }

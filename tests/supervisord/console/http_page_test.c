@@ -156,8 +156,8 @@ static void test_status_page_matches_golden_file(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
-    world_fixture_set_vip_probe(&fixture, 3, PROBE_UP);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
+    world_fixture_set_vip_probe(&fixture, 3, PROBE_HEALTH_UP);
     response = request_page("GET", "/", NULL);
     assert_int_equal(response.status, 200);
     golden_check("page.html", response.body);

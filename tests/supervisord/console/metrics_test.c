@@ -39,14 +39,14 @@ static void test_output_matches_golden_files(void **state)
 
     (void)state;
     reset_fixture();
-    world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     fixture.settings.metrics.compat_mode = 0;
     text = render_metrics(false);
     golden_check_parts("metrics.txt", text, "# HELP ");
     assert_null(strstr(text, "keepalived"));
     free(text);
     reset_fixture();
-    world_fixture_set_vip_probe(&fixture, 0, PROBE_UP);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_UP);
     text = render_metrics(true);
     golden_check_parts("metrics_open.txt", text, "# HELP ");
     free(text);
@@ -142,19 +142,19 @@ DEFINE_CHANGE(lb_sent, fixture.world.lb_ports[0].nodes[1].report.sent_bytes++)
 DEFINE_CHANGE(lb_received, fixture.world.lb_ports[0].nodes[1].report.received_bytes++)
 DEFINE_CHANGE(lb_ended, fixture.world.lb_ports[0].nodes[1].report.orphan_reset_count++)
 DEFINE_CHANGE(lb_lost, fixture.world.lb_ports[0].nodes[2].lost_connections++)
-DEFINE_CHANGE(probe_up, PROBE.health = PROBE_UP)
-DEFINE_CHANGE(probe_unknown, PROBE.health = PROBE_UNKNOWN)
-DEFINE_CHANGE(readable, fixture.probes.states[2].health = PROBE_DOWN)
+DEFINE_CHANGE(probe_up, PROBE.health = PROBE_HEALTH_UP)
+DEFINE_CHANGE(probe_unknown, PROBE.health = PROBE_HEALTH_UNKNOWN)
+DEFINE_CHANGE(readable, fixture.probes.states[2].health = PROBE_HEALTH_DOWN)
 DEFINE_CHANGE(duration, histogram_add(&PROBE.duration_histogram, 3 * NS_PER_MS))
 DEFINE_CHANGE(probe_late, histogram_add(&fixture.probes.lateness, 3 * NS_PER_MS))
-DEFINE_CHANGE(failed, PROBE.failures[PROBE_REASON_REFUSED]++)
-DEFINE_CHANGE(shallow, PROBE.storage_untested = true)
+DEFINE_CHANGE(failed, PROBE.failure_counts[PROBE_REASON_CONNECTION_REFUSED]++)
+DEFINE_CHANGE(shallow, PROBE.storage_test_skipped = true)
 DEFINE_CHANGE(registry_state, REGISTRY.status.state = REGISTRY_BACKOFF)
 DEFINE_CHANGE(wanted, REGISTRY.should_run = false)
 DEFINE_CHANGE(starts, REGISTRY.status.start_count++)
 
 /* Another node's probe of the virtual address fails. */
-DEFINE_CHANGE(clients, world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN))
+DEFINE_CHANGE(clients, world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN))
 DEFINE_CHANGE(exits, REGISTRY.status.exit_counts[REGISTRY_EXIT_PORT_TAKEN]++)
 DEFINE_CHANGE(ready, histogram_add(&REGISTRY.time_to_ready, 50 * NS_PER_MS))
 DEFINE_CHANGE(digest, REGISTRY.status.digest[0] = '0')

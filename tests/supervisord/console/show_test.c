@@ -79,7 +79,7 @@ static void test_output_matches_golden_files(void **state)
                                                          .max_blocked_peers = 1,
                                                          .monitored_peer_count = 3};
     check_golden(&show, SHOW_TOPIC_TIMERS, "timers");
-    world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_refused");
 }
 
@@ -94,9 +94,9 @@ static void test_shows_unknown_and_empty_state(void **state)
     show.now = fixture.now;
     fixture.routers[0].has_vrrp_status = fixture.routers[0].has_kernel_status = false;
     fixture.registries[0].has_launcher_status = false;
-    fixture.probes.states[0].attempts = 0;
-    fixture.probes.states[0].health = PROBE_UNKNOWN;
-    fixture.probes.states[0].health_changed_at = fixture.probes.states[0].ended_at =
+    fixture.probes.states[0].attempt_count = 0;
+    fixture.probes.states[0].health = PROBE_HEALTH_UNKNOWN;
+    fixture.probes.states[0].health_changed_at = fixture.probes.states[0].attempt_ended_at =
         (struct monotime){0};
     fixture.peers[0].last_seen_at.ns = 0;
     fixture.peers[0].is_reachable = false;
@@ -184,7 +184,7 @@ static void test_errors_count_from_baseline(void **state)
     assert_string_equal(text, "no errors\n");
     free(text);
     fixture.routers[0].counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] += 4;
-    fixture.probes.states[1].failures[PROBE_REASON_BAD_STATUS] = 2;
+    fixture.probes.states[1].failure_counts[PROBE_REASON_BAD_STATUS] = 2;
     text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
     assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"
                               "    4  router  registry/ipv4  discarded foreign-source\n"

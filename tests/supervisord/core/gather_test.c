@@ -27,37 +27,44 @@ static const struct row {
         enum probe_health health;
     } wanted[2];
 } rows[] = {
-    {"well", true, PROBE_UP, PROBE_ACCESS_WORKS, 1, {{READ_AND_WRITE, PROBE_UP}}},
+    {"well",
+     true,
+     PROBE_HEALTH_UP,
+     PROBE_STORAGE_ACCESS_WORKS,
+     1,
+     {{READ_AND_WRITE, PROBE_HEALTH_UP}}},
     {"reads work, writes do not",
      true,
-     PROBE_DOWN,
-     PROBE_ACCESS_WORKS,
+     PROBE_HEALTH_DOWN,
+     PROBE_STORAGE_ACCESS_WORKS,
      2,
-     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_DOWN}, {ROLE_STORAGE_OPERATION_READ, PROBE_UP}}},
+     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_HEALTH_DOWN},
+      {ROLE_STORAGE_OPERATION_READ, PROBE_HEALTH_UP}}},
     {"nothing works",
      true,
-     PROBE_DOWN,
-     PROBE_ACCESS_FAILS,
+     PROBE_HEALTH_DOWN,
+     PROBE_STORAGE_ACCESS_FAILS,
      2,
-     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_DOWN}, {ROLE_STORAGE_OPERATION_READ, PROBE_DOWN}}},
+     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_HEALTH_DOWN},
+      {ROLE_STORAGE_OPERATION_READ, PROBE_HEALTH_DOWN}}},
     {"of reads nothing is known",
      true,
-     PROBE_DOWN,
-     PROBE_ACCESS_UNKNOWN,
+     PROBE_HEALTH_DOWN,
+     PROBE_STORAGE_ACCESS_UNKNOWN,
      1,
-     {{READ_AND_WRITE, PROBE_DOWN}}},
+     {{READ_AND_WRITE, PROBE_HEALTH_DOWN}}},
     {"not yet known",
      true,
-     PROBE_UNKNOWN,
-     PROBE_ACCESS_UNKNOWN,
+     PROBE_HEALTH_UNKNOWN,
+     PROBE_STORAGE_ACCESS_UNKNOWN,
      1,
-     {{READ_AND_WRITE, PROBE_UNKNOWN}}},
+     {{READ_AND_WRITE, PROBE_HEALTH_UNKNOWN}}},
     {"nothing is written",
      false,
-     PROBE_DOWN,
-     PROBE_ACCESS_FAILS,
+     PROBE_HEALTH_DOWN,
+     PROBE_STORAGE_ACCESS_FAILS,
      1,
-     {{ROLE_STORAGE_OPERATION_READ, PROBE_DOWN}}},
+     {{ROLE_STORAGE_OPERATION_READ, PROBE_HEALTH_DOWN}}},
 };
 
 /*
@@ -71,10 +78,10 @@ static void gather(const struct row *row, struct world_fixture *fixture,
     struct probe_state *bucket = &fixture->probes.states[fixture->probes.count - 1];
 
     bucket->params.type = PROBE_TYPE_S3;
-    bucket->params.scope = PROBE_SCOPE_SHARED;
+    bucket->params.failure_scope = PROBE_FAILURE_SCOPE_SHARED;
     bucket->params.bucket.write_key[0] = row->writes ? 'w' : '\0';
     bucket->health = row->health;
-    bucket->readable = row->readable;
+    bucket->read_access = row->readable;
     policy_inputs_gather(&core, &fixture->routers[0], fixture->now, got);
 }
 
@@ -88,15 +95,15 @@ static void test_read_state_has_own_change_time(void **unused)
     world_fixture_init(&fixture);
     struct probe_state *bucket = &fixture.probes.states[fixture.probes.count - 1];
     bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
-    bucket->readable_changed_at.ns = fixture.now.ns - NS_PER_S;
+    bucket->read_access_changed_at.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
     assert_int_equal(got.inputs.storage_probes[2].cluster_state.changed_at.ns,
                      bucket->health_changed_at.ns);
     assert_int_equal(got.inputs.storage_probes[3].cluster_state.changed_at.ns,
-                     bucket->readable_changed_at.ns);
+                     bucket->read_access_changed_at.ns);
     gather(&rows[2], &fixture, &got);
     assert_int_equal(got.inputs.storage_probes[3].cluster_state.failing_since.ns,
-                     bucket->readable_changed_at.ns);
+                     bucket->read_access_changed_at.ns);
 }
 
 static void test_full_storage_is_not_write_inputs(void **unused)
@@ -129,7 +136,7 @@ static void test_registry_recovers_after_stable_period(void **unused)
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -5 * NS_PER_S);
-    ready->failure_started_at = fixture.now;
+    ready->first_failure_started_at = fixture.now;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_healthy);
 }
@@ -287,17 +294,18 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     assert_string_equal(fixture.routers[0].settings.required_probes[0], read_probe->params.name);
     snprintf(read_probe->params.storage_probe_name, sizeof(read_probe->params.storage_probe_name),
              "%s", storage_probe->params.name);
-    read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
-    storage_probe->health = PROBE_UNKNOWN;
+    read_probe->first_failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
+    storage_probe->health = PROBE_HEALTH_UNKNOWN;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.required_probes[0].is_storage_suspected);
-    storage_probe->health = PROBE_NOT_APPLICABLE;
+    storage_probe->health = PROBE_HEALTH_NOT_APPLICABLE;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.required_probes[0].is_storage_suspected); /* No node has a result. */
     other->status_received_at = fixture.now;
     other->status.probe_count = 1;
-    other->status.probes[0] = (struct peer_status_probe){
-        peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_AGE_NEVER, 0};
+    other->status.probes[0] =
+        (struct peer_status_probe){peer_status_hash_name(storage_probe->params.name),
+                                   PROBE_HEALTH_UP, 0, PEER_STATUS_AGE_NEVER, 0};
     other->probe_ok_on_peer_since[0] = fixture.now;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */

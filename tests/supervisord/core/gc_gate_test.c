@@ -161,8 +161,8 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     (void)state;
     assert_string_equal(send_order(GC_REQUEST_CHECK), "");
     probe->params.type = PROBE_TYPE_MINIO;
-    EXPECT_PAUSE_REFUSED(probe->health, PROBE_DOWN, "is down");
-    EXPECT_PAUSE_REFUSED(probe->healing_drives, 1, "healing");
+    EXPECT_PAUSE_REFUSED(probe->health, PROBE_HEALTH_DOWN, "is down");
+    EXPECT_PAUSE_REFUSED(probe->healing_drive_count, 1, "healing");
     EXPECT_PAUSE_REFUSED(world->breakers.has_recent_peer_failure, true, "silent");
     EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing_connections, true, "degraded");
     EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "no cluster key");

@@ -35,21 +35,21 @@ static const struct row {
     enum minio_maint_result kind;
     const char *text; /* Expected substring of the answer. */
 } rows[] = {
-    {"a far one is not asked, but this node's", "127.0.0.1", PROBE_SCOPE_SHARED, "http",
+    {"a far one is not asked, but this node's", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http",
      REMOTE_HOST, false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
-    {"nor is its name looked up", "127.0.0.1", PROBE_SCOPE_SHARED, "http", "minio.invalid", false,
-     MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
-    {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_SCOPE_SHARED, "http",
+    {"nor is its name looked up", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http", "minio.invalid",
+     false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+    {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http",
      REMOTE_HOST, true, MINIO_MAINT_NO_LOCAL_SERVER, "connection refused"},
-    {"the endpoint's scheme is kept", "127.0.0.1", PROBE_SCOPE_SHARED, "https", REMOTE_HOST, false,
-     MINIO_MAINT_INCONCLUSIVE, "https://127.0.0.1:"},
-    {"a local one is asked where it is", REMOTE_HOST, PROBE_SCOPE_LOCAL, "http", "127.0.0.1", false,
-     MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
-    {"it is missed if it does not listen", REMOTE_HOST, PROBE_SCOPE_LOCAL, "http", "127.0.0.1",
-     true, MINIO_MAINT_INCONCLUSIVE, "connection refused"},
-    {"a shared probe may ask the one here, too", REMOTE_HOST, PROBE_SCOPE_SHARED, "http",
+    {"the endpoint's scheme is kept", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "https", REMOTE_HOST,
+     false, MINIO_MAINT_INCONCLUSIVE, "https://127.0.0.1:"},
+    {"a local one is asked where it is", REMOTE_HOST, PROBE_FAILURE_SCOPE_LOCAL, "http",
      "127.0.0.1", false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
-    {"who does not know where it is asks nobody else", NULL, PROBE_SCOPE_SHARED, "http",
+    {"it is missed if it does not listen", REMOTE_HOST, PROBE_FAILURE_SCOPE_LOCAL, "http",
+     "127.0.0.1", true, MINIO_MAINT_INCONCLUSIVE, "connection refused"},
+    {"a shared probe may ask the one here, too", REMOTE_HOST, PROBE_FAILURE_SCOPE_SHARED, "http",
+     "127.0.0.1", false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+    {"who does not know where it is asks nobody else", NULL, PROBE_FAILURE_SCOPE_SHARED, "http",
      REMOTE_HOST, false, MINIO_MAINT_INCONCLUSIVE, "address"},
 };
 
@@ -76,7 +76,7 @@ static void check_row(const struct row *row)
     struct settings_node node = {.name = "n1"};
     struct probe_params probe = {.name = "cluster",
                                  .type = PROBE_TYPE_MINIO,
-                                 .scope = (uint8_t)row->scope,
+                                 .failure_scope = (uint8_t)row->scope,
                                  .rise = 1,
                                  .fall = 1};
     const struct settings settings = {.probes = &probe,

@@ -489,22 +489,23 @@ static void disabled_probe_is_ignored(void **state)
                                   .fall = 1};
     struct err err = {""};
 
-    assert_int_equal(probe_set_apply_params(core->world.probes, &params, 1, &err), 0);
+    assert_int_equal(probe_set_reconfigure(core->world.probes, &params, 1, &err), 0);
     snprintf(fixture->registry.settings.readiness_probe, PROBE_NAME_BYTES, "ready");
     fixture->registry.status.state = REGISTRY_RUNNING;
     fixture->registry.status.pid = 7;
     reconcile_run(core, monotime_now());
-    assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_UNKNOWN);
+    assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_HEALTH_UNKNOWN);
     assert_int_equal(fixture->registry.ready_pid, 0);
     assert_int_equal(core_operator_set_probe_enabled(core, "reddy", false, 0, &err), -ENOENT);
     assert_int_equal(core_operator_set_probe_enabled(core, "ready", false, 0, &err), 0);
     assert_true(core->is_dirty);
     reconcile_run(core, monotime_now());
-    assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_NOT_APPLICABLE);
+    assert_int_equal(probe_set_get_state(core->world.probes, 0)->health,
+                     PROBE_HEALTH_NOT_APPLICABLE);
     assert_int_equal(fixture->registry.ready_pid, 7);
     assert_int_equal(core_operator_set_probe_enabled(core, "ready", true, 0, &err), 0);
     reconcile_run(core, monotime_now());
-    assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_UNKNOWN);
+    assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_HEALTH_UNKNOWN);
 }
 
 int main(void)

@@ -191,10 +191,10 @@ static struct probe_state success_at(int64_t started_ns, int64_t ended_ns)
 {
     return (struct probe_state){
         .params = {.name = "registry-read"},
-        .health = PROBE_UP,
+        .health = PROBE_HEALTH_UP,
         .outcome = PROBE_OUTCOME_SUCCESS,
-        .started_at = {started_ns},
-        .ended_at = {ended_ns},
+        .attempt_started_at = {started_ns},
+        .attempt_ended_at = {ended_ns},
     };
 }
 
@@ -259,7 +259,7 @@ static void denied_probe_is_logged_once(void **test_state)
     struct fixture *fixture = *test_state;
     struct probe_state state = {.params = {.name = "store", .fall = 3},
                                 .outcome = PROBE_OUTCOME_UNKNOWN,
-                                .reason = PROBE_REASON_DENIED,
+                                .reason = PROBE_REASON_ACCESS_DENIED,
                                 .text = "403 in 3 ms, AccessDenied"};
     const uint64_t before = fixture->core.world.event_count;
 
@@ -313,10 +313,10 @@ static void probe_event_includes_previous_health(void **test_state)
     struct fixture *fixture = *test_state;
     struct probe_state state = success_at(101 * S, 102 * S);
 
-    state.health = PROBE_UP;
+    state.health = PROBE_HEALTH_UP;
     reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_string_equal(last_event(fixture)->from_state, "");
-    state.health = PROBE_DOWN;
+    state.health = PROBE_HEALTH_DOWN;
     reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_string_equal(last_event(fixture)->from_state, "up");
     assert_string_equal(last_event(fixture)->to_state, "down");

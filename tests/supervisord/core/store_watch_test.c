@@ -25,14 +25,15 @@ static const struct row {
     int64_t success_ago_ns; /* How long ago our last successful probe began. */
     bool is_self, needs_proof;
 } rows[] = {
-    {"it works there", PROBE_UP, -1, 8 * S, false, false},
-    {"it began a moment ago: any success may be older", PROBE_UP, S / 2, S, false, false},
-    {"ours began before it", PROBE_UP, 3 * S, 8 * S, false, true},
-    {"ours began after it, within what hearsay may take", PROBE_UP, 3 * S, 3 * S, false, true},
-    {"ours is proof already", PROBE_UP, 3 * S, S, false, false},
-    {"and stays it", PROBE_UP, 600 * S, 9 * S, false, false},
-    {"it fails here, too", PROBE_DOWN, 3 * S, 8 * S, false, false},
-    {"that is our own word", PROBE_UP, 3 * S, 8 * S, true, false},
+    {"it works there", PROBE_HEALTH_UP, -1, 8 * S, false, false},
+    {"it began a moment ago: any success may be older", PROBE_HEALTH_UP, S / 2, S, false, false},
+    {"ours began before it", PROBE_HEALTH_UP, 3 * S, 8 * S, false, true},
+    {"ours began after it, within what hearsay may take", PROBE_HEALTH_UP, 3 * S, 3 * S, false,
+     true},
+    {"ours is proof already", PROBE_HEALTH_UP, 3 * S, S, false, false},
+    {"and stays it", PROBE_HEALTH_UP, 600 * S, 9 * S, false, false},
+    {"it fails here, too", PROBE_HEALTH_DOWN, 3 * S, 8 * S, false, false},
+    {"that is our own word", PROBE_HEALTH_UP, 3 * S, 8 * S, true, false},
 };
 
 static void test_failing_peer_needs_newer_success(void **unused)
@@ -43,7 +44,7 @@ static void test_failing_peer_needs_newer_success(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
         struct probe_state state = {.health = row->health,
-                                    .success_started_at = {now.ns - row->success_ago_ns}};
+                                    .last_success_started_at = {now.ns - row->success_ago_ns}};
         struct world_node node = {
             .is_local = row->is_self, .is_reachable = true, .status_received_at = {now.ns - S}};
         struct world_node *pointer = &node;
@@ -53,7 +54,7 @@ static void test_failing_peer_needs_newer_success(void **unused)
         node.status.probe_count = 1;
         node.status.probes[0] =
             (struct peer_status_probe){.name_hash = peer_status_hash_name("store"),
-                                       .health = PROBE_UP,
+                                       .health = PROBE_HEALTH_UP,
                                        .failure_age_ns = row->failure_age_ns};
         if (storage_watch_peer_needs_fresh_result(&world, &state, now) != row->needs_proof)
             fail_msg("%s", row->rule);

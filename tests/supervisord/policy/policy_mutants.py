@@ -12,7 +12,7 @@ STREAMS = "40000"
 # What is broken, the file, what is there, what is put there, a word of the promise that tells.
 MUTANTS = (
     ("what all share counts as local", "role_storage.c",
-     "requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL", "requirement->health != PROBE_DOWN",
+     "requirement->health != PROBE_HEALTH_DOWN || requirement->scope != PROBE_FAILURE_SCOPE_LOCAL", "requirement->health != PROBE_HEALTH_DOWN",
      "P6"),
     ("a failing read is never the store's fault", "role_storage.c",
      "!requirement->is_storage_suspected && !is_storage_unstable", "true", "P6"),
@@ -37,7 +37,7 @@ MUTANTS = (
     ("read-write at once", "role_storage.c",
      "!write_health.is_up || !memory->is_readonly ||\n        !has_readonly_delay_elapsed(inputs, write_health.state_since, now, ret_next_check)",
      "!write_health.is_up || !memory->is_readonly", "back only"),
-    ("read-only never while a peer is silent", "role_storage.c", "requirement->reads_storage && requirement->health == PROBE_DOWN &&",
+    ("read-only never while a peer is silent", "role_storage.c", "requirement->reads_storage && requirement->health == PROBE_HEALTH_DOWN &&",
      "", "read-only in time"),
     ("never read-only", "role_storage.c", "memory->is_readonly = policy == ROLE_ON_STORAGE_FAILURE_READONLY;", ";",
      "read-only in time"),

@@ -227,13 +227,13 @@ static void record_probe_result(struct probe *probe, enum probe_outcome outcome,
         probe->failure_started = (struct monotime){0};
     else if (probe->failure_started.ns == 0)
         probe->failure_started = now;
-    if (probe->health == (good ? PROBE_UP : PROBE_DOWN)) {
+    if (probe->health == (good ? PROBE_HEALTH_UP : PROBE_HEALTH_DOWN)) {
         probe->streak = 0;
         return;
     }
-    if (++probe->streak < (good ? 2 : 3) && probe->health != PROBE_UNKNOWN)
+    if (++probe->streak < (good ? 2 : 3) && probe->health != PROBE_HEALTH_UNKNOWN)
         return;
-    probe->health = good ? PROBE_UP : PROBE_DOWN;
+    probe->health = good ? PROBE_HEALTH_UP : PROBE_HEALTH_DOWN;
     probe->changed = now;
     probe->streak = 0;
 }
@@ -255,7 +255,7 @@ static void probe_store(struct model *model, struct node *node)
     const bool hinted = node->read.streak > 0 || node->write.streak > 0 ||
                         node->registry_probe.failure_started.ns != 0;
     const bool due = monotime_since(node->read.success_started, model->now) >= INTERVAL_NS ||
-                     node->read.health != PROBE_UP || node->write.health != PROBE_UP;
+                     node->read.health != PROBE_HEALTH_UP || node->write.health != PROBE_HEALTH_UP;
 
     if (!due && !hinted && random_below(&model->random_state, 2) == 0)
         return;
@@ -281,11 +281,11 @@ static void probe_registry(struct model *model, struct node *node)
         node->is_broken || failed_at_start || cannot_read(model, node) || model->stalls;
 
     if (!registry_runs(node)) {
-        node->registry_probe = (struct probe){.health = PROBE_NOT_APPLICABLE};
+        node->registry_probe = (struct probe){.health = PROBE_HEALTH_NOT_APPLICABLE};
         return;
     }
-    if (node->registry_probe.health == PROBE_NOT_APPLICABLE)
-        node->registry_probe = (struct probe){.health = PROBE_UNKNOWN};
+    if (node->registry_probe.health == PROBE_HEALTH_NOT_APPLICABLE)
+        node->registry_probe = (struct probe){.health = PROBE_HEALTH_UNKNOWN};
     record_probe_result(&node->registry_probe, outcome_of(fails), model->now);
 }
 
@@ -301,8 +301,8 @@ static void track_peer_successes(struct model *model, size_t self, enum role_sto
             use == ROLE_STORAGE_OPERATION_READ ? &other->read : &other->write;
         struct monotime *since = &node->proved[use == ROLE_STORAGE_OPERATION_READ][i];
         const bool proves =
-            i != self && !other->is_silent && !node->is_silent && theirs->health == PROBE_UP &&
-            theirs->failure_started.ns == 0 &&
+            i != self && !other->is_silent && !node->is_silent &&
+            theirs->health == PROBE_HEALTH_UP && theirs->failure_started.ns == 0 &&
             role_storage_is_peer_success_newer(theirs->success_started, ours->failure_started);
 
         if (!proves)
@@ -382,7 +382,7 @@ static struct role_inputs make_inputs(struct model *model, size_t self)
                              .is_storage_probe = true,
                              .registry_index = ROLE_NO_REGISTRY},
                             {.health = node->read.health,
-                             .scope = PROBE_SCOPE_SHARED,
+                             .scope = PROBE_FAILURE_SCOPE_SHARED,
                              .registry_index = ROLE_NO_REGISTRY,
                              .cluster_state =
                                  store_of(model, self, ROLE_STORAGE_OPERATION_READ).cluster_state}},
@@ -455,26 +455,27 @@ static void check_readonly(struct model *model, struct node *node)
 
     if (is_readonly && !node->was_readonly)
         check_property(model,
-                       node->write.health == PROBE_DOWN && node->read.health != PROBE_DOWN &&
+                       node->write.health == PROBE_HEALTH_DOWN &&
+                           node->read.health != PROBE_HEALTH_DOWN &&
                            monotime_since(since, model->now) >= READONLY_HOLD_NS,
                        "read-only only when for readonly_hold writes have failed and reads worked");
     if (!is_readonly && node->was_readonly)
         check_property(model,
                        model->stream->policy.on_storage_readonly !=
                                ROLE_ON_STORAGE_FAILURE_READONLY ||
-                           (node->write.health == PROBE_UP &&
+                           (node->write.health == PROBE_HEALTH_UP &&
                             monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
                        "back only when writes have worked for readonly_hold");
     /*
      * The switch must also happen in time: at most one tick late, because the model evaluates once
      * per tick.
      */
-    const bool waits =
-        model->stalls && node->registry == REGISTRY_RUNNING &&
-        node->registry_probe.health == PROBE_DOWN; /* A restart would interrupt waiting requests. */
+    const bool waits = model->stalls && node->registry == REGISTRY_RUNNING &&
+                       node->registry_probe.health ==
+                           PROBE_HEALTH_DOWN; /* A restart would interrupt waiting requests. */
     if (!node->is_paused && node->memory.is_startup_wait_over && !waits &&
         model->stream->policy.on_storage_readonly == ROLE_ON_STORAGE_FAILURE_READONLY &&
-        node->write.health == PROBE_DOWN && node->read.health == PROBE_UP)
+        node->write.health == PROBE_HEALTH_DOWN && node->read.health == PROBE_HEALTH_UP)
         check_property(
             model, is_readonly || monotime_since(since, model->now) < READONLY_HOLD_NS + TICK_NS,
             "read-only in time");
@@ -537,7 +538,7 @@ static void count_coverage(struct model *model, const struct node *node,
 {
     const struct role_verdict *verdict = &node->verdict;
     const bool active = node->state == VRRP_ACTIVE;
-    const bool read_fails = active && node->registry_probe.health == PROBE_DOWN;
+    const bool read_fails = active && node->registry_probe.health == PROBE_HEALTH_DOWN;
     struct monotime again = MONOTIME_NEVER;
     uint64_t *coverage = model->coverage;
 
@@ -555,7 +556,7 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[CASE_STORE_RUN] +=
         !verdict->is_stopped_for_storage && node->previous_verdict.is_stopped_for_storage;
     coverage[CASE_PAUSED] += node->is_paused && node->memory.has_last_verdict;
-    coverage[CASE_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
+    coverage[CASE_UNKNOWN] += active && node->other.health == PROBE_HEALTH_UNKNOWN;
     coverage[CASE_JUST_STARTED] += read_fails && node->is_broken &&
                                    monotime_since(node->started, model->now) < START_TIMEOUT_NS;
     coverage[CASE_ALONE_HOLDS] +=
@@ -658,7 +659,7 @@ static void tick(struct model *model)
 
         probe_store(model, node);
         probe_registry(model, node);
-        if (node->other.health != PROBE_UNKNOWN || next_random(&model->random_state) % 2)
+        if (node->other.health != PROBE_HEALTH_UNKNOWN || next_random(&model->random_state) % 2)
             record_probe_result(&node->other, outcome_of(node->other_fails), model->now);
         record_probe_result(&node->disk, outcome_of(node->disk_fails), model->now);
     }
@@ -722,7 +723,7 @@ static void apply_step(struct model *model, struct node *node, const struct step
         break;
     case OTHER_PROBE:
         node->other_fails = enable;
-        node->other.health = step->value == 6 ? PROBE_UNKNOWN : node->other.health;
+        node->other.health = step->value == 6 ? PROBE_HEALTH_UNKNOWN : node->other.health;
         break;
     case DISK_PROBE:
         node->disk_fails = enable;
@@ -776,7 +777,7 @@ static void model_init(struct model *model, const struct stream *stream, uint64_
     *model = (struct model){
         .stream = stream, .random_state = stream->seed, .now = {START_NS}, .coverage = coverage};
     for (size_t i = 0; i < NODES; i++)
-        model->nodes[i].other.health = PROBE_UNKNOWN;
+        model->nodes[i].other.health = PROBE_HEALTH_UNKNOWN;
     model->nodes[stream->seed % NODES].other_fails = !stream->is_shared && stream->seed % 5 == 0;
     for (int i = 0; i < 6; i++)
         tick(model); /* Until a node is Active and its registry serves. */

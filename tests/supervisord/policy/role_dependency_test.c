@@ -37,21 +37,22 @@ struct row {
 };
 
 static const struct row rows[] = {
-    {"reads fail, nobody can ask the storage: one other node tries", PROBE_ORIGIN_STORAGE_ERROR,
+    {"reads fail, nobody can ask the storage: one other node tries",
+     PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .failovers = 1},
+    {"with preemption, too", PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .preempt = true, .failovers = 1},
+    {"reads hang", PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT, .failovers = 1},
+    {"reads fail though the store is read", PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .has_store = true,
      .failovers = 1},
-    {"with preemption, too", PROBE_ORIGIN_STORAGE_ERROR, .preempt = true, .failovers = 1},
-    {"reads hang", PROBE_ORIGIN_STORAGE_TIMEOUT, .failovers = 1},
-    {"reads fail though the store is read", PROBE_ORIGIN_STORAGE_ERROR, .has_store = true,
-     .failovers = 1},
-    {"reads fail on one node: the other one serves", PROBE_ORIGIN_STORAGE_ERROR, .is_local = true,
-     .failovers = 1},
-    {"the one that tried dies: a third holds, and nobody tries again", PROBE_ORIGIN_STORAGE_ERROR,
-     .active_dies = true, .failovers = 2},
-    {"another registry serves at the address: it is not cut", PROBE_ORIGIN_STORAGE_ERROR,
+    {"reads fail on one node: the other one serves", PROBE_FAILURE_ORIGIN_STORAGE_ERROR,
+     .is_local = true, .failovers = 1},
+    {"the one that tried dies: a third holds, and nobody tries again",
+     PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .active_dies = true, .failovers = 2},
+    {"another registry serves at the address: it is not cut", PROBE_FAILURE_ORIGIN_STORAGE_ERROR,
      .has_second = true},
-    {"a cache that does not start: one other node tries", PROBE_ORIGIN_UNKNOWN, .is_cache = true,
-     .failovers = 1},
-    {"a cache beside another registry", PROBE_ORIGIN_UNKNOWN, .is_cache = true, .has_second = true},
+    {"a cache that does not start: one other node tries", PROBE_FAILURE_ORIGIN_UNKNOWN,
+     .is_cache = true, .failovers = 1},
+    {"a cache beside another registry", PROBE_FAILURE_ORIGIN_UNKNOWN, .is_cache = true,
+     .has_second = true},
 };
 
 struct node {
@@ -89,14 +90,14 @@ static void run_registry(struct model *model, size_t node_index)
 
     if (!runs) {
         node->registry = REGISTRY_STOPPED;
-        node->health = PROBE_NOT_APPLICABLE;
+        node->health = PROBE_HEALTH_NOT_APPLICABLE;
         return;
     }
     /* A cache that already runs is unaffected, because only its start needs the upstream. */
     if (node->registry == REGISTRY_STOPPED || (node->registry == REGISTRY_FAILED && !gives_up)) {
         node->registry = gives_up ? REGISTRY_FAILED : REGISTRY_RUNNING;
         node->started = node->since = model->now;
-        node->health = PROBE_UNKNOWN;
+        node->health = PROBE_HEALTH_UNKNOWN;
         node->was_ready = false;
     }
     if (node->registry != REGISTRY_RUNNING)
@@ -106,11 +107,11 @@ static void run_registry(struct model *model, size_t node_index)
         node->since = model->now;
     node->probe_fails = bad;
     node->was_ready |= !bad;
-    if (!bad && node->health == PROBE_UNKNOWN)
-        node->health = PROBE_UP;
+    if (!bad && node->health == PROBE_HEALTH_UNKNOWN)
+        node->health = PROBE_HEALTH_UP;
     if (monotime_since(node->since, model->now) >= FALL_S * S &&
         monotime_since(node->started, model->now) >= START_TIMEOUT_NS)
-        node->health = bad ? PROBE_DOWN : PROBE_UP;
+        node->health = bad ? PROBE_HEALTH_DOWN : PROBE_HEALTH_UP;
 }
 
 static void add_peers(const struct model *model, size_t self, struct role_inputs *inputs)
@@ -145,7 +146,7 @@ static void evaluate_node(struct model *model, size_t node_index)
                         .state = node->registry,
                         .started_at = node->started,
                         .start_timeout_ns = START_TIMEOUT_NS,
-                        .is_healthy = node->health == PROBE_UP &&
+                        .is_healthy = node->health == PROBE_HEALTH_UP &&
                                       monotime_since(node->since, model->now) >= 5 * S,
                         .is_pull_through_cache = model->row->is_cache},
                        {.recovery = &node->second_past,

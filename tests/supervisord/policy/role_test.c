@@ -79,17 +79,17 @@ struct row {
 };
 
 #define HEALTHY_BACKUP                                                                             \
-    .state = VRRP_BACKUP, .other_probe = PROBE_UP, .storage_probe = PROBE_UP,                      \
-    .shared_probe = PROBE_UP, .registry_probe = PROBE_NOT_APPLICABLE,                              \
+    .state = VRRP_BACKUP, .other_probe = PROBE_HEALTH_UP, .storage_probe = PROBE_HEALTH_UP,        \
+    .shared_probe = PROBE_HEALTH_UP, .registry_probe = PROBE_HEALTH_NOT_APPLICABLE,                \
     .registry_state = REGISTRY_STOPPED, .uptime_ns = 60 * NS_PER_S, .candidate = true,             \
-    .priority = PRIORITY, .write_probe = PROBE_UP, .read_probe = PROBE_UP,                         \
+    .priority = PRIORITY, .write_probe = PROBE_HEALTH_UP, .read_probe = PROBE_HEALTH_UP,           \
     .store_ns = 60 * NS_PER_S, .peers = "www"
 #define HEALTHY_ACTIVE                                                                             \
-    .state = VRRP_ACTIVE, .other_probe = PROBE_UP, .storage_probe = PROBE_UP,                      \
-    .shared_probe = PROBE_UP, .registry_probe = PROBE_UP, .registry_state = REGISTRY_RUNNING,      \
-    .age_ns = 60 * NS_PER_S, .uptime_ns = 60 * NS_PER_S, .candidate = true, .priority = PRIORITY,  \
-    .run = true, .write_probe = PROBE_UP, .read_probe = PROBE_UP, .store_ns = 60 * NS_PER_S,       \
-    .peers = "www"
+    .state = VRRP_ACTIVE, .other_probe = PROBE_HEALTH_UP, .storage_probe = PROBE_HEALTH_UP,        \
+    .shared_probe = PROBE_HEALTH_UP, .registry_probe = PROBE_HEALTH_UP,                            \
+    .registry_state = REGISTRY_RUNNING, .age_ns = 60 * NS_PER_S, .uptime_ns = 60 * NS_PER_S,       \
+    .candidate = true, .priority = PRIORITY, .run = true, .write_probe = PROBE_HEALTH_UP,          \
+    .read_probe = PROBE_HEALTH_UP, .store_ns = 60 * NS_PER_S, .peers = "www"
 
 /* Rows deliberately override the initializers of these macros. */
 #pragma GCC diagnostic push
@@ -101,70 +101,74 @@ static const struct row rows[] = {
     {"all well: VRRP decides, the standby runs nothing", HEALTHY_BACKUP},
     {"all well: it runs on the Active", HEALTHY_ACTIVE},
 
-    {"required local probe DOWN: not eligible", HEALTHY_BACKUP, .other_probe = PROBE_DOWN,
+    {"required local probe DOWN: not eligible", HEALTHY_BACKUP, .other_probe = PROBE_HEALTH_DOWN,
      .priority = PRIORITY_DEGRADED, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"required local probe DOWN on the Active: says so, serves until somebody takes over",
-     HEALTHY_ACTIVE, .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED,
+     HEALTHY_ACTIVE, .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_DEGRADED,
      .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
-    {"nobody eligible: the store decides the rank", HEALTHY_BACKUP, .storage_probe = PROBE_DOWN,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
-    {"the worst finding is told", HEALTHY_BACKUP, .storage_probe = PROBE_DOWN,
-     .other_probe = PROBE_DOWN, .priority = PRIORITY_STORAGE_DOWN,
+    {"nobody eligible: the store decides the rank", HEALTHY_BACKUP,
+     .storage_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_STORAGE_DOWN,
+     .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
+    {"the worst finding is told", HEALTHY_BACKUP, .storage_probe = PROBE_HEALTH_DOWN,
+     .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_STORAGE_DOWN,
      .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
 
     {"a service not meant to run here does not count", HEALTHY_BACKUP,
-     .registry_probe = PROBE_NOT_APPLICABLE},
-    {"not even with a verdict from earlier", HEALTHY_BACKUP, .registry_probe = PROBE_DOWN},
+     .registry_probe = PROBE_HEALTH_NOT_APPLICABLE},
+    {"not even with a verdict from earlier", HEALTHY_BACKUP, .registry_probe = PROBE_HEALTH_DOWN},
 
-    {"UNKNOWN never demotes", HEALTHY_ACTIVE, .other_probe = PROBE_UNKNOWN,
-     .storage_probe = PROBE_UNKNOWN, .shared_probe = PROBE_UNKNOWN,
-     .registry_probe = PROBE_UNKNOWN},
-    {"at start the election waits for first results", HEALTHY_BACKUP, .other_probe = PROBE_UNKNOWN,
-     .uptime_ns = STARTUP_HOLD_NS - 1, .candidate = false, .cause = ROLE_CAUSE_STARTING},
-    {"at most startup_hold", HEALTHY_BACKUP, .other_probe = PROBE_UNKNOWN,
+    {"UNKNOWN never demotes", HEALTHY_ACTIVE, .other_probe = PROBE_HEALTH_UNKNOWN,
+     .storage_probe = PROBE_HEALTH_UNKNOWN, .shared_probe = PROBE_HEALTH_UNKNOWN,
+     .registry_probe = PROBE_HEALTH_UNKNOWN},
+    {"at start the election waits for first results", HEALTHY_BACKUP,
+     .other_probe = PROBE_HEALTH_UNKNOWN, .uptime_ns = STARTUP_HOLD_NS - 1, .candidate = false,
+     .cause = ROLE_CAUSE_STARTING},
+    {"at most startup_hold", HEALTHY_BACKUP, .other_probe = PROBE_HEALTH_UNKNOWN,
      .uptime_ns = STARTUP_HOLD_NS},
     {"the probe of a service that does not run is not waited for", HEALTHY_BACKUP,
-     .registry_probe = PROBE_UNKNOWN, .uptime_ns = 1},
+     .registry_probe = PROBE_HEALTH_UNKNOWN, .uptime_ns = 1},
     {"the launcher is waited for", HEALTHY_BACKUP, .launcher_down = true, .uptime_ns = 1,
      .candidate = false, .cause = ROLE_CAUSE_STARTING},
-    {"what is found Active is not questioned", HEALTHY_ACTIVE, .other_probe = PROBE_UNKNOWN,
+    {"what is found Active is not questioned", HEALTHY_ACTIVE, .other_probe = PROBE_HEALTH_UNKNOWN,
      .uptime_ns = 1},
 
-    {"a service just started is not judged yet", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
-     .age_ns = START_TIMEOUT_NS - 1},
-    {"from start_timeout on it is: restarted first", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
-     .age_ns = START_TIMEOUT_NS, .restart = 1},
+    {"a service just started is not judged yet", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_HEALTH_DOWN, .age_ns = START_TIMEOUT_NS - 1},
+    {"from start_timeout on it is: restarted first", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_HEALTH_DOWN, .age_ns = START_TIMEOUT_NS, .restart = 1},
     {"the process from before the restart is not judged", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
-    {"it fails again: resigns, ranks last", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
+     .registry_probe = PROBE_HEALTH_DOWN, .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
+    {"it fails again: resigns, ranks last", HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
      .age_ns = START_TIMEOUT_NS, .restarted_ns = START_TIMEOUT_NS + 1, .priority = PRIORITY_FAILED,
      .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"ranks last for as long as that is remembered", HEALTHY_BACKUP, .failed_ns = 1,
      .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
-    {"a restart long ago is forgotten", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
+    {"a restart long ago is forgotten", HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
      .age_ns = FORGET_NS, .restarted_ns = FORGET_NS, .restart = 1},
 
-    {"shared DOWN: unchanged", HEALTHY_ACTIVE, .shared_probe = PROBE_DOWN},
-    {"shared DOWN on a Backup: unchanged", HEALTHY_BACKUP, .shared_probe = PROBE_DOWN},
+    {"shared DOWN: unchanged", HEALTHY_ACTIVE, .shared_probe = PROBE_HEALTH_DOWN},
+    {"shared DOWN on a Backup: unchanged", HEALTHY_BACKUP, .shared_probe = PROBE_HEALTH_DOWN},
     {"a read fails while the store is in doubt: shared, unchanged", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .in_doubt = true},
+     .registry_probe = PROBE_HEALTH_DOWN, .in_doubt = true},
 
     {"one that does not even answer /v2/ is to blame all the same", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .in_doubt = true, .fault = PROBE_ORIGIN_REGISTRY_SERVER,
-     .restart = 1},
+     .registry_probe = PROBE_HEALTH_DOWN, .in_doubt = true,
+     .fault = PROBE_FAILURE_ORIGIN_REGISTRY_SERVER, .restart = 1},
     {"it answers, its reads fail though the store is read: no restart, another node tries",
-     HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_ERROR,
-     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
+     .fault = PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .priority = PRIORITY_FAILED,
+     .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"a read hangs though the store is read: restarted", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_TIMEOUT, .restart = 1},
+     .registry_probe = PROBE_HEALTH_DOWN, .fault = PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT,
+     .restart = 1},
     {"reads failed on another node, too: the address stays", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_ERROR, .peers = "wfw",
-     .cause = ROLE_CAUSE_DEPENDENCY_FAILED},
+     .registry_probe = PROBE_HEALTH_DOWN, .fault = PROBE_FAILURE_ORIGIN_STORAGE_ERROR,
+     .peers = "wfw", .cause = ROLE_CAUSE_DEPENDENCY_FAILED},
 
     {"crash loop: resigns", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
      .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
     {"a death that is being repaired changes nothing", HEALTHY_ACTIVE,
-     .registry_state = REGISTRY_BACKOFF, .registry_probe = PROBE_DOWN},
+     .registry_state = REGISTRY_BACKOFF, .registry_probe = PROBE_HEALTH_DOWN},
 
     {"the launcher is away on a Backup: it could start nothing", HEALTHY_BACKUP,
      .launcher_down = true, .priority = PRIORITY_DEGRADED,
@@ -205,67 +209,70 @@ static const struct row rows[] = {
      .stopped_by_operator = true, .priority = PRIORITY_FAILED,
      .cause = ROLE_CAUSE_REGISTRY_STOPPED},
     {"stopped by people, and isolated: what takes the candidacy is told", HEALTHY_ACTIVE,
-     .stopped_by_operator = true, .alone = true, .gateway = PROBE_DOWN, .candidate = false,
+     .stopped_by_operator = true, .alone = true, .gateway = PROBE_HEALTH_DOWN, .candidate = false,
      .cause = ROLE_CAUSE_ISOLATED},
 
     {"a read fails while a storage peer is silent or being cut: shared, unchanged", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .unsettled = true},
+     .registry_probe = PROBE_HEALTH_DOWN, .unsettled = true},
     {"the store is out of reach, peers agree or are unknown: unchanged", HEALTHY_ACTIVE,
-     .read_probe = PROBE_DOWN, .write_probe = PROBE_DOWN, .store_ns = 600 * NS_PER_S},
-    {"the same on a Backup", HEALTHY_BACKUP, .read_probe = PROBE_DOWN, .write_probe = PROBE_DOWN,
-     .store_ns = 600 * NS_PER_S},
-    {"another node contradicts it for long enough: yield", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .store_ns = 60 * NS_PER_S, .proved_ns = INTERVAL_NS + TIMEOUT_NS,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .read_probe = PROBE_HEALTH_DOWN, .write_probe = PROBE_HEALTH_DOWN, .store_ns = 600 * NS_PER_S},
+    {"the same on a Backup", HEALTHY_BACKUP, .read_probe = PROBE_HEALTH_DOWN,
+     .write_probe = PROBE_HEALTH_DOWN, .store_ns = 600 * NS_PER_S},
+    {"another node contradicts it for long enough: yield", HEALTHY_ACTIVE,
+     .read_probe = PROBE_HEALTH_DOWN, .store_ns = 60 * NS_PER_S,
+     .proved_ns = INTERVAL_NS + TIMEOUT_NS, .priority = PRIORITY_STORAGE_DOWN,
+     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"not before an attempt here would have ended: what failed all may heal here last",
-     HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 600 * NS_PER_S,
+     HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN, .store_ns = 600 * NS_PER_S,
      .proved_ns = INTERVAL_NS + TIMEOUT_NS - 1},
-    {"where nobody listens here a few seconds are enough", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
-    {"but no fewer, for it may be a restart", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+    {"where nobody listens here a few seconds are enough", HEALTHY_ACTIVE,
+     .read_probe = PROBE_HEALTH_DOWN, .refused = true, .store_ns = 60 * NS_PER_S,
+     .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS, .priority = PRIORITY_STORAGE_DOWN,
+     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+    {"but no fewer, for it may be a restart", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
      .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS - 1},
-    {"where attempts hang, a last one must have failed", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .refused = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
+    {"where attempts hang, a last one must have failed", HEALTHY_ACTIVE,
+     .read_probe = PROBE_HEALTH_DOWN, .refused = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
      .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS + 1, .tried_ns = 2},
-    {"and then counts", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .refused = true,
+    {"and then counts", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN, .refused = true,
      .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS + 1,
      .tried_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"nor where attempts hang while a storage peer is silent", HEALTHY_ACTIVE,
-     .read_probe = PROBE_DOWN, .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
+     .read_probe = PROBE_HEALTH_DOWN, .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
      .proved_ns = 59 * NS_PER_S, .tried_ns = 1},
-    {"and none where others are refused, too", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+    {"and none where others are refused, too", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
      .refused = true, .store_ns = 60 * NS_PER_S},
-    {"at most once per forget", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
-     .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS - 1},
-    {"and then once more", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
-     .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+    {"at most once per forget", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
+     .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS - 1},
+    {"and then once more", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
+     .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
     {"a Backup that alone cannot reach the store is not eligible", HEALTHY_BACKUP,
-     .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S,
+     .read_probe = PROBE_HEALTH_DOWN, .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S,
      .yielded_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
-    {"any shared probe that is required counts", HEALTHY_ACTIVE, .shared_probe = PROBE_DOWN,
+    {"any shared probe that is required counts", HEALTHY_ACTIVE, .shared_probe = PROBE_HEALTH_DOWN,
      .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .priority = PRIORITY_STORAGE_DOWN,
      .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
 
     {"writes fail, reads work: read-only after readonly_hold", HEALTHY_ACTIVE,
-     .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
-    {"not before", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS - 1},
+     .write_probe = PROBE_HEALTH_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
+    {"not before", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
+     .store_ns = READONLY_HOLD_NS - 1},
     {"nor while reads wait for a peer that has just fallen silent", HEALTHY_ACTIVE,
-     .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .registry_probe = PROBE_DOWN,
-     .unsettled = true},
-    {"its silence alone is no reason to wait", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .write_probe = PROBE_HEALTH_DOWN, .store_ns = READONLY_HOLD_NS,
+     .registry_probe = PROBE_HEALTH_DOWN, .unsettled = true},
+    {"its silence alone is no reason to wait", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
      .store_ns = READONLY_HOLD_NS, .unsettled = true, .readonly = true},
     {"after an outage of all, reads came back first: not before, either", HEALTHY_ACTIVE,
-     .write_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S, .reads_ns = READONLY_HOLD_NS - 1},
-    {"and then, if writes still fail", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .write_probe = PROBE_HEALTH_DOWN, .store_ns = 60 * NS_PER_S, .reads_ns = READONLY_HOLD_NS - 1},
+    {"and then, if writes still fail", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
      .store_ns = 60 * NS_PER_S, .reads_ns = READONLY_HOLD_NS, .readonly = true},
     {"where it does not run, too: its next start is read-only", HEALTHY_BACKUP,
-     .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
-    {"on_store_readonly = keep", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .write_probe = PROBE_HEALTH_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
+    {"on_store_readonly = keep", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
      .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORAGE_FAILURE_KEEP,
      .was_readonly = true},
-    {"on_store_readonly = stop", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+    {"on_store_readonly = stop", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
      .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORAGE_FAILURE_STOP, .run = false,
      .store_stop = true},
     {"healed: back after readonly_hold", HEALTHY_ACTIVE, .was_readonly = true,
@@ -274,27 +281,30 @@ static const struct row rows[] = {
      .readonly = true},
     {"nor while a peer of the store has just fallen silent", HEALTHY_ACTIVE, .was_readonly = true,
      .store_ns = READONLY_HOLD_NS, .unsettled = true, .readonly = true},
-    {"writes UNKNOWN turn nothing", HEALTHY_ACTIVE, .write_probe = PROBE_UNKNOWN,
+    {"writes UNKNOWN turn nothing", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_UNKNOWN,
      .was_readonly = true, .readonly = true},
-    {"nor to read-only", HEALTHY_ACTIVE, .write_probe = PROBE_UNKNOWN},
+    {"nor to read-only", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_UNKNOWN},
     {"writes are told by nobody, people disabled it: back after readonly_hold", HEALTHY_ACTIVE,
-     .write_probe = PROBE_NOT_APPLICABLE, .was_readonly = true, .store_ns = READONLY_HOLD_NS},
-    {"disabled, not before", HEALTHY_ACTIVE, .write_probe = PROBE_NOT_APPLICABLE,
+     .write_probe = PROBE_HEALTH_NOT_APPLICABLE, .was_readonly = true,
+     .store_ns = READONLY_HOLD_NS},
+    {"disabled, not before", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_NOT_APPLICABLE,
      .was_readonly = true, .store_ns = READONLY_HOLD_NS - 1, .readonly = true},
-    {"reads fail, too: what was read-only stays so", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
-     .read_probe = PROBE_DOWN, .was_readonly = true, .readonly = true},
-    {"and what was not does not turn", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
-     .read_probe = PROBE_DOWN},
-    {"on_store_down = stop", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN, .read_probe = PROBE_DOWN,
-     .on_down = ROLE_ON_STORAGE_FAILURE_STOP, .run = false, .store_stop = true},
-    {"on_store_down = stop, after the hold", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+    {"reads fail, too: what was read-only stays so", HEALTHY_ACTIVE,
+     .write_probe = PROBE_HEALTH_DOWN, .read_probe = PROBE_HEALTH_DOWN, .was_readonly = true,
+     .readonly = true},
+    {"and what was not does not turn", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
+     .read_probe = PROBE_HEALTH_DOWN},
+    {"on_store_down = stop", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
+     .read_probe = PROBE_HEALTH_DOWN, .on_down = ROLE_ON_STORAGE_FAILURE_STOP, .run = false,
+     .store_stop = true},
+    {"on_store_down = stop, after the hold", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
      .store_ns = READONLY_HOLD_NS - 1, .on_down = ROLE_ON_STORAGE_FAILURE_STOP},
     {"stopped for the store's sake: runs as soon as reads work", HEALTHY_ACTIVE,
-     .write_probe = PROBE_DOWN, .store_ns = NS_PER_S, .was_stopped = true,
+     .write_probe = PROBE_HEALTH_DOWN, .store_ns = NS_PER_S, .was_stopped = true,
      .on_down = ROLE_ON_STORAGE_FAILURE_STOP},
     {"stopped, and the store is UNKNOWN: stays stopped", HEALTHY_ACTIVE,
-     .write_probe = PROBE_UNKNOWN, .read_probe = PROBE_UNKNOWN, .was_stopped = true, .run = false,
-     .store_stop = true},
+     .write_probe = PROBE_HEALTH_UNKNOWN, .read_probe = PROBE_HEALTH_UNKNOWN, .was_stopped = true,
+     .run = false, .store_stop = true},
 
     {"every peer failed the same way within forget: stays", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_FAILED, .peers = "fff", .cause = ROLE_CAUSE_FAILED_ON_ALL_NODES},
@@ -310,16 +320,18 @@ static const struct row rows[] = {
      .cause = ROLE_CAUSE_REGISTRY_FAILED},
 
     {"isolated, no gateway: hold", HEALTHY_ACTIVE, .alone = true},
-    {"isolated, the gateway answers: hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_UP},
+    {"isolated, the gateway answers: hold", HEALTHY_ACTIVE, .alone = true,
+     .gateway = PROBE_HEALTH_UP},
     {"isolated, the gateway is silent: release", HEALTHY_ACTIVE, .alone = true,
-     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
-    {"isolated, on a Backup: not eligible", HEALTHY_BACKUP, .alone = true, .gateway = PROBE_DOWN,
-     .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
-    {"the gateway is silent, but others are heard: nothing", HEALTHY_ACTIVE, .gateway = PROBE_DOWN},
+     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
+    {"isolated, on a Backup: not eligible", HEALTHY_BACKUP, .alone = true,
+     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
+    {"the gateway is silent, but others are heard: nothing", HEALTHY_ACTIVE,
+     .gateway = PROBE_HEALTH_DOWN},
     {"on_isolated = release: whatever the gateway says", HEALTHY_ACTIVE, .alone = true,
-     .gateway = PROBE_UP, .on_isolated = ROLE_ISOLATED_RELEASE_VIPS, .candidate = false,
+     .gateway = PROBE_HEALTH_UP, .on_isolated = ROLE_ISOLATED_RELEASE_VIPS, .candidate = false,
      .cause = ROLE_CAUSE_ISOLATED},
-    {"on_isolated = hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_DOWN,
+    {"on_isolated = hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_HEALTH_DOWN,
      .on_isolated = ROLE_ISOLATED_KEEP_VIPS},
 
     {"drained: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_DRAINED, .candidate = false,
@@ -333,15 +345,15 @@ static const struct row rows[] = {
      .candidate = false, .cause = ROLE_CAUSE_DRAINED},
     {"the successor gets ready", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING, .run = true},
     {"unless it is not eligible", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
-     .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED,
+     .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_DEGRADED,
      .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"unless it was forced there", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
-     .imposed = true, .other_probe = PROBE_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN,
+     .imposed = true, .other_probe = PROBE_HEALTH_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN,
      .run = true},
     {"where it stays although it is not well", HEALTHY_ACTIVE, .imposed = true,
-     .other_probe = PROBE_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
+     .other_probe = PROBE_HEALTH_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
     {"but not where nobody is heard", HEALTHY_ACTIVE, .imposed = true, .alone = true,
-     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
+     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
     {"one whose successor is not seen to serve takes it back", HEALTHY_BACKUP,
      .handover = ROLE_HANDOVER_REVERTING, .run = true},
     {"even if it was to be drained", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_REVERTING,
@@ -359,7 +371,7 @@ static struct role_cluster_probe_state shared_of(const struct row *row, enum pro
     return (struct role_cluster_probe_state){
         .health = health,
         .changed_at = since,
-        .failing_since = health == PROBE_DOWN ? since : (struct monotime){0},
+        .failing_since = health == PROBE_HEALTH_DOWN ? since : (struct monotime){0},
         .failed_attempt_start = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
         .is_up_on_other_node = row->proved_ns > 0,
         .peer_succeeded_since = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
@@ -400,13 +412,13 @@ static struct role_inputs make_inputs(const struct row *row)
         .required_probes =
             {
                 {.health = row->other_probe,
-                 .scope = PROBE_SCOPE_LOCAL,
+                 .scope = PROBE_FAILURE_SCOPE_LOCAL,
                  .registry_index = ROLE_NO_REGISTRY},
                 {.health = row->storage_probe,
                  .is_storage_probe = true,
                  .registry_index = ROLE_NO_REGISTRY},
                 {.health = row->shared_probe,
-                 .scope = PROBE_SCOPE_SHARED,
+                 .scope = PROBE_FAILURE_SCOPE_SHARED,
                  .is_storage_probe = true,
                  .registry_index = ROLE_NO_REGISTRY,
                  .cluster_state = shared_of(row, row->shared_probe)},
@@ -571,7 +583,7 @@ static void restart_waits_until_storage_has_settled(void **unused)
 
     (void)unused;
     row.unsettled = true;
-    row.registry_probe = PROBE_DOWN;
+    row.registry_probe = PROBE_HEALTH_DOWN;
     struct role_inputs inputs = make_inputs(&row);
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).restart_registry_mask,
                      0);
@@ -592,15 +604,19 @@ static void storage_is_suspected_unless_seen_working(void **unused)
         struct role_storage_read_state storage;
         bool doubt;
     } cases[] = {
-        {"down", {PROBE_DOWN, {1}, {1}, {0}}, true},
-        {"not known", {PROBE_UNKNOWN, {1}, {1}, {0}}, true},
-        {"not read since this one began to fail", {PROBE_UP, {1}, {99 * NS_PER_S}, {0}}, true},
-        {"read since, and well all the time", {PROBE_UP, {1}, {100 * NS_PER_S}, {0}}, false},
-        {"healed a moment ago", {PROBE_UP, {104 * NS_PER_S}, {105 * NS_PER_S}, {0}}, true},
-        {"healed long enough ago", {PROBE_UP, {103 * NS_PER_S}, {105 * NS_PER_S}, {0}}, false},
-        {"failed once since", {PROBE_UP, {1}, {105 * NS_PER_S}, {104 * NS_PER_S}}, true},
+        {"down", {PROBE_HEALTH_DOWN, {1}, {1}, {0}}, true},
+        {"not known", {PROBE_HEALTH_UNKNOWN, {1}, {1}, {0}}, true},
+        {"not read since this one began to fail",
+         {PROBE_HEALTH_UP, {1}, {99 * NS_PER_S}, {0}},
+         true},
+        {"read since, and well all the time", {PROBE_HEALTH_UP, {1}, {100 * NS_PER_S}, {0}}, false},
+        {"healed a moment ago", {PROBE_HEALTH_UP, {104 * NS_PER_S}, {105 * NS_PER_S}, {0}}, true},
+        {"healed long enough ago",
+         {PROBE_HEALTH_UP, {103 * NS_PER_S}, {105 * NS_PER_S}, {0}},
+         false},
+        {"failed once since", {PROBE_HEALTH_UP, {1}, {105 * NS_PER_S}, {104 * NS_PER_S}}, true},
         {"failed once, long enough ago",
-         {PROBE_UP, {1}, {105 * NS_PER_S}, {103 * NS_PER_S}},
+         {PROBE_HEALTH_UP, {1}, {105 * NS_PER_S}, {103 * NS_PER_S}},
          false},
     };
 
@@ -676,7 +692,7 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
 
     (void)unused;
     inputs.storage_probes[0].cluster_state = (struct role_cluster_probe_state){
-        .health = PROBE_DOWN, .changed_at = {NOW - READONLY_HOLD_NS + 1}};
+        .health = PROBE_HEALTH_DOWN, .changed_at = {NOW - READONLY_HOLD_NS + 1}};
     assert_false(role_evaluate(&inputs, &memory, (struct monotime){NOW}).is_readonly);
     assert_true(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).is_readonly);
 }
@@ -732,12 +748,12 @@ static void pause_freezes_verdict(void **unused)
     (void)unused;
     assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
     inputs.is_paused = true;
-    inputs.required_probes[0].health = PROBE_DOWN;
+    inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
     inputs.registries[0].state = REGISTRY_FAILED;
     inputs.storage_probes[0].cluster_state =
-        (struct role_cluster_probe_state){.health = PROBE_DOWN, .failing_since = {1}};
+        (struct role_cluster_probe_state){.health = PROBE_HEALTH_DOWN, .failing_since = {1}};
     inputs.are_all_peers_lost = true;
-    inputs.gateway_health = PROBE_DOWN;
+    inputs.gateway_health = PROBE_HEALTH_DOWN;
     struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
     assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
@@ -767,19 +783,19 @@ static void pause_at_startup_freezes_only_once_healthy(void **unused)
 
     (void)unused;
     inputs.is_paused = true;
-    inputs.required_probes[0].health = PROBE_DOWN;
-    inputs.required_probes[3].health = PROBE_DOWN;
+    inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
+    inputs.required_probes[3].health = PROBE_HEALTH_DOWN;
     struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
     assert_int_equal(verdict.cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
     assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
-    inputs.required_probes[0].health = PROBE_UP;
+    inputs.required_probes[0].health = PROBE_HEALTH_UP;
     verdict = role_evaluate(&inputs, &memory, now);
     assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
-    inputs.required_probes[0].health = PROBE_DOWN;
+    inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
     assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
-    inputs.required_probes[0].health = PROBE_UP;
+    inputs.required_probes[0].health = PROBE_HEALTH_UP;
     inputs.is_paused = false;
     assert_int_equal(role_evaluate(&inputs, &memory, now).restart_registry_mask,
                      1); /* The restart was deferred during the pause. */
@@ -793,10 +809,10 @@ static void pause_freezes_earlier_failure(void **unused)
     struct monotime now = {NOW};
 
     (void)unused;
-    inputs.required_probes[0].health = PROBE_DOWN;
+    inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
     assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
     inputs.is_paused = true;
-    inputs.required_probes[0].health = PROBE_UP;
+    inputs.required_probes[0].health = PROBE_HEALTH_UP;
     assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
 }
 
@@ -810,7 +826,7 @@ static void yields_once_while_storage_is_unreachable(void **unused)
     struct role_history memory = fresh_memory();
 
     (void)unused;
-    row.read_probe = PROBE_DOWN;
+    row.read_probe = PROBE_HEALTH_DOWN;
     row.proved_ns = 60 * NS_PER_S;
     struct role_inputs inputs = make_inputs(&row);
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
@@ -832,7 +848,7 @@ static void schedules_reevaluation_when_wait_ends(void **unused)
     struct role_history memory = fresh_memory();
 
     (void)unused;
-    row.write_probe = PROBE_DOWN;
+    row.write_probe = PROBE_HEALTH_DOWN;
     row.store_ns = NS_PER_S;
     struct role_inputs inputs = make_inputs(&row);
     assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,

@@ -162,19 +162,20 @@ static void test_probes_derived_from_minimal_config(void **state)
     assert_int_equal(settings->probe_count, 7);
     assert_string_equal(settings->registries[0].vip_probe, "registry-vip");
     assert_string_equal(find_probe(settings, "registry-vip")->url, "http://10.0.0.100:5000");
-    assert_int_equal(find_probe(settings, "registry-vip")->scope, PROBE_SCOPE_SHARED);
+    assert_int_equal(find_probe(settings, "registry-vip")->failure_scope,
+                     PROBE_FAILURE_SCOPE_SHARED);
     assert_string_equal(live->url, "http://127.0.0.1:9000");
     assert_int_equal(live->minio_check, PROBE_MINIO_CHECK_LIVE);
-    assert_int_equal(live->scope, PROBE_SCOPE_LOCAL);
+    assert_int_equal(live->failure_scope, PROBE_FAILURE_SCOPE_LOCAL);
     assert_int_equal(cluster->minio_check, PROBE_MINIO_CHECK_CLUSTER);
-    assert_int_equal(cluster->scope, PROBE_SCOPE_SHARED);
+    assert_int_equal(cluster->failure_scope, PROBE_FAILURE_SCOPE_SHARED);
     assert_int_equal(cluster->interval_ns, 15 * NS_PER_S);
     assert_int_equal(cluster->timeout_ns, 12 * NS_PER_S);
     assert_int_equal(cluster_read->minio_check, PROBE_MINIO_CHECK_CLUSTER_READ);
     assert_int_equal(registry->type, PROBE_TYPE_REGISTRY);
     assert_string_equal(registry->url, "http://127.0.0.1:5000");
     assert_string_equal(registry->storage_probe_name, "bucket");
-    assert_int_equal(registry->scope, PROBE_SCOPE_LOCAL);
+    assert_int_equal(registry->failure_scope, PROBE_FAILURE_SCOPE_LOCAL);
     assert_int_equal(registry->interval_ns, NS_PER_S);
     assert_int_equal(registry->timeout_ns, 2 * NS_PER_S);
     settings_free(settings);
@@ -384,7 +385,7 @@ static void test_derives_probe_for_each_storage_type(void **state)
         assert_string_equal(probe->url, rows[i].url);
         assert_string_equal(probe->bucket.read_key, rows[i].read_key);
         assert_string_equal(probe->bucket.write_key, rows[i].write_key);
-        assert_int_equal(probe->scope, PROBE_SCOPE_SHARED);
+        assert_int_equal(probe->failure_scope, PROBE_FAILURE_SCOPE_SHARED);
         assert_non_null(find_probe(settings, registry->storage_probe_name));
         settings_free(settings);
     }
@@ -402,7 +403,7 @@ static void test_local_minio_is_probed_at_node_address(void **state)
      * The local MinIO is probed at this node's address, and the cluster at the registry's endpoint.
      */
     assert_string_equal(find_probe(settings, "minio")->url, "http://10.0.0.11:9000");
-    assert_int_equal(find_probe(settings, "minio")->scope, PROBE_SCOPE_LOCAL);
+    assert_int_equal(find_probe(settings, "minio")->failure_scope, PROBE_FAILURE_SCOPE_LOCAL);
     assert_string_equal(find_probe(settings, "cluster")->url, "http://10.0.0.101:9000");
     assert_int_equal(settings->routers[0].required_probe_count, 1);
     assert_string_equal(settings->routers[0].required_probes[0], "registry-read");
@@ -511,7 +512,7 @@ static void test_registry_ca_file(void **state)
 
     (void)state;
     assert_true(find_probe(settings, "minio")->tls_verify &&
-                find_probe(settings, "minio")->keep_system_cas);
+                find_probe(settings, "minio")->also_trust_system_cas);
     assert_true(find_probe(settings, "bucket")->tls_verify);
     settings_free(settings);
     /* If the file is unreadable, no probe may send keys to the unverified store. */

@@ -54,7 +54,7 @@ static void init_valid_settings(struct fixture *fixture)
                    {.name = "read",
                     .type = PROBE_TYPE_REGISTRY,
                     .url = "https://10.0.0.11:5000",
-                    .read_reference = "a/b:c",
+                    .image_reference = "a/b:c",
                     .storage_probe_name = "live",
                     .interval_ns = NS_PER_S,
                     .timeout_ns = 2 * NS_PER_S},
@@ -374,7 +374,7 @@ static void unknown_ready(struct fixture *fixture)
 
 static void required_probe_is_shared(struct fixture *fixture)
 {
-    fixture->probes[0].scope = PROBE_SCOPE_SHARED;
+    fixture->probes[0].failure_scope = PROBE_FAILURE_SCOPE_SHARED;
 }
 
 static void unknown_router(struct fixture *fixture)
@@ -528,7 +528,7 @@ static void valid_file_probe(struct fixture *fixture)
 {
     fixture->probes[0].type = PROBE_TYPE_FILE;
     SET(fixture->probes[0].url, "file:///srv");
-    fixture->probes[0].file.require_mount = true;
+    fixture->probes[0].file.require_mount_point = true;
     fixture->probes[0].file.max_age_ns = NS_PER_S;
 }
 
@@ -540,7 +540,7 @@ static void max_age_on_non_file_probe(struct fixture *fixture)
 
 static void mount_on_non_file_probe(struct fixture *fixture)
 {
-    fixture->probes[0].file.require_mount = true;
+    fixture->probes[0].file.require_mount_point = true;
 }
 
 static void check_on_non_minio_probe(struct fixture *fixture)
@@ -550,7 +550,7 @@ static void check_on_non_minio_probe(struct fixture *fixture)
 
 static void read_on_non_registry_probe(struct fixture *fixture)
 {
-    SET(fixture->probes[2].read_reference, "a:b");
+    SET(fixture->probes[2].image_reference, "a:b");
 }
 
 static void status_on_non_http_probe(struct fixture *fixture)
@@ -560,7 +560,7 @@ static void status_on_non_http_probe(struct fixture *fixture)
 
 static void image_reference_without_tag(struct fixture *fixture)
 {
-    SET(fixture->probes[1].read_reference, "library/any:");
+    SET(fixture->probes[1].image_reference, "library/any:");
 }
 
 static void timeout_above_interval(struct fixture *fixture)
@@ -595,7 +595,7 @@ static void bucket_on_non_s3_probe(struct fixture *fixture)
 
 static void components_on_non_harbor_probe(struct fixture *fixture)
 {
-    SET(fixture->probes[0].components, "core");
+    SET(fixture->probes[0].harbor_components, "core");
 }
 
 static void credentials_on_minio_probe(struct fixture *fixture)
@@ -706,7 +706,7 @@ static void valid_s3_probe(struct fixture *fixture)
 
 static void image_reference_with_digest(struct fixture *fixture)
 {
-    SET(fixture->probes[1].read_reference, "a/b@sha256:00");
+    SET(fixture->probes[1].image_reference, "a/b@sha256:00");
 }
 
 static void restart_delay_above_max(struct fixture *fixture)
@@ -812,7 +812,7 @@ static void too_many_shared_probes(struct fixture *fixture)
 {
     struct probe_params shared_probe = fixture->probes[0];
 
-    shared_probe.scope = PROBE_SCOPE_SHARED;
+    shared_probe.failure_scope = PROBE_FAILURE_SCOPE_SHARED;
     add_probes(fixture, &shared_probe, SETTINGS_SHARED_PROBES_MAX + 1);
 }
 
