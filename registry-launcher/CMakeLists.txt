@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha-launcher. message.c is also linked by reghad.
-regha_pure(registry-launcher bundle/paths fsm goal_check jobs/hook_queue port/listen
+regha_pure(registry-launcher bundle/paths fsm validation jobs/hook_queue port/listen
   spawn/allowlist_parse restart)
 target_link_libraries(registry_launcher_pure PUBLIC supervisord_base_pure)
 
@@ -9,9 +9,9 @@ target_link_libraries(registry_message PUBLIC base)
 
 add_library(registry_launcher STATIC bundle/selector.c bundle/dir.c backend/dbus.c spawn/cgroup.c
   spawn/child.c gc_runner.c backend/exec.c jobs/exec_probes.c bundle/config_capture.c goal_server.c
-  spawn/helper.c jobs/hooks.c instance.c spawn/allowlist.c port/port.c spawn/process.c
-  backend/process_pair.c backend/program.c report.c spawn/runner.c backend/state_file.c supervisor.c
-  backend/unit.c)
+  spawn/helper_process.c jobs/hooks.c instance.c spawn/allowlist.c port/checker.c spawn/process.c
+  backend/process_tracker.c backend/program.c report.c spawn/program_runner.c backend/state_file.c
+  supervisor.c backend/unit.c)
 target_link_libraries(registry_launcher
   PUBLIC registry_launcher_pure registry_message base PkgConfig::SODIUM
   PRIVATE PkgConfig::SYSTEMD)

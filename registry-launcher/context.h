@@ -30,7 +30,8 @@ struct registry_launcher_context {
      * Sends the struct `value`, serialized as `layout` describes, to reghad. `fd` is attached
      * unless it is -1; the caller keeps ownership of it.
      */
-    void (*send_report)(void *owner, const struct wire_layout *layout, const void *value, int fd);
+    void (*send_to_reghad)(void *owner, const struct wire_layout *layout, const void *value,
+                           int fd);
 };
 
 #endif

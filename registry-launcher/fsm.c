@@ -6,7 +6,7 @@ void registry_fsm_init(struct registry_fsm *fsm)
     *fsm = (struct registry_fsm){.state = REGISTRY_STOPPED, .deadline = MONOTIME_NEVER};
 }
 
-static unsigned begin_attempt(struct registry_fsm *fsm, struct monotime now)
+static unsigned begin_start_attempt(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->is_spawning = true;
     fsm->sigkill_sent = false;
@@ -18,7 +18,7 @@ static unsigned begin_attempt(struct registry_fsm *fsm, struct monotime now)
 static unsigned enter_starting(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->state = REGISTRY_STARTING;
-    return begin_attempt(fsm, now);
+    return begin_start_attempt(fsm, now);
 }
 
 static void enter_running(struct registry_fsm *fsm)
@@ -39,7 +39,7 @@ static unsigned enter_stopping(struct registry_fsm *fsm, struct monotime now)
 static void begin_drain(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
 {
     fsm->has_draining_process = true;
-    fsm->draining_sigkill_sent = false;
+    fsm->sigkill_sent_to_draining = false;
     fsm->drain_deadline = deadline;
     fsm->drain_started_at = now;
 }
@@ -53,9 +53,10 @@ static unsigned start_overlapping_restart(struct registry_fsm *fsm, struct monot
 }
 
 /* Shortens the drain, because the next process cannot start until this one has exited. */
-static void shorten_drain(struct registry_fsm *fsm, struct monotime now)
+static void shorten_drain_timeout(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->deadline = monotime_min(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_NS));
+    fsm->deadline =
+        monotime_min(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS));
 }
 
 static void enter_stopped(struct registry_fsm *fsm)
@@ -90,18 +91,18 @@ static void enter_failed(struct registry_fsm *fsm, struct monotime deadline)
  * Enters FAILED and schedules a retry. A failed start is not a crash, so it does not count against
  * the restart limit.
  */
-static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
+static void enter_failed_and_schedule_retry(struct registry_fsm *fsm, struct monotime now)
 {
-    const bool needs_operator =
-        fsm->cause == REGISTRY_EXIT_START_REFUSED || fsm->cause == REGISTRY_EXIT_EXEC_FAILED;
+    const bool needs_operator_action = fsm->exit_cause == REGISTRY_EXIT_START_REFUSED ||
+                                       fsm->exit_cause == REGISTRY_EXIT_EXEC_FAILED;
 
-    enter_failed(fsm, monotime_add(now, needs_operator ? REGISTRY_FSM_REFUSED_RETRY_NS
-                                                       : REGISTRY_FSM_START_RETRY_NS));
+    enter_failed(fsm, monotime_add(now, needs_operator_action ? REGISTRY_FSM_SLOW_START_RETRY_NS
+                                                              : REGISTRY_FSM_START_RETRY_NS));
 }
 
 /* Applies a new desired state in BACKOFF or FAILED, where no registry is running. */
-static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
-                                       struct monotime now)
+static unsigned handle_desired_state_while_down(struct registry_fsm *fsm, bool retry_now,
+                                                struct monotime now)
 {
     if (!fsm->should_run && fsm->is_spawning)
         return enter_stopping(fsm, now);
@@ -113,8 +114,9 @@ static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
 }
 
 /* Applies a new desired state while the registry is STARTING or RUNNING. */
-static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
-                                     bool restart_requested, struct monotime now)
+static unsigned handle_desired_state_while_up(struct registry_fsm *fsm,
+                                              const struct registry_fsm_desired_state *goal,
+                                              bool restart_requested, struct monotime now)
 {
     /* Changed parameters alone do not restart the registry. Only a new restart_serial does. */
     if (fsm->should_run && !restart_requested)
@@ -124,7 +126,7 @@ static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct regi
             enter_stopped(fsm); /* There is no process yet. */
         return 0;
     }
-    if (fsm->should_run && goal->can_overlap_processes && !fsm->has_draining_process &&
+    if (fsm->should_run && goal->can_start_while_draining && !fsm->has_draining_process &&
         !fsm->is_spawning)
         return REGISTRY_FSM_ACTION_SEND_SIGTERM |
                start_overlapping_restart(fsm, monotime_add(now, fsm->drain_timeout_ns), now);
@@ -132,27 +134,29 @@ static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct regi
 }
 
 /* Handles a request to run the registry while its previous process is still stopping. */
-static unsigned handle_goal_while_stopping(struct registry_fsm *fsm,
-                                           const struct registry_fsm_goal *goal,
-                                           struct monotime now)
+static unsigned handle_run_request_while_stopping(struct registry_fsm *fsm,
+                                                  const struct registry_fsm_desired_state *goal,
+                                                  struct monotime now)
 {
-    if (goal->can_overlap_processes && !fsm->has_draining_process && !fsm->is_spawning &&
+    if (goal->can_start_while_draining && !fsm->has_draining_process && !fsm->is_spawning &&
         !fsm->sigkill_sent)
         return start_overlapping_restart(fsm, fsm->deadline, now);
-    shorten_drain(fsm, now); /* The registry starts again when the old process has exited. */
+    shorten_drain_timeout(fsm,
+                          now); /* The registry starts again when the old process has exited. */
     return 0;
 }
 
-static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
-                            struct monotime now)
+static unsigned handle_desired_state(struct registry_fsm *fsm,
+                                     const struct registry_fsm_desired_state *goal,
+                                     struct monotime now)
 {
     const bool restart_requested =
-        !goal->is_first_goal && goal->restart_serial != fsm->restart_serial;
-    const bool is_requested_again = goal->should_run && !fsm->should_run;
+        !goal->is_first_since_connect && goal->restart_generation != fsm->restart_generation;
+    const bool is_start_requested = goal->should_run && !fsm->should_run;
     const unsigned actions = goal->config_changed ? REGISTRY_FSM_ACTION_READ_CONFIG : 0;
 
     fsm->should_run = goal->should_run;
-    fsm->restart_serial = goal->restart_serial;
+    fsm->restart_generation = goal->restart_generation;
     fsm->drain_timeout_ns = goal->drain_timeout_ns;
     fsm->restart_policy = goal->restart_policy;
     if (restart_requested || goal->config_changed)
@@ -164,13 +168,14 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
         return actions | (fsm->should_run ? enter_starting(fsm, now) : 0);
     case REGISTRY_STARTING:
     case REGISTRY_RUNNING:
-        return actions | handle_goal_while_up(fsm, goal, restart_requested, now);
+        return actions | handle_desired_state_while_up(fsm, goal, restart_requested, now);
     case REGISTRY_BACKOFF:
     case REGISTRY_FAILED:
         return actions |
-               handle_goal_while_down(fsm, restart_requested || goal->config_changed, now);
+               handle_desired_state_while_down(fsm, restart_requested || goal->config_changed, now);
     case REGISTRY_STOPPING:
-        return actions | (is_requested_again ? handle_goal_while_stopping(fsm, goal, now) : 0);
+        return actions |
+               (is_start_requested ? handle_run_request_while_stopping(fsm, goal, now) : 0);
     case REGISTRY_STATE_COUNT:
         return actions;
     }
@@ -182,7 +187,7 @@ static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime n
 {
     if (!fsm->has_draining_process || !monotime_is_deadline_reached(fsm->drain_deadline, now))
         return 0;
-    fsm->draining_sigkill_sent = true;
+    fsm->sigkill_sent_to_draining = true;
     fsm->drain_deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
     return REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS;
 }
@@ -192,7 +197,7 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
     if (!monotime_is_deadline_reached(fsm->deadline, now))
         return 0;
     if (fsm->waits_for_port)
-        return begin_attempt(fsm, now);
+        return begin_start_attempt(fsm, now);
     if (fsm->is_spawning || fsm->state == REGISTRY_STOPPING)
         return kill_with_retry(fsm, now);
 
@@ -203,7 +208,7 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
     case REGISTRY_BACKOFF:
         return enter_starting(fsm, now);
     case REGISTRY_FAILED:
-        return begin_attempt(fsm, now);
+        return begin_start_attempt(fsm, now);
     case REGISTRY_STOPPED:
     case REGISTRY_RUNNING:
     case REGISTRY_STOPPING:
@@ -216,53 +221,53 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
 /* Returns true if the process failed before the registry itself could run. */
 static bool failed_before_startup(const struct registry_fsm *fsm, enum registry_exit_cause cause)
 {
-    return fsm->is_spawning || cause == REGISTRY_EXIT_PORT_TAKEN ||
+    return fsm->is_spawning || cause == REGISTRY_EXIT_PORT_IN_USE ||
            cause == REGISTRY_EXIT_EXEC_FAILED || cause == REGISTRY_EXIT_START_REFUSED;
 }
 
 /* Handles the exit of a process that the launcher stopped. */
-static unsigned handle_stopped(struct registry_fsm *fsm, struct monotime now)
+static unsigned handle_requested_exit(struct registry_fsm *fsm, struct monotime now)
 {
     enter_stopped(fsm);
     return fsm->should_run ? enter_starting(fsm, now) : 0;
 }
 
-static unsigned handle_exited(struct registry_fsm *fsm, enum registry_exit_cause cause,
-                              struct monotime now)
+static unsigned handle_process_exit(struct registry_fsm *fsm, enum registry_exit_cause cause,
+                                    struct monotime now)
 {
-    fsm->cause = cause;
+    fsm->exit_cause = cause;
     if (fsm->state == REGISTRY_STOPPING) {
-        fsm->cause =
+        fsm->exit_cause =
             fsm->sigkill_sent ? REGISTRY_EXIT_KILLED_BY_LAUNCHER : REGISTRY_EXIT_STOP_REQUESTED;
-        return handle_stopped(fsm, now);
+        return handle_requested_exit(fsm, now);
     }
     if (failed_before_startup(fsm, cause)) {
-        fail_and_retry(fsm, now);
+        enter_failed_and_schedule_retry(fsm, now);
         return 0;
     }
     if (fsm->state != REGISTRY_STARTING && fsm->state != REGISTRY_RUNNING)
         return 0;
 
-    const int64_t wait_ns =
+    const int64_t restart_delay_ns =
         registry_restart_record_crash(&fsm->restart_history, &fsm->restart_policy, now);
-    if (wait_ns == 0)
+    if (restart_delay_ns == 0)
         return enter_starting(fsm, now);
-    if (wait_ns < 0)
+    if (restart_delay_ns < 0)
         enter_failed(fsm, MONOTIME_NEVER);
     else
-        enter_backoff(fsm, monotime_add(now, wait_ns));
+        enter_backoff(fsm, monotime_add(now, restart_delay_ns));
     return 0;
 }
 
-static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_exit_cause cause,
-                                    struct monotime now)
+static unsigned handle_start_failure(struct registry_fsm *fsm, enum registry_exit_cause cause,
+                                     struct monotime now)
 {
     if (!fsm->is_spawning)
         return 0;
     if (fsm->state == REGISTRY_STOPPING)
-        return handle_exited(fsm, cause, now);
-    fsm->cause = cause;
-    fail_and_retry(fsm, now);
+        return handle_process_exit(fsm, cause, now);
+    fsm->exit_cause = cause;
+    enter_failed_and_schedule_retry(fsm, now);
     return 0;
 }
 
@@ -283,10 +288,10 @@ static void handle_port_busy(struct registry_fsm *fsm, struct monotime now)
 static unsigned handle_draining_process_exit(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->has_draining_process = false;
-    return fsm->waits_for_port ? begin_attempt(fsm, now) : 0;
+    return fsm->waits_for_port ? begin_start_attempt(fsm, now) : 0;
 }
 
-struct monotime registry_fsm_deadline(const struct registry_fsm *fsm)
+struct monotime registry_fsm_get_deadline(const struct registry_fsm *fsm)
 {
     return fsm->has_draining_process ? monotime_min(fsm->deadline, fsm->drain_deadline)
                                      : fsm->deadline;
@@ -305,16 +310,16 @@ static void handle_spawned(struct registry_fsm *fsm, struct monotime now)
     if (fsm->state == REGISTRY_STOPPING)
         return;
     fsm->state = REGISTRY_STARTING;
-    fsm->deadline = monotime_add(now, REGISTRY_FSM_MIN_UPTIME_NS);
+    fsm->deadline = monotime_add(now, REGISTRY_FSM_UPTIME_UNTIL_RUNNING_NS);
 }
 
 unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct registry_fsm_event *event,
                                    struct monotime now)
 {
     switch (event->kind) {
-    case REGISTRY_FSM_EVENT_GOAL:
-        return handle_goal(fsm, &event->goal, now);
-    case REGISTRY_FSM_EVENT_ADOPTED:
+    case REGISTRY_FSM_EVENT_DESIRED_STATE:
+        return handle_desired_state(fsm, &event->goal, now);
+    case REGISTRY_FSM_EVENT_PROCESS_ADOPTED:
         if (fsm->state == REGISTRY_STOPPED) {
             fsm->should_run = true;
             enter_running(fsm);
@@ -324,9 +329,9 @@ unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct regist
         handle_spawned(fsm, now);
         return 0;
     case REGISTRY_FSM_EVENT_CANNOT_START:
-        return handle_cannot_start(fsm, event->cause, now);
+        return handle_start_failure(fsm, event->cause, now);
     case REGISTRY_FSM_EVENT_EXITED:
-        return handle_exited(fsm, event->cause, now);
+        return handle_process_exit(fsm, event->cause, now);
     case REGISTRY_FSM_EVENT_PORT_BUSY:
         handle_port_busy(fsm, now);
         return 0;

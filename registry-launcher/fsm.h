@@ -26,7 +26,7 @@
 #include "registry-launcher/restart.h"
 
 /* A process that stays alive this long counts as successfully started. */
-#define REGISTRY_FSM_MIN_UPTIME_NS (1 * NS_PER_S)
+#define REGISTRY_FSM_UPTIME_UNTIL_RUNNING_NS (1 * NS_PER_S)
 /*
  * Maximum time from the start attempt until the registry binary is executed. It expires, for
  * example, if the user lookup hangs.
@@ -36,7 +36,7 @@
  * Shortened drain timeout for a stopping registry that is requested to run again. It is short
  * because no client is served until the old process exits.
  */
-#define REGISTRY_FSM_SHORT_DRAIN_NS (2 * NS_PER_S)
+#define REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS (2 * NS_PER_S)
 /*
  * Intervals for polling whether the old, draining process has released the listen port. That
  * normally takes under a millisecond, so polling slows down after a while.
@@ -48,14 +48,14 @@
 #define REGISTRY_FSM_KILL_RETRY_NS (1 * NS_PER_S)
 /* Retry interval for a start that failed for a reason outside the registry. */
 #define REGISTRY_FSM_START_RETRY_NS (1 * NS_PER_S)
-#define REGISTRY_FSM_REFUSED_RETRY_NS                                                              \
+#define REGISTRY_FSM_SLOW_START_RETRY_NS                                                           \
     (5 *                                                                                           \
      NS_PER_S) /* Retry interval for a start that fails until an operator fixes the allowlist or installs the binary. */
 
 enum registry_fsm_event_kind {
-    REGISTRY_FSM_EVENT_GOAL,
-    REGISTRY_FSM_EVENT_ADOPTED, /* A process started by the previous launcher was found running. */
-    REGISTRY_FSM_EVENT_SPAWNED, /* The registry binary was executed. */
+    REGISTRY_FSM_EVENT_DESIRED_STATE,
+    REGISTRY_FSM_EVENT_PROCESS_ADOPTED, /* A process started by the previous launcher was found running. */
+    REGISTRY_FSM_EVENT_SPAWNED,         /* The registry binary was executed. */
     REGISTRY_FSM_EVENT_CANNOT_START, /* The attempt failed before exec; see `cause`. */
     REGISTRY_FSM_EVENT_EXITED,       /* The process exited; see `cause`. */
     /* The start attempt was skipped because the old, draining process still listens on the port. */
@@ -68,7 +68,7 @@ enum registry_fsm_event_kind {
     REGISTRY_FSM_EVENT_TIMER,
 };
 
-struct registry_fsm_goal {
+struct registry_fsm_desired_state {
     bool should_run;
     /* The parameters or the configuration bundle differ from the previously requested ones. */
     bool config_changed;
@@ -76,17 +76,18 @@ struct registry_fsm_goal {
      * This is the first desired state received since reghad connected. Its restart_serial is only
      * recorded and does not trigger a restart.
      */
-    bool is_first_goal;
+    bool is_first_since_connect;
     /* The running process may drain its connections while its successor starts. */
-    bool can_overlap_processes;
-    uint32_t restart_serial;
+    bool can_start_while_draining;
+    uint32_t restart_generation;
     int64_t drain_timeout_ns;
     struct registry_restart_policy restart_policy;
 };
 
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
-    struct registry_fsm_goal goal; /* Desired state; valid only for REGISTRY_FSM_EVENT_GOAL. */
+    struct registry_fsm_desired_state
+        goal; /* Desired state; valid only for REGISTRY_FSM_EVENT_GOAL. */
     /* Valid only for REGISTRY_FSM_EVENT_CANNOT_START and REGISTRY_FSM_EVENT_EXITED. */
     enum registry_exit_cause cause;
     struct monotime
@@ -120,21 +121,21 @@ struct registry_fsm {
     bool waits_for_port; /* The next attempt waits for the draining process to release the port. */
     struct monotime drain_started_at;
     bool has_draining_process; /* A previous process is still draining. */
-    bool draining_sigkill_sent;
+    bool sigkill_sent_to_draining;
     struct monotime drain_deadline;
-    uint32_t restart_serial;
+    uint32_t restart_generation;
     int64_t drain_timeout_ns;
     struct registry_restart_policy restart_policy;
     struct registry_restart_history restart_history;
     /* Cause of the last exit or failed attempt, as counted in the metrics. */
-    enum registry_exit_cause cause;
+    enum registry_exit_cause exit_cause;
     struct monotime deadline; /* Deadline of the current state. */
 };
 
 void registry_fsm_init(struct registry_fsm *fsm);
 
 /* Returns the time at which the TIMER event is due. */
-struct monotime registry_fsm_deadline(const struct registry_fsm *fsm);
+struct monotime registry_fsm_get_deadline(const struct registry_fsm *fsm);
 
 /* Returns true if the registry is stopped and no process is draining. */
 bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm);

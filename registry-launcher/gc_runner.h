@@ -11,13 +11,13 @@
 #define REGISTRY_LAUNCHER_GC_RUNNER_H
 
 #include "registry-launcher/instance_state.h"
-#include "registry-launcher/spawn/runner.h"
+#include "registry-launcher/spawn/program_runner.h"
 
 struct registry_gc_runner {
     /*
      * Two slots, because the previous regha-gc process may not be reaped yet when the next starts.
      */
-    struct registry_runner runners[2];
+    struct registry_program_runner runners[2];
     char name[REGISTRY_NAME_BYTES]; /* Name of the registry. */
 };
 

@@ -7,12 +7,12 @@
 #include "base/os/process.h"
 #include "registry-launcher/gc_runner.h"
 
-#define CLIENTS_MAX              8 /* Maximum connections: reghad and diagnostic clients. */
-#define STATE_REPORT_INTERVAL_NS (1 * NS_PER_S)
+#define CLIENTS_MAX               8 /* Maximum connections: reghad and diagnostic clients. */
+#define PROCESS_STATS_INTERVAL_NS (1 * NS_PER_S)
 
 struct peer {
-    struct channel_peer *peer; /* NULL if the slot is free. */
-    bool has_sent_goals;       /* This client has sent its desired state at least once. */
+    struct channel_peer *peer;   /* NULL if the slot is free. */
+    bool has_sent_desired_state; /* This client has sent its desired state at least once. */
 };
 
 struct registry_goal_server {
@@ -26,8 +26,8 @@ struct registry_goal_server {
     struct loop_timer timer;
 };
 
-static struct peer *find_peer(struct registry_goal_server *goal_server,
-                              const struct channel_peer *peer)
+static struct peer *find_client_slot(struct registry_goal_server *goal_server,
+                                     const struct channel_peer *peer)
 {
     for (size_t i = 0; i < CLIENTS_MAX; i++)
         if (goal_server->clients[i].peer == peer)
@@ -42,13 +42,13 @@ static struct peer *find_peer(struct registry_goal_server *goal_server,
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct registry_goal_server *goal_server = owner;
-    struct peer *slot = find_peer(goal_server, NULL);
-    struct process_stats state;
+    struct peer *client_slot = find_client_slot(goal_server, NULL);
+    struct process_stats stats;
 
-    if (slot != NULL)
-        *slot = (struct peer){.peer = peer};
-    process_read_stats(goal_server->loop, &state);
-    (void)channel_send(peer, &process_stats_layout, &state, -1);
+    if (client_slot != NULL)
+        *client_slot = (struct peer){.peer = peer};
+    process_read_stats(goal_server->loop, &stats);
+    (void)channel_send(peer, &process_stats_layout, &stats, -1);
     for (size_t i = 0; i < registry_supervisor_instance_count(goal_server->supervisor); i++) {
         const struct registry_instance *instance =
             registry_supervisor_get_instance(goal_server->supervisor, i);
@@ -65,24 +65,24 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 }
 
 /* Collects the payloads of all received messages of the type `layout`. Returns their number. */
-static size_t filter_messages(const struct channel_desired_state *received,
-                              const struct wire_layout *layout, const void **values,
-                              size_t capacity)
+static size_t collect_messages_of_type(const struct channel_desired_state *received_goals,
+                                       const struct wire_layout *layout, const void **ret_payloads,
+                                       size_t capacity)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < received->count && count < capacity; i++)
-        if (received->messages[i].layout == layout)
-            values[count++] = received->messages[i].value;
+    for (size_t i = 0; i < received_goals->count && count < capacity; i++)
+        if (received_goals->messages[i].layout == layout)
+            ret_payloads[count++] = received_goals->messages[i].value;
     return count;
 }
 
 static void handle_gc_request(struct registry_goal_server *goal_server,
                               const struct channel_message *message, struct monotime now)
 {
-    const struct registry_run_gc_request *goal = message->value;
+    const struct registry_run_gc_request *request = message->value;
     struct registry_instance *instance =
-        registry_supervisor_find(goal_server->supervisor, goal->name);
+        registry_supervisor_find_instance(goal_server->supervisor, request->name);
 
     if (instance != NULL && instance->is_configured && message->fd >= 0)
         registry_gc_runner_start(&goal_server->gc_runner, instance, message->fd, now);
@@ -92,89 +92,95 @@ static void handle_gc_request(struct registry_goal_server *goal_server,
 static void handle_one_shot_request(struct registry_goal_server *goal_server,
                                     struct channel_message *message, struct monotime now)
 {
-    const struct registry_bundle *bundle = message->value;
+    const struct registry_bundle_info *bundle = message->value;
     const struct registry_read_config_request *read_request = message->value;
     struct registry_instance *instance = NULL;
 
     if (message->layout == &registry_message_run_gc_layout)
         handle_gc_request(goal_server, message, now);
     if (message->layout == &registry_message_bundle_layout)
-        instance = registry_supervisor_find(goal_server->supervisor, bundle->name);
+        instance = registry_supervisor_find_instance(goal_server->supervisor, bundle->name);
     if (instance != NULL)
         registry_instance_receive_bundle(instance, bundle, channel_take_fd(message), now);
     if (message->layout != &registry_message_read_config_layout)
         return;
-    instance = registry_supervisor_find(goal_server->supervisor, read_request->name);
+    instance = registry_supervisor_find_instance(goal_server->supervisor, read_request->name);
     if (instance != NULL && instance->is_configured)
-        registry_config_capture_request(&instance->config_capture, read_request->serial, now);
+        registry_config_capture_request(&instance->config_capture, read_request->request_id, now);
 }
 
 static void apply_hook_and_probe_goals(struct registry_goal_server *goal_server,
-                                       const struct channel_desired_state *received,
+                                       const struct channel_desired_state *received_goals,
                                        struct monotime now)
 {
     const struct registry_hook_goal *hooks[REGISTRY_HOOKS_MAX];
     const struct registry_exec_probe_goal *probes[REGISTRY_EXEC_PROBES_MAX];
-    const size_t hook_count = filter_messages(received, &registry_message_hook_goal_layout,
-                                              (const void **)hooks, REGISTRY_HOOKS_MAX);
-    const size_t probe_count = filter_messages(received, &registry_message_exec_probe_goal_layout,
-                                               (const void **)probes, REGISTRY_EXEC_PROBES_MAX);
+    const size_t hook_count =
+        collect_messages_of_type(received_goals, &registry_message_hook_goal_layout,
+                                 (const void **)hooks, REGISTRY_HOOKS_MAX);
+    const size_t probe_count =
+        collect_messages_of_type(received_goals, &registry_message_exec_probe_goal_layout,
+                                 (const void **)probes, REGISTRY_EXEC_PROBES_MAX);
 
-    registry_hooks_set_goals(goal_server->hooks, hooks, hook_count, received->is_partial, now);
+    registry_hooks_set_goals(goal_server->hooks, hooks, hook_count, received_goals->is_partial,
+                             now);
     registry_exec_probes_set_goals(goal_server->exec_probes, probes, probe_count,
-                                   received->is_partial, now);
+                                   received_goals->is_partial, now);
 }
 
-static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_desired_state *received, struct monotime now)
+static void handle_desired_state(void *owner, struct channel_peer *peer,
+                                 const struct channel_desired_state *received_goals,
+                                 struct monotime now)
 {
     struct registry_goal_server *goal_server = owner;
-    struct peer *slot = find_peer(goal_server, peer);
-    const struct registry_goal *desired_registries[REGISTRY_STATE_FILES_MAX];
-    struct registry_supervisor_goal_list set = {.goals = desired_registries,
-                                                .is_partial = received->is_partial,
-                                                .is_first_goal =
-                                                    slot == NULL || !slot->has_sent_goals};
+    struct peer *client_slot = find_client_slot(goal_server, peer);
+    const struct registry_goal *desired_registries[REGISTRY_INSTANCES_MAX];
+    struct registry_supervisor_goal_list goal_list = {
+        .goals = desired_registries,
+        .is_partial = received_goals->is_partial,
+        .is_first_since_connect = client_slot == NULL || !client_slot->has_sent_desired_state};
 
-    set.count = filter_messages(received, &registry_message_goal_layout,
-                                (const void **)desired_registries, REGISTRY_STATE_FILES_MAX);
-    if (slot != NULL)
-        slot->has_sent_goals = true;
-    registry_supervisor_set_goals(goal_server->supervisor, &set, now);
-    for (size_t i = 0; i < received->count; i++)
-        handle_one_shot_request(goal_server, &received->messages[i], now);
-    apply_hook_and_probe_goals(goal_server, received, now);
+    goal_list.count =
+        collect_messages_of_type(received_goals, &registry_message_goal_layout,
+                                 (const void **)desired_registries, REGISTRY_INSTANCES_MAX);
+    if (client_slot != NULL)
+        client_slot->has_sent_desired_state = true;
+    registry_supervisor_set_goals(goal_server->supervisor, &goal_list, now);
+    for (size_t i = 0; i < received_goals->count; i++)
+        handle_one_shot_request(goal_server, &received_goals->messages[i], now);
+    apply_hook_and_probe_goals(goal_server, received_goals, now);
 }
 
-static void handle_closed(void *owner, struct channel_peer *peer, struct monotime now)
+static void handle_disconnected(void *owner, struct channel_peer *peer, struct monotime now)
 {
-    struct peer *slot = find_peer(owner, peer);
+    struct peer *client_slot = find_client_slot(owner, peer);
 
     (void)now;
-    if (slot != NULL)
-        *slot = (struct peer){.peer = NULL};
+    if (client_slot != NULL)
+        *client_slot = (struct peer){.peer = NULL};
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct registry_goal_server *goal_server = timer->owner;
-    struct process_stats state;
+    struct process_stats stats;
 
-    process_read_stats(goal_server->loop, &state);
-    channel_broadcast(goal_server->server, &process_stats_layout, &state);
-    (void)loop_timer_set(goal_server->loop, timer, monotime_add(now, STATE_REPORT_INTERVAL_NS));
+    process_read_stats(goal_server->loop, &stats);
+    channel_broadcast(goal_server->server, &process_stats_layout, &stats);
+    (void)loop_timer_set(goal_server->loop, timer, monotime_add(now, PROCESS_STATS_INTERVAL_NS));
 }
 
 int registry_goal_server_open(struct loop *loop, const struct registry_goal_server_params *params,
                               struct registry_goal_server **ret_goal_server, struct err *err)
 {
-    static const struct wire_layout *const layouts[] = {&registry_message_goal_layout,
-                                                        &registry_message_bundle_layout,
-                                                        &registry_message_hook_goal_layout,
-                                                        &registry_message_exec_probe_goal_layout,
-                                                        &registry_message_read_config_layout,
-                                                        &registry_message_run_gc_layout,
-                                                        NULL};
+    static const struct wire_layout *const accepted_layouts[] = {
+        &registry_message_goal_layout,
+        &registry_message_bundle_layout,
+        &registry_message_hook_goal_layout,
+        &registry_message_exec_probe_goal_layout,
+        &registry_message_read_config_layout,
+        &registry_message_run_gc_layout,
+        NULL};
     struct registry_goal_server *goal_server = calloc(1, sizeof(*goal_server));
 
     if (goal_server == NULL)
@@ -186,15 +192,15 @@ int registry_goal_server_open(struct loop *loop, const struct registry_goal_serv
     goal_server->exec_probes = params->exec_probes;
     loop_timer_init(&goal_server->timer, "state", handle_timer, goal_server);
     const struct channel_server_params server = {
-        .path = params->path,
-        .allowed_uids = {params->user},
+        .path = params->socket_path,
+        .allowed_uids = {params->allowed_uid},
         .allowed_uid_count = 1,
-        .group = params->group,
-        .desired_state_layouts = layouts,
+        .group = params->socket_gid,
+        .desired_state_layouts = accepted_layouts,
         .owner = goal_server,
         .on_connected = handle_connected,
-        .on_desired_state_received = handle_goals,
-        .on_disconnected = handle_closed,
+        .on_desired_state_received = handle_desired_state,
+        .on_disconnected = handle_disconnected,
     };
     const int r = channel_server_open(loop, &server, &goal_server->server, err);
     if (r < 0) {

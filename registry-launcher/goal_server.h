@@ -14,9 +14,9 @@
 struct registry_goal_server;
 
 struct registry_goal_server_params {
-    const char *path; /* Path of the socket. */
-    uid_t user;       /* User that may connect, in addition to root and the launcher's user. */
-    gid_t group;      /* Group that owns the socket. */
+    const char *socket_path; /* Path of the socket. */
+    uid_t allowed_uid; /* User that may connect, in addition to root and the launcher's user. */
+    gid_t socket_gid;  /* Group that owns the socket. */
     /* Subsystems to which the received desired state is dispatched. */
     struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;

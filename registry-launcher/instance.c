@@ -5,19 +5,19 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/report.h"
 #include "registry-launcher/spawn/allowlist.h"
+#include "registry-launcher/validation.h"
 
-static const struct registry_backend_exit_info unknown_exit = {REGISTRY_EXIT_CAUSE_UNKNOWN, 0, "",
-                                                               false};
+static const struct registry_backend_exit_info unknown_exit_info = {REGISTRY_EXIT_CAUSE_UNKNOWN, 0,
+                                                                    "", false};
 
 /* `exit_info` is set for EXITED and CANNOT_START events and is NULL otherwise. */
 static void dispatch_event(struct registry_instance *instance,
                            const struct registry_fsm_event *event,
                            const struct registry_backend_exit_info *exit_info, struct monotime now);
 
-static enum registry_backend effective_backend(const struct registry_instance *instance)
+static enum registry_backend get_effective_backend(const struct registry_instance *instance)
 {
     return instance->goal.params.backend == REGISTRY_BACKEND_AUTO
                ? instance->context->default_backend
@@ -27,7 +27,7 @@ static enum registry_backend effective_backend(const struct registry_instance *i
 /* Writes the state file for the next launcher. Returns 0 or a negative errno. */
 static int save_state(struct registry_instance *instance, struct err *err)
 {
-    memcpy(instance->saved_state.cgroup, instance->processes.current->cgroup,
+    memcpy(instance->saved_state.cgroup, instance->processes.current_process->cgroup,
            sizeof(instance->saved_state.cgroup));
     instance->saved_state.uses_alternate_unit = instance->unit.uses_alternate_unit;
     return registry_state_file_write(instance->context->state_dir, &instance->saved_state,
@@ -41,7 +41,7 @@ static int save_state(struct registry_instance *instance, struct err *err)
 static void try_save_state(struct registry_instance *instance)
 {
     const bool has_process =
-        instance->saved_state.pid != 0 || instance->saved_state.draining.pid != 0;
+        instance->saved_state.pid != 0 || instance->saved_state.draining_process.pid != 0;
     struct err err;
 
     if (has_process && save_state(instance, &err) < 0)
@@ -51,19 +51,20 @@ static void try_save_state(struct registry_instance *instance)
 }
 
 /* Forgets the registry's current process after it has exited or begun to drain. */
-static void clear_process(struct registry_instance *instance)
+static void forget_current_process(struct registry_instance *instance)
 {
     instance->waits_for_bundle = false;
     instance->saved_state.pid = 0;
-    instance->saved_state.start_ticks = 0;
+    instance->saved_state.start_time_ticks = 0;
     instance->saved_state.readonly = false;
-    memset(instance->saved_state.digest, 0, sizeof(instance->saved_state.digest));
+    memset(instance->saved_state.config_digest, 0, sizeof(instance->saved_state.config_digest));
 }
 
-static void dispatch_exit(struct registry_instance *instance,
-                          const struct registry_backend_exit_info *exit_info, struct monotime now)
+static void dispatch_exit_event(struct registry_instance *instance,
+                                const struct registry_backend_exit_info *exit_info,
+                                struct monotime now)
 {
-    const struct registry_fsm_event event = {.kind = exit_info->never_started
+    const struct registry_fsm_event event = {.kind = exit_info->failed_before_exec
                                                          ? REGISTRY_FSM_EVENT_CANNOT_START
                                                          : REGISTRY_FSM_EVENT_EXITED,
                                              .cause = exit_info->cause};
@@ -74,7 +75,8 @@ static void dispatch_exit(struct registry_instance *instance,
 static void fail_start(struct registry_instance *instance, enum registry_exit_cause cause,
                        const char *reason, struct monotime now)
 {
-    dispatch_exit(instance, &(struct registry_backend_exit_info){cause, 0, reason, true}, now);
+    dispatch_exit_event(instance, &(struct registry_backend_exit_info){cause, 0, reason, true},
+                        now);
 }
 
 /*
@@ -84,18 +86,18 @@ static void fail_start(struct registry_instance *instance, enum registry_exit_ca
 static bool choose_bundle(struct registry_instance *instance, struct monotime now)
 {
     char digest[REGISTRY_DIGEST_BYTES];
-    const enum registry_bundle_selector_result state =
+    const enum registry_bundle_selector_result selection =
         registry_bundle_selector_select(&instance->bundle_selector, now, digest);
 
-    instance->waits_for_bundle = state == REGISTRY_BUNDLE_PENDING;
-    if (state == REGISTRY_BUNDLE_WRITE_FAILED)
+    instance->waits_for_bundle = selection == REGISTRY_BUNDLE_NOT_ON_DISK_YET;
+    if (selection == REGISTRY_BUNDLE_WRITE_FAILED)
         fail_start(instance, REGISTRY_EXIT_START_REFUSED, instance->bundle_selector.error, now);
-    if (state == REGISTRY_BUNDLE_PENDING || state == REGISTRY_BUNDLE_WRITE_FAILED)
+    if (selection == REGISTRY_BUNDLE_NOT_ON_DISK_YET || selection == REGISTRY_BUNDLE_WRITE_FAILED)
         return false;
-    memcpy(instance->saved_state.digest, digest, sizeof(digest));
+    memcpy(instance->saved_state.config_digest, digest, sizeof(digest));
     snprintf(instance->saved_state.bundle_dir_digest,
              sizeof(instance->saved_state.bundle_dir_digest), "%s",
-             state == REGISTRY_BUNDLE_READY ? digest : "");
+             selection == REGISTRY_BUNDLE_READY ? digest : "");
     registry_bundle_selector_mark_in_use(&instance->bundle_selector,
                                          instance->saved_state.bundle_dir_digest);
     return true;
@@ -109,30 +111,31 @@ static bool ensure_port_is_free(struct registry_instance *instance, struct monot
 {
     static const struct registry_fsm_event port_busy_event = {.kind = REGISTRY_FSM_EVENT_PORT_BUSY};
 
-    if (!registry_port_is_any_in_use(&instance->port))
+    if (!registry_port_checker_is_any_port_busy(&instance->port_checker))
         return true;
     if (instance->fsm.has_draining_process)
         dispatch_event(instance, &port_busy_event, NULL, now);
     else
-        fail_start(instance, REGISTRY_EXIT_PORT_TAKEN,
-                   registry_port_describe_owner(&instance->port, now), now);
+        fail_start(instance, REGISTRY_EXIT_PORT_IN_USE,
+                   registry_port_checker_describe_port_owner(&instance->port_checker, now), now);
     return false;
 }
 
 /* Starts the registry with the configured backend. Returns 0 or a negative errno. */
 static int start_backend(struct registry_instance *instance,
-                         const struct registry_backend_start_params *start, struct monotime now,
-                         struct err *err)
+                         const struct registry_backend_start_params *start_params,
+                         struct monotime now, struct err *err)
 {
     const struct registry_launcher_context *context = instance->context;
 
-    instance->saved_state.backend = (uint8_t)effective_backend(instance);
+    instance->saved_state.backend = (uint8_t)get_effective_backend(instance);
     instance->saved_state.started_ns = now.ns;
     instance->saved_state.readonly = instance->goal.readonly;
-    instance->saved_state.no_upload_purging = instance->goal.no_upload_purging;
-    instance->saved_state.no_descriptor_cache = instance->goal.no_descriptor_cache;
+    instance->saved_state.disable_upload_purging = instance->goal.disable_upload_purging;
+    instance->saved_state.disable_descriptor_cache = instance->goal.disable_descriptor_cache;
     if (instance->saved_state.backend != REGISTRY_BACKEND_SYSTEMD)
-        return registry_process_pair_start(&instance->processes, &context->cgroups, start, err);
+        return registry_process_tracker_start(&instance->processes, &context->cgroups, start_params,
+                                              err);
     /* Save first, because the systemd unit reads its start parameters from the state file. */
     const int r = save_state(instance, err);
     return r < 0 ? r
@@ -142,14 +145,14 @@ static int start_backend(struct registry_instance *instance,
 static void spawn_registry(struct registry_instance *instance, struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_backend_start_params start = {
+    const struct registry_backend_start_params start_params = {
         .params = &instance->goal.params,
         .allowlist_entry = &allowlist_entry,
         .bundle_dir = instance->context->bundle_dir,
-        .digest = instance->saved_state.bundle_dir_digest,
+        .bundle_digest = instance->saved_state.bundle_dir_digest,
         .readonly = instance->goal.readonly,
-        .no_upload_purging = instance->goal.no_upload_purging,
-        .no_descriptor_cache = instance->goal.no_descriptor_cache};
+        .disable_upload_purging = instance->goal.disable_upload_purging,
+        .disable_descriptor_cache = instance->goal.disable_descriptor_cache};
     struct registry_program_exec_failure failure;
     struct err err;
 
@@ -158,10 +161,10 @@ static void spawn_registry(struct registry_instance *instance, struct monotime n
     if (registry_allowlist_lookup(instance->context->allowlist_path, instance->status.name, NULL,
                                   &allowlist_entry, &err) < 0)
         fail_start(instance, REGISTRY_EXIT_START_REFUSED, err.text, now);
-    else if (!registry_program_is_allowed(&start, &failure))
+    else if (!registry_program_is_allowed(&start_params, &failure))
         fail_start(instance, failure.cause, failure.detail, now);
     else if (ensure_port_is_free(instance, now) && choose_bundle(instance, now) &&
-             start_backend(instance, &start, now, &err) < 0)
+             start_backend(instance, &start_params, now, &err) < 0)
         fail_start(instance, REGISTRY_EXIT_CAUSE_UNKNOWN, err.text, now);
 }
 
@@ -187,16 +190,17 @@ static void handle_draining_process_exit(void *owner,
     static const struct registry_fsm_event drained_event = {
         .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED};
     struct registry_instance *instance = owner;
-    const bool is_killed = instance->fsm.draining_sigkill_sent;
+    const bool was_killed = instance->fsm.sigkill_sent_to_draining;
 
-    instance->status
-        .exit_counts[is_killed ? REGISTRY_EXIT_KILLED_BY_LAUNCHER : REGISTRY_EXIT_STOP_REQUESTED]++;
-    log_info(is_killed ? "the registry that drained was killed at the end of its time"
-                       : "the registry that drained has ended",
+    instance->status.exit_counts[was_killed ? REGISTRY_EXIT_KILLED_BY_LAUNCHER
+                                            : REGISTRY_EXIT_STOP_REQUESTED]++;
+    log_info(was_killed ? "the registry that drained was killed at the end of its time"
+                        : "the registry that drained has ended",
              "registry=%s pid=%lld code=%d", instance->status.name,
-             (long long)instance->saved_state.draining.pid, exit_info->code);
-    memset(&instance->saved_state.draining, 0, sizeof(instance->saved_state.draining));
-    instance->processes.draining = NULL;
+             (long long)instance->saved_state.draining_process.pid, exit_info->code);
+    memset(&instance->saved_state.draining_process, 0,
+           sizeof(instance->saved_state.draining_process));
+    instance->processes.draining_process = NULL;
     try_save_state(instance);
     dispatch_event(instance, &drained_event, NULL, now);
 }
@@ -212,37 +216,38 @@ static void drain_in_background(struct registry_instance *instance, struct monot
 
     log_info("the registry drains while the next one is started", "registry=%s pid=%lld",
              instance->status.name, (long long)saved_state->pid);
-    saved_state->draining = (struct registry_draining_process){
+    saved_state->draining_process = (struct registry_draining_process){
         .pid = saved_state->pid,
-        .start_ticks = saved_state->start_ticks,
+        .start_time_ticks = saved_state->start_time_ticks,
         .deadline_ns = instance->fsm.drain_deadline.ns,
     };
-    memcpy(saved_state->draining.cgroup, instance->processes.current->cgroup,
-           sizeof(saved_state->draining.cgroup));
-    clear_process(instance);
+    memcpy(saved_state->draining_process.cgroup, instance->processes.current_process->cgroup,
+           sizeof(saved_state->draining_process.cgroup));
+    forget_current_process(instance);
     if (instance->unit.process.pid != 0) {
-        struct registry_process process = registry_unit_release_process(&instance->unit);
+        struct registry_process process = registry_unit_take_draining_process(&instance->unit);
 
-        is_watched = registry_process_pair_drain_unit_process(&instance->processes, &process) == 0;
+        is_watched =
+            registry_process_tracker_watch_draining_unit(&instance->processes, &process) == 0;
     } else {
-        registry_process_pair_begin_drain(&instance->processes);
+        registry_process_tracker_begin_drain(&instance->processes);
     }
     try_save_state(instance);
     if (!is_watched)
-        handle_draining_process_exit(instance, &unknown_exit, now);
+        handle_draining_process_exit(instance, &unknown_exit_info, now);
 }
 
 static void perform_actions(struct registry_instance *instance, unsigned actions,
                             struct monotime now)
 {
-    struct registry_exec_backend *const current_process = instance->processes.current;
+    struct registry_exec_backend *const current_process = instance->processes.current_process;
     bool has_process = true;
 
     if (actions & REGISTRY_FSM_ACTION_READ_CONFIG)
         registry_config_capture_refresh(&instance->config_capture, now);
     if ((actions & REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS) &&
-        instance->processes.draining != NULL)
-        (void)registry_exec_backend_kill(instance->processes.draining);
+        instance->processes.draining_process != NULL)
+        (void)registry_exec_backend_kill(instance->processes.draining_process);
     if (actions & REGISTRY_FSM_ACTION_SEND_SIGTERM)
         has_process = registry_exec_backend_terminate(current_process) ||
                       registry_unit_terminate(&instance->unit);
@@ -252,7 +257,7 @@ static void perform_actions(struct registry_instance *instance, unsigned actions
         has_process =
             registry_exec_backend_kill(current_process) || registry_unit_kill(&instance->unit);
     if (!has_process)
-        dispatch_exit(instance, &unknown_exit, now);
+        dispatch_exit_event(instance, &unknown_exit_info, now);
     else if ((actions & REGISTRY_FSM_ACTION_SPAWN) && instance->unit_start_interrupted)
         resume_unit_start(instance, now);
     else if (actions & REGISTRY_FSM_ACTION_SPAWN)
@@ -266,13 +271,13 @@ static void dispatch_event(struct registry_instance *instance,
     const unsigned actions = registry_fsm_handle_event(&instance->fsm, event, now);
 
     if (exit_info != NULL) {
-        clear_process(instance);
+        forget_current_process(instance);
         registry_report_exit(instance, exit_info);
     }
     perform_actions(instance, actions, now);
     if (registry_fsm_is_fully_stopped(&instance->fsm))
         registry_state_file_remove(instance->context->state_dir, instance->status.name);
-    const struct monotime deadline = registry_fsm_deadline(&instance->fsm);
+    const struct monotime deadline = registry_fsm_get_deadline(&instance->fsm);
     if (deadline.ns == MONOTIME_NEVER.ns)
         loop_timer_cancel(instance->context->loop, &instance->timer);
     else if (loop_timer_set(instance->context->loop, &instance->timer, deadline) < 0)
@@ -292,7 +297,7 @@ static void handle_forked(void *owner, const struct registry_process *process)
     struct registry_instance *instance = owner;
 
     instance->saved_state.pid = process->pid;
-    instance->saved_state.start_ticks = process->start_ticks;
+    instance->saved_state.start_time_ticks = process->start_time_ticks;
     try_save_state(instance);
 }
 
@@ -302,7 +307,7 @@ static void handle_spawned(void *owner, struct monotime now)
     struct registry_instance *instance = owner;
 
     instance->status.start_count++;
-    registry_port_clear_owner(&instance->port, now);
+    registry_port_checker_forget_port_owner(&instance->port_checker, now);
     dispatch_event(instance, &event, NULL, now);
 }
 
@@ -310,28 +315,29 @@ static void handle_exited(void *owner, const struct registry_backend_exit_info *
                           struct monotime now)
 {
     struct registry_instance *instance = owner;
-    struct registry_backend_exit_info adjusted_exit = *exit_info;
+    struct registry_backend_exit_info adjusted_exit_info = *exit_info;
 
     /* Another program bound the port between the launcher's check and the registry's bind. */
     if (exit_info->cause == REGISTRY_EXIT_ON_ITS_OWN && instance->fsm.state == REGISTRY_STARTING &&
-        registry_port_is_any_in_use(&instance->port)) {
-        adjusted_exit.cause = REGISTRY_EXIT_PORT_TAKEN;
-        adjusted_exit.detail = registry_port_describe_owner(&instance->port, now);
+        registry_port_checker_is_any_port_busy(&instance->port_checker)) {
+        adjusted_exit_info.cause = REGISTRY_EXIT_PORT_IN_USE;
+        adjusted_exit_info.detail =
+            registry_port_checker_describe_port_owner(&instance->port_checker, now);
     }
-    dispatch_exit(instance, &adjusted_exit, now);
+    dispatch_exit_event(instance, &adjusted_exit_info, now);
 }
 
-static const struct registry_backend_callbacks draining_events = {.on_exited =
-                                                                      handle_draining_process_exit};
+static const struct registry_backend_callbacks draining_callbacks = {
+    .on_exited = handle_draining_process_exit};
 
-static const struct registry_backend_callbacks events = {
+static const struct registry_backend_callbacks backend_callbacks = {
     .on_forked = handle_forked, .on_spawned = handle_spawned, .on_exited = handle_exited};
 
 /*
  * Resumes a start that was waiting for its configuration bundle. If no start is waiting, prepares
  * the bundle for the next start.
  */
-static void continue_start(void *owner, struct monotime now)
+static void resume_start_or_prepare_bundle(void *owner, struct monotime now)
 {
     struct registry_instance *instance = owner;
     char digest[REGISTRY_DIGEST_BYTES];
@@ -344,11 +350,11 @@ static void continue_start(void *owner, struct monotime now)
 }
 
 void registry_instance_receive_bundle(struct registry_instance *instance,
-                                      const struct registry_bundle *bundle, int fd,
+                                      const struct registry_bundle_info *bundle, int fd,
                                       struct monotime now)
 {
     registry_bundle_selector_receive(&instance->bundle_selector, bundle, fd);
-    continue_start(instance, now);
+    resume_start_or_prepare_bundle(instance, now);
 }
 
 static void handle_config_captured(void *owner, bool is_up_to_date, struct monotime now)
@@ -362,10 +368,10 @@ static void handle_config_captured(void *owner, bool is_up_to_date, struct monot
         log_warning("the files of the registry cannot be read", "registry=%s reason=\"%s\"",
                     instance->status.name, capture->last_result.error);
     if (capture->bundle_changed)
-        context->send_report(context->owner, &registry_message_bundle_layout,
-                             &capture->captured_bundle, capture->bundle_fd);
+        context->send_to_reghad(context->owner, &registry_message_bundle_layout,
+                                &capture->captured_bundle, capture->bundle_fd);
     if (is_up_to_date)
-        continue_start(instance, now);
+        resume_start_or_prepare_bundle(instance, now);
     registry_report_status(instance);
 }
 
@@ -375,19 +381,20 @@ void registry_instance_init(struct registry_instance *instance,
 {
     *instance = (struct registry_instance){.context = context, .goal = *goal};
     memcpy(instance->status.name, goal->params.name, sizeof(instance->status.name));
-    instance->saved_state.backend = (uint8_t)effective_backend(instance);
+    instance->saved_state.backend = (uint8_t)get_effective_backend(instance);
     registry_fsm_init(&instance->fsm);
-    registry_process_pair_init(&instance->processes, context->loop, &events, &draining_events,
-                               instance);
-    registry_unit_init(&instance->unit, context->loop, context->state_dir, &events, instance);
+    registry_process_tracker_init(&instance->processes, context->loop, &backend_callbacks,
+                                  &draining_callbacks, instance);
+    registry_unit_init(&instance->unit, context->loop, context->state_dir, &backend_callbacks,
+                       instance);
     registry_config_capture_init(&instance->config_capture, context, &instance->goal.params,
                                  instance);
     instance->config_capture.on_captured = handle_config_captured;
     registry_bundle_selector_init(&instance->bundle_selector, context, &instance->goal,
                                   &instance->config_capture, instance);
-    instance->bundle_selector.on_write_done = continue_start;
-    registry_port_init(&instance->port, context, instance->status.name, instance);
-    instance->port.on_owner_found = registry_report_port_owner;
+    instance->bundle_selector.on_write_done = resume_start_or_prepare_bundle;
+    registry_port_checker_init(&instance->port_checker, context, instance->status.name, instance);
+    instance->port_checker.on_port_owner_found = registry_report_process_using_port;
     loop_timer_init(&instance->timer, "registry", handle_timer, instance);
 }
 
@@ -396,8 +403,8 @@ void registry_instance_init(struct registry_instance *instance,
  * configurations can be compared with memcmp(). Serializing drops the unused bytes of lists and
  * strings.
  */
-static int encode_for_compare(const struct registry_goal *goal,
-                              uint8_t bytes[WIRE_MESSAGE_BYTES_MAX])
+static int encode_config_for_comparison(const struct registry_goal *goal,
+                                        uint8_t bytes[WIRE_MESSAGE_BYTES_MAX])
 {
     struct registry_goal config_only = {.params = goal->params};
 
@@ -408,65 +415,67 @@ static int encode_for_compare(const struct registry_goal *goal,
 static bool is_same_config(const struct registry_goal *a, const struct registry_goal *b)
 {
     uint8_t left[WIRE_MESSAGE_BYTES_MAX], right[WIRE_MESSAGE_BYTES_MAX];
-    const int length = encode_for_compare(a, left);
+    const int length = encode_config_for_comparison(a, left);
 
-    return length > 0 && length == encode_for_compare(b, right) &&
+    return length > 0 && length == encode_config_for_comparison(b, right) &&
            memcmp(left, right, (size_t)length) == 0;
 }
 
-static void apply_goal(struct registry_instance *instance, const struct registry_goal *goal,
-                       bool is_first_goal, struct monotime now)
+static void apply_desired_state(struct registry_instance *instance,
+                                const struct registry_goal *goal, bool is_first_since_connect,
+                                struct monotime now)
 {
-    registry_port_set_addresses(&instance->port, &goal->params);
+    registry_port_checker_set_addresses(&instance->port_checker, &goal->params);
     const struct registry_fsm_event event = {
-        .kind = REGISTRY_FSM_EVENT_GOAL,
+        .kind = REGISTRY_FSM_EVENT_DESIRED_STATE,
         .goal = {.should_run = goal->should_run,
-                 .config_changed = !instance->has_goal || !is_same_config(&instance->goal, goal),
-                 .is_first_goal = is_first_goal,
-                 .can_overlap_processes = goal->params.supports_handover &&
-                                          instance->saved_state.pid != 0 &&
-                                          instance->port.listen_addresses[0].port != 0,
-                 .restart_serial = goal->restart_serial,
+                 .config_changed =
+                     !instance->has_desired_state || !is_same_config(&instance->goal, goal),
+                 .is_first_since_connect = is_first_since_connect,
+                 .can_start_while_draining = goal->params.supports_overlapping_restart &&
+                                             instance->saved_state.pid != 0 &&
+                                             instance->port_checker.listen_addresses[0].port != 0,
+                 .restart_generation = goal->restart_generation,
                  .drain_timeout_ns = goal->params.drain_timeout_ns,
                  .restart_policy = goal->params.restart_policy},
     };
 
-    instance->has_goal = true;
+    instance->has_desired_state = true;
     instance->goal = *goal;
-    registry_bundle_selector_allow_retry(&instance->bundle_selector);
+    registry_bundle_selector_clear_write_failure(&instance->bundle_selector);
     dispatch_event(instance, &event, NULL, now);
-    continue_start(instance, now);
+    resume_start_or_prepare_bundle(instance, now);
     try_save_state(instance);
 }
 
-void registry_instance_set_goal(struct registry_instance *instance,
-                                const struct registry_goal *goal, bool is_first_goal,
-                                struct monotime now)
+void registry_instance_set_desired_state(struct registry_instance *instance,
+                                         const struct registry_goal *goal,
+                                         bool is_first_since_connect, struct monotime now)
 {
     instance->is_configured = true;
-    apply_goal(instance, goal, is_first_goal, now);
+    apply_desired_state(instance, goal, is_first_since_connect, now);
 }
 
-void registry_instance_unconfigure(struct registry_instance *instance, struct monotime now)
+void registry_instance_stop_for_removal(struct registry_instance *instance, struct monotime now)
 {
     struct registry_goal goal = instance->goal;
 
     goal.should_run = false;
     instance->is_configured = false;
-    apply_goal(instance, &goal, false, now);
+    apply_desired_state(instance, &goal, false, now);
     registry_config_capture_stop(&instance->config_capture);
     /*
      * Forget the desired state, so that the configuration files are read again if the registry is
      * added back later.
      */
-    instance->has_goal = false;
+    instance->has_desired_state = false;
 }
 
 static int adopt_process(struct registry_instance *instance)
 {
     const struct registry_state_file *saved_state = &instance->saved_state;
     struct registry_process process;
-    int r = registry_process_open((pid_t)saved_state->pid, saved_state->start_ticks, &process);
+    int r = registry_process_open((pid_t)saved_state->pid, saved_state->start_time_ticks, &process);
 
     if (r < 0)
         return r;
@@ -474,7 +483,8 @@ static int adopt_process(struct registry_instance *instance)
         r = registry_unit_adopt(&instance->unit, instance->context->bus, instance->status.name,
                                 &process);
     else
-        r = registry_exec_backend_adopt(instance->processes.current, &process, saved_state->cgroup);
+        r = registry_exec_backend_adopt(instance->processes.current_process, &process,
+                                        saved_state->cgroup);
     if (r < 0)
         registry_process_detach(&process);
     return r;
@@ -482,24 +492,27 @@ static int adopt_process(struct registry_instance *instance)
 
 static void adopt_draining_process(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_draining_process *draining = &instance->saved_state.draining;
+    struct registry_draining_process *draining_process = &instance->saved_state.draining_process;
     const struct registry_fsm_event adopted_event = {
-        .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED, .deadline = {draining->deadline_ns}};
+        .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED,
+        .deadline = {draining_process->deadline_ns}};
 
-    if (draining->pid != 0 && registry_process_pair_adopt(&instance->processes, draining) == 0)
+    if (draining_process->pid != 0 &&
+        registry_process_tracker_adopt_draining(&instance->processes, draining_process) == 0)
         dispatch_event(instance, &adopted_event, NULL, now);
     else
-        memset(draining, 0, sizeof(*draining));
+        memset(draining_process, 0, sizeof(*draining_process));
 }
 
 void registry_instance_adopt(struct registry_instance *instance,
                              const struct registry_state_file *saved_state, struct monotime now)
 {
-    static const struct registry_fsm_event adopted_event = {.kind = REGISTRY_FSM_EVENT_ADOPTED};
+    static const struct registry_fsm_event adopted_event = {.kind =
+                                                                REGISTRY_FSM_EVENT_PROCESS_ADOPTED};
     const struct registry_goal goal = instance->goal;
 
     instance->is_configured = true;
-    instance->has_goal = saved_state->has_goal;
+    instance->has_desired_state = saved_state->has_desired_state;
     instance->unit_start_interrupted = goal.should_run && saved_state->pid == 0 &&
                                        saved_state->backend == REGISTRY_BACKEND_SYSTEMD;
     instance->saved_state = *saved_state;
@@ -513,42 +526,43 @@ void registry_instance_adopt(struct registry_instance *instance,
                  "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
         dispatch_event(instance, &adopted_event, NULL, now);
     } else if (saved_state->pid != 0) {
-        clear_process(instance);
+        forget_current_process(instance);
         /* The registry exited while no launcher was running. It is restarted below. */
         if (goal.should_run) {
-            instance->fsm.cause = unknown_exit.cause;
-            registry_report_exit(instance, &unknown_exit);
+            instance->fsm.exit_cause = unknown_exit_info.cause;
+            registry_report_exit(instance, &unknown_exit_info);
         }
     }
-    if (!saved_state->has_goal) {
+    if (!saved_state->has_desired_state) {
         registry_report_status(instance);
         /* The state file has no usable parameters; wait for reghad to send the desired state. */
         return;
     }
-    apply_goal(instance, &goal, true, now);
+    apply_desired_state(instance, &goal, true, now);
     registry_config_capture_refresh(&instance->config_capture, now);
 }
 
-void registry_instance_tick(struct registry_instance *instance, struct monotime now)
+void registry_instance_run_periodic_checks(struct registry_instance *instance, struct monotime now)
 {
-    registry_process_pair_tick(&instance->processes, instance->fsm.state == REGISTRY_STOPPED);
-    registry_report_start_problems(instance, now);
+    registry_process_tracker_maintain_cgroups(&instance->processes,
+                                              instance->fsm.state == REGISTRY_STOPPED);
+    registry_report_check_start_preconditions(instance, now);
 }
 
 bool registry_instance_is_idle(const struct registry_instance *instance)
 {
     return registry_fsm_is_fully_stopped(&instance->fsm) &&
-           !registry_helper_is_busy(&instance->config_capture.helper) &&
-           !registry_helper_is_busy(&instance->bundle_selector.helper) &&
-           !registry_helper_is_busy(&instance->port.helper);
+           !registry_helper_process_is_busy(&instance->config_capture.helper) &&
+           !registry_helper_process_is_busy(&instance->bundle_selector.helper) &&
+           !registry_helper_process_is_busy(&instance->port_checker.owner_search_helper);
 }
 
 void registry_instance_fini(struct registry_instance *instance)
 {
     loop_timer_cancel(instance->context->loop, &instance->timer);
-    registry_process_pair_detach(&instance->processes);
+    registry_process_tracker_detach(&instance->processes);
     registry_unit_detach(&instance->unit);
     registry_config_capture_fini(&instance->config_capture);
     registry_bundle_selector_fini(&instance->bundle_selector);
-    registry_helper_fini(&instance->port.helper);
+    registry_helper_process_fini(&instance->port_checker.owner_search_helper);
 }

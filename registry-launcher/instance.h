@@ -30,20 +30,20 @@ void registry_instance_init(struct registry_instance *instance,
  * Applies a new desired state. `is_first_goal` marks the first one since reghad connected, whose
  * restart_serial does not trigger a restart.
  */
-void registry_instance_set_goal(struct registry_instance *instance,
-                                const struct registry_goal *goal, bool is_first_goal,
-                                struct monotime now);
+void registry_instance_set_desired_state(struct registry_instance *instance,
+                                         const struct registry_goal *goal,
+                                         bool is_first_since_connect, struct monotime now);
 
 /*
  * Passes in a configuration bundle from reghad, for the current or a future start. Takes ownership
  * of `fd`.
  */
 void registry_instance_receive_bundle(struct registry_instance *instance,
-                                      const struct registry_bundle *bundle, int fd,
+                                      const struct registry_bundle_info *bundle, int fd,
                                       struct monotime now);
 
 /* Stops a registry that reghad no longer lists in its desired state. */
-void registry_instance_unconfigure(struct registry_instance *instance, struct monotime now);
+void registry_instance_stop_for_removal(struct registry_instance *instance, struct monotime now);
 
 /*
  * Takes over a registry from the state file that the previous launcher saved. The desired state
@@ -53,7 +53,7 @@ void registry_instance_adopt(struct registry_instance *instance,
                              const struct registry_state_file *saved_state, struct monotime now);
 
 /* Does periodic housekeeping; call it once per second. */
-void registry_instance_tick(struct registry_instance *instance, struct monotime now);
+void registry_instance_run_periodic_checks(struct registry_instance *instance, struct monotime now);
 
 /* Returns true if the registry is stopped and none of its helper processes remains to be reaped. */
 bool registry_instance_is_idle(const struct registry_instance *instance);

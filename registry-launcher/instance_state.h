@@ -5,18 +5,18 @@
 #ifndef REGISTRY_LAUNCHER_INSTANCE_STATE_H
 #define REGISTRY_LAUNCHER_INSTANCE_STATE_H
 
-#include "registry-launcher/backend/process_pair.h"
+#include "registry-launcher/backend/process_tracker.h"
 #include "registry-launcher/backend/state_file.h"
 #include "registry-launcher/backend/unit.h"
 #include "registry-launcher/bundle/selector.h"
 #include "registry-launcher/fsm.h"
-#include "registry-launcher/port/port.h"
+#include "registry-launcher/port/checker.h"
 
 struct registry_instance {
     const struct registry_launcher_context *context;
     struct registry_goal goal;
-    bool is_configured; /* The registry is part of the desired state that reghad sent last. */
-    bool has_goal;      /* The member `goal` holds a desired state received from reghad. */
+    bool is_configured;     /* The registry is part of the desired state that reghad sent last. */
+    bool has_desired_state; /* The member `goal` holds a desired state received from reghad. */
     /*
      * The previous launcher exited while it was starting the registry's systemd unit, so this
      * launcher resumes that start.
@@ -25,13 +25,13 @@ struct registry_instance {
     /* A start is waiting for its configuration bundle to be written to disk. */
     bool waits_for_bundle;
     struct registry_fsm fsm;
-    struct registry_process_pair processes;
+    struct registry_process_tracker processes;
     struct registry_unit unit;
     struct registry_config_capture config_capture;
     struct registry_bundle_selector bundle_selector;
-    struct registry_port_checker port;
+    struct registry_port_checker port_checker;
     /* Time of the next check whether the stopped registry could start. */
-    struct monotime next_precondition_check;
+    struct monotime next_start_check_at;
     struct loop_timer timer; /* Timer for the state machine's deadline. */
     struct registry_state_file saved_state;
     struct registry_status status;

@@ -24,20 +24,20 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/goal_server.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervisor.h"
+#include "registry-launcher/validation.h"
 
-#define PROGRAM                 "regha-launcher"
+#define PROGRAM_NAME            "regha-launcher"
 #define STATE_DIR               PROCESS_RUNTIME_DIR "/launcher"
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 /* Time to wait at shutdown for systemd to report whether it is restarting the launcher's unit. */
-#define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S)
+#define SYSTEMD_RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S)
 
 struct launcher {
     struct registry_launcher_context context;
-    struct systemd_notifier service;
+    struct systemd_notifier systemd_notifier;
     struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
@@ -58,7 +58,7 @@ static void update_systemd_status(struct launcher *launcher)
     char text[128];
 
     registry_supervisor_format_summary(launcher->supervisor, text, sizeof(text));
-    systemd_notify_status(&launcher->service, "%s", text);
+    systemd_notify_status(&launcher->systemd_notifier, "%s", text);
 }
 
 /*
@@ -71,7 +71,7 @@ static void exit_if_done(struct launcher *launcher)
         loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
-static void handle_stopped(void *owner)
+static void handle_registries_stopped(void *owner)
 {
     struct launcher *launcher = owner;
 
@@ -79,7 +79,7 @@ static void handle_stopped(void *owner)
     exit_if_done(launcher);
 }
 
-static void handle_report(void *owner, const struct wire_layout *layout, const void *value, int fd)
+static void send_to_reghad(void *owner, const struct wire_layout *layout, const void *value, int fd)
 {
     struct launcher *launcher = owner;
 
@@ -99,24 +99,24 @@ static void stop_all_registries(struct launcher *launcher, struct monotime now)
     log_info(
         "stopping: every registry is stopped first" LOG_ID("stops every registry, then itself"),
         "");
-    registry_hooks_stop(launcher->hooks, now);
-    registry_supervisor_stop(launcher->supervisor, launcher, handle_stopped, now);
+    registry_hooks_run_for_stop_state(launcher->hooks, now);
+    registry_supervisor_stop(launcher->supervisor, launcher, handle_registries_stopped, now);
 }
 
-static void exit_keeping_registries(struct launcher *launcher)
+static void exit_leaving_registries_running(struct launcher *launcher)
 {
     log_info("ending, the registries run on" LOG_ID("ends and leaves the registries running"), "");
     loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
-static void handle_restart_query_reply(void *owner, bool restart, struct monotime now)
+static void handle_restart_query_reply(void *owner, bool is_unit_restarting, struct monotime now)
 {
     struct launcher *launcher = owner;
 
     if (launcher->shutdown_mode_decided)
         return; /* The reply came after the timeout. */
-    if (restart)
-        exit_keeping_registries(launcher);
+    if (is_unit_restarting)
+        exit_leaving_registries_running(launcher);
     else
         stop_all_registries(launcher, now);
 }
@@ -133,12 +133,12 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
     if (launcher->is_stopping)
         return;
     launcher->is_stopping = true;
-    systemd_notify_stopping(&launcher->service);
+    systemd_notify_stopping(&launcher->systemd_notifier);
     if (signal_number == SIGUSR2) {
-        exit_keeping_registries(launcher);
-    } else if (launcher->context.bus != NULL && registry_dbus_in_launcher_unit()) {
+        exit_leaving_registries_running(launcher);
+    } else if (launcher->context.bus != NULL && registry_dbus_runs_in_launcher_unit()) {
         (void)loop_timer_set(launcher->context.loop, &launcher->restart_query_timer,
-                             monotime_add(now, RESTART_QUERY_TIMEOUT_NS));
+                             monotime_add(now, SYSTEMD_RESTART_QUERY_TIMEOUT_NS));
         registry_dbus_query_launcher_restart(launcher->context.bus, launcher,
                                              handle_restart_query_reply);
     } else {
@@ -160,15 +160,15 @@ static int drop_privileges(struct err *err)
 
 static int open_goal_server(struct launcher *launcher, struct err *err)
 {
-    struct registry_goal_server_params params = {.path = PROCESS_LAUNCHER_SOCKET,
+    struct registry_goal_server_params params = {.socket_path = PROCESS_LAUNCHER_SOCKET,
                                                  .supervisor = launcher->supervisor,
                                                  .hooks = launcher->hooks,
                                                  .exec_probes = launcher->exec_probes};
     gid_t gid;
-    int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
+    int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.allowed_uid, &gid, err);
     const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_SOCKET_GROUP);
 
-    params.group = group != NULL ? group->gr_gid : gid;
+    params.socket_gid = group != NULL ? group->gr_gid : gid;
     if (r == 0)
         r = registry_goal_server_open(launcher->context.loop, &params, &launcher->goal_server, err);
     return r;
@@ -190,16 +190,16 @@ static int start_launcher(struct launcher *launcher, struct err *err)
     if (!process_is_pidfd_supported())
         log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
                     "missing=\"Linux 5.3, or a container engine that allows the call\"");
-    systemd_notify_init(&launcher->service, context->loop);
+    systemd_notify_init(&launcher->systemd_notifier, context->loop);
     loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_query_timeout,
                     launcher);
     context->state_dir = STATE_DIR;
     context->bundle_dir = PROCESS_CONFIG_BUNDLE_DIR;
     context->allowlist_path = REGISTRY_ALLOWLIST_PATH;
     context->default_backend =
-        registry_dbus_in_launcher_unit() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
+        registry_dbus_runs_in_launcher_unit() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
     context->owner = launcher;
-    context->send_report = handle_report;
+    context->send_to_reghad = send_to_reghad;
     registry_cgroup_find_parent_dir(&context->cgroups);
     r = registry_hooks_new(context, &launcher->hooks, err);
     if (r == 0)
@@ -234,7 +234,7 @@ static int run(void)
     if (drop_privileges(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
-        systemd_notify_ready(&launcher.service);
+        systemd_notify_ready(&launcher.systemd_notifier);
         update_systemd_status(&launcher);
         status = loop_run(launcher.context.loop);
     }
@@ -257,8 +257,8 @@ static int exec_registry(const char *instance)
     struct err err;
 
     if (!registry_unit_parse_instance_name(instance, name, &is_alternate_unit)) {
-        fprintf(stderr, "%s: \"%.64s\" is no name of a registry\n", PROGRAM, instance);
-        return REGISTRY_UNIT_EXEC_FAILED;
+        fprintf(stderr, "%s: \"%.64s\" is no name of a registry\n", PROGRAM_NAME, instance);
+        return REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED;
     }
     CLEANUP(cleanup_close)
     int report_fd = registry_unit_open_failure_report(STATE_DIR, name);
@@ -266,18 +266,19 @@ static int exec_registry(const char *instance)
         registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowlist_entry, &err) <
             0) {
         snprintf(failure.detail, sizeof(failure.detail), "%.180s", err.text);
-    } else if (!state.has_goal) {
+    } else if (!state.has_desired_state) {
         snprintf(failure.detail, sizeof(failure.detail),
-                 "its goal was saved by another version of %s, which must be restarted", PROGRAM);
+                 "its goal was saved by another version of %s, which must be restarted",
+                 PROGRAM_NAME);
     } else {
         const struct registry_backend_start_params start = {
             .params = &goal.params,
             .allowlist_entry = &allowlist_entry,
             .bundle_dir = PROCESS_CONFIG_BUNDLE_DIR,
-            .digest = state.bundle_dir_digest,
+            .bundle_digest = state.bundle_dir_digest,
             .readonly = goal.readonly,
-            .no_upload_purging = goal.no_upload_purging,
-            .no_descriptor_cache = goal.no_descriptor_cache};
+            .disable_upload_purging = goal.disable_upload_purging,
+            .disable_descriptor_cache = goal.disable_descriptor_cache};
 
         /*
          * A registry alternates between two systemd units, NAME and NAME:2. systemd labels the
@@ -286,11 +287,12 @@ static int exec_registry(const char *instance)
          */
         registry_program_exec(&start, !is_alternate_unit, &failure);
     }
-    fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM, name, failure.detail);
+    fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM_NAME, name,
+            failure.detail);
     /* A failed write is harmless: the error was also printed above. */
     if (report_fd >= 0)
         (void)!write(report_fd, &failure, sizeof(failure));
-    return REGISTRY_UNIT_EXEC_FAILED;
+    return REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED;
 }
 
 int main(int argc, char **argv)
@@ -299,7 +301,7 @@ int main(int argc, char **argv)
 
     if (argc == 3 && strcmp(argv[1], "--exec") == 0)
         return exec_registry(argv[2]);
-    const int r = options_parse(argc, argv, PROGRAM,
+    const int r = options_parse(argc, argv, PROGRAM_NAME,
                                 "Starts, stops and keeps registries as reghad wants. With --exec "
                                 "NAME, in the unit\nof a registry: becomes it.",
                                 &level);
@@ -307,6 +309,6 @@ int main(int argc, char **argv)
         return EXIT_SUCCESS;
     if (r != 0)
         return r;
-    log_open(PROGRAM, level);
+    log_open(PROGRAM_NAME, level);
     return run();
 }

@@ -5,7 +5,7 @@
 
 #include "base/bundle.h"
 
-#define LAYOUT(owner, type, version, fields, name)                                                 \
+#define MESSAGE_LAYOUT(owner, type, version, fields, name)                                         \
     {                                                                                              \
         type, version, sizeof(struct owner), fields, name                                          \
     }
@@ -15,7 +15,7 @@
 #define PARAMS_LIST_FIELD(name)                                                                    \
     WIRE_VARIABLE_BYTES_FIELD(registry_goal, params.name, params.name##_bytes)
 
-static const struct wire_field goal_fields[] = {
+static const struct wire_field registry_goal_fields[] = {
     WIRE_TEXT_FIELD(registry_goal, params.name),
     WIRE_TEXT_FIELD(registry_goal, params.config_path),
     PARAMS_LIST_FIELD(files),
@@ -24,28 +24,28 @@ static const struct wire_field goal_fields[] = {
     WIRE_TEXT_FIELD(registry_goal, params.environment_file),
     WIRE_BOUNDED_INT_FIELD(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_BOUNDED_INT_FIELD(registry_goal, params.drain_timeout_ns, INT64_MAX),
-    WIRE_BOOL_FIELD(registry_goal, params.supports_handover),
+    WIRE_BOOL_FIELD(registry_goal, params.supports_overlapping_restart),
     PARAMS_INT_FIELD(restart_policy.max_restarts),
     WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.window_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.first_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.initial_delay_ns, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.max_delay_ns, INT64_MAX),
     WIRE_TEXT_FIELD(registry_goal, params.listen_address),
     WIRE_BOOL_FIELD(registry_goal, should_run),
-    WIRE_INT_FIELD(registry_goal, restart_serial),
+    WIRE_INT_FIELD(registry_goal, restart_generation),
     WIRE_BOOL_FIELD(registry_goal, readonly),
-    WIRE_BOOL_FIELD(registry_goal, no_upload_purging),
+    WIRE_BOOL_FIELD(registry_goal, disable_upload_purging),
     WIRE_TEXT_FIELD(registry_goal, bundle_digest),
     /*
      * The remaining fields were added later, so state files written by older launchers lack them.
      */
     WIRE_TEXT_FIELD(registry_goal, params.debug_address),
     WIRE_TEXT_FIELD(registry_goal, params.certificate_path),
-    WIRE_BOOL_FIELD(registry_goal, no_descriptor_cache),
+    WIRE_BOOL_FIELD(registry_goal, disable_descriptor_cache),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-const struct wire_layout registry_message_goal_layout =
-    LAYOUT(registry_goal, REGISTRY_MESSAGE_GOAL, 3, goal_fields, "registry goal");
+const struct wire_layout registry_message_goal_layout = MESSAGE_LAYOUT(
+    registry_goal, REGISTRY_MESSAGE_DESIRED_STATE, 3, registry_goal_fields, "registry goal");
 
 /*
  * Each exit counter is serialized as a field of its own, because the serializer supports arrays of
@@ -59,8 +59,8 @@ static const struct wire_field status_fields[] = {
     WIRE_BOUNDED_INT_FIELD(registry_status, backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_BOOL_FIELD(registry_status, should_run),
     WIRE_BOOL_FIELD(registry_status, readonly),
-    WIRE_BOOL_FIELD(registry_status, no_upload_purging),
-    WIRE_BOOL_FIELD(registry_status, no_descriptor_cache),
+    WIRE_BOOL_FIELD(registry_status, disable_upload_purging),
+    WIRE_BOOL_FIELD(registry_status, disable_descriptor_cache),
     WIRE_BOUNDED_INT_FIELD(registry_status, pid, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(registry_status, draining_pid, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(registry_status, started_ns, INT64_MAX),
@@ -72,64 +72,64 @@ static const struct wire_field status_fields[] = {
     EXIT_COUNT_FIELD(REGISTRY_EXIT_SIGNALLED),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_OOM),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_EXEC_FAILED),
-    EXIT_COUNT_FIELD(REGISTRY_EXIT_PORT_TAKEN),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_PORT_IN_USE),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_START_REFUSED),
     EXIT_COUNT_FIELD(REGISTRY_EXIT_CAUSE_UNKNOWN),
-    WIRE_BOUNDED_INT_FIELD(registry_status, cause, REGISTRY_EXIT_CAUSE_COUNT - 1),
-    WIRE_INT_FIELD(registry_status, code),
+    WIRE_BOUNDED_INT_FIELD(registry_status, exit_cause, REGISTRY_EXIT_CAUSE_COUNT - 1),
+    WIRE_INT_FIELD(registry_status, exit_code),
     WIRE_TEXT_FIELD(registry_status, detail),
-    WIRE_TEXT_FIELD(registry_status, digest),
+    WIRE_TEXT_FIELD(registry_status, running_config_digest),
     WIRE_TEXT_FIELD(registry_status, local_config_digest),
     WIRE_TEXT_FIELD(registry_status, binary_digest),
     WIRE_TEXT_FIELD(registry_status, config_read_error),
     WIRE_TEXT_FIELD(registry_status, bundle_write_error),
-    WIRE_INT_FIELD(registry_status, config_read_serial),
+    WIRE_INT_FIELD(registry_status, config_read_request_id),
     WIRE_BOUNDED_INT_FIELD(registry_status, certificate_expiry_s, INT64_MAX),
     WIRE_END_OF_FIELDS,
 };
 _Static_assert(REGISTRY_EXIT_CAUSE_COUNT == 10, "a cause without its field in the layout");
 
 const struct wire_layout registry_message_status_layout =
-    LAYOUT(registry_status, REGISTRY_MESSAGE_STATUS, 6, status_fields, "registry status");
+    MESSAGE_LAYOUT(registry_status, REGISTRY_MESSAGE_STATUS, 6, status_fields, "registry status");
 
 static const struct wire_field bundle_fields[] = {
-    WIRE_TEXT_FIELD(registry_bundle, name),
-    WIRE_TEXT_FIELD(registry_bundle, path),
-    WIRE_TEXT_FIELD(registry_bundle, digest),
-    WIRE_BOUNDED_INT_FIELD(registry_bundle, bundle_bytes, BUNDLE_BYTES_MAX),
+    WIRE_TEXT_FIELD(registry_bundle_info, name),
+    WIRE_TEXT_FIELD(registry_bundle_info, path),
+    WIRE_TEXT_FIELD(registry_bundle_info, digest),
+    WIRE_BOUNDED_INT_FIELD(registry_bundle_info, bundle_bytes, BUNDLE_BYTES_MAX),
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout registry_message_bundle_layout =
-    LAYOUT(registry_bundle, REGISTRY_MESSAGE_BUNDLE, 2, bundle_fields, "registry bundle");
+const struct wire_layout registry_message_bundle_layout = MESSAGE_LAYOUT(
+    registry_bundle_info, REGISTRY_MESSAGE_CONFIG_BUNDLE, 2, bundle_fields, "registry bundle");
 
 static const struct wire_field read_config_request_fields[] = {
     WIRE_TEXT_FIELD(registry_read_config_request, name),
-    WIRE_INT_FIELD(registry_read_config_request, serial),
+    WIRE_INT_FIELD(registry_read_config_request, request_id),
     WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_read_config_layout =
-    LAYOUT(registry_read_config_request, REGISTRY_MESSAGE_READ_CONFIG, 1,
-           read_config_request_fields, "registry read goal");
+    MESSAGE_LAYOUT(registry_read_config_request, REGISTRY_MESSAGE_READ_CONFIG, 1,
+                   read_config_request_fields, "registry read goal");
 
 static const struct wire_field run_gc_request_fields[] = {
     WIRE_TEXT_FIELD(registry_run_gc_request, name), WIRE_END_OF_FIELDS};
 
 const struct wire_layout registry_message_run_gc_layout =
-    LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_RUN_GC, 1, run_gc_request_fields,
-           "registry collect goal");
+    MESSAGE_LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_RUN_GC, 1, run_gc_request_fields,
+                   "registry collect goal");
 
 static const struct wire_field hook_goal_fields[] = {
     WIRE_TEXT_FIELD(registry_hook_goal, name),
     WIRE_INT_FIELD(registry_hook_goal, vrid),
-    WIRE_BOOL_FIELD(registry_hook_goal, is_registry),
+    WIRE_BOOL_FIELD(registry_hook_goal, is_registry_hook),
     WIRE_BOUNDED_INT_FIELD(registry_hook_goal, state, REGISTRY_HOOK_STATE_COUNT - 1),
     WIRE_BOUNDED_INT_FIELD(registry_hook_goal, previous_state, REGISTRY_HOOK_STATE_COUNT - 1),
     WIRE_INT_FIELD(registry_hook_goal, priority),
     WIRE_BOUNDED_INT_FIELD(registry_hook_goal, state_changed_ns, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(registry_hook_goal, timeout_ns, INT64_MAX),
-    WIRE_TEXT_FIELD(registry_hook_goal, node),
+    WIRE_TEXT_FIELD(registry_hook_goal, node_name),
     WIRE_TEXT_FIELD(registry_hook_goal, interface),
     WIRE_TEXT_FIELD(registry_hook_goal, reason),
     WIRE_TEXT_FIELD(registry_hook_goal, addresses),
@@ -137,48 +137,50 @@ static const struct wire_field hook_goal_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout registry_message_hook_goal_layout =
-    LAYOUT(registry_hook_goal, REGISTRY_MESSAGE_HOOK_GOAL, 2, hook_goal_fields, "hook goal");
+const struct wire_layout registry_message_hook_goal_layout = MESSAGE_LAYOUT(
+    registry_hook_goal, REGISTRY_MESSAGE_HOOK_DESIRED_STATE, 2, hook_goal_fields, "hook goal");
 
 static const struct wire_field hook_status_fields[] = {
     WIRE_TEXT_FIELD(registry_hook_status, name),
-    WIRE_BOOL_FIELD(registry_hook_status, is_registry),
+    WIRE_BOOL_FIELD(registry_hook_status, is_registry_hook),
     WIRE_BOUNDED_INT_FIELD(registry_hook_status, state, REGISTRY_HOOK_STATE_COUNT - 1),
     WIRE_BOUNDED_INT_FIELD(registry_hook_status, state_changed_ns, INT64_MAX),
-    WIRE_BOOL_FIELD(registry_hook_status, running),
+    WIRE_BOOL_FIELD(registry_hook_status, is_running),
     WIRE_INT_FIELD(registry_hook_status, run_count),
-    WIRE_INT_FIELD(registry_hook_status, failures),
-    WIRE_INT_FIELD(registry_hook_status, skipped_change_count),
+    WIRE_INT_FIELD(registry_hook_status, failure_count),
+    WIRE_INT_FIELD(registry_hook_status, skipped_state_change_count),
     WIRE_TEXT_FIELD(registry_hook_status, last_error),
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout registry_message_hook_status_layout = LAYOUT(
+const struct wire_layout registry_message_hook_status_layout = MESSAGE_LAYOUT(
     registry_hook_status, REGISTRY_MESSAGE_HOOK_STATUS, 2, hook_status_fields, "hook status");
 
-static const struct wire_field exec_goal_fields[] = {
+static const struct wire_field exec_probe_goal_fields[] = {
     WIRE_TEXT_FIELD(registry_exec_probe_goal, name),
-    WIRE_INT_FIELD(registry_exec_probe_goal, serial),
+    WIRE_INT_FIELD(registry_exec_probe_goal, attempt_id),
     WIRE_BOUNDED_INT_FIELD(registry_exec_probe_goal, timeout_ns, INT64_MAX),
     WIRE_VARIABLE_BYTES_FIELD(registry_exec_probe_goal, argv, argv_bytes),
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout registry_message_exec_probe_goal_layout = LAYOUT(
-    registry_exec_probe_goal, REGISTRY_MESSAGE_EXEC_PROBE_GOAL, 1, exec_goal_fields, "exec goal");
+const struct wire_layout registry_message_exec_probe_goal_layout =
+    MESSAGE_LAYOUT(registry_exec_probe_goal, REGISTRY_MESSAGE_EXEC_PROBE_DESIRED_STATE, 1,
+                   exec_probe_goal_fields, "exec goal");
 
-static const struct wire_field exec_status_fields[] = {
+static const struct wire_field exec_probe_status_fields[] = {
     WIRE_TEXT_FIELD(registry_exec_probe_status, name),
-    WIRE_INT_FIELD(registry_exec_probe_status, serial),
-    WIRE_BOUNDED_INT_FIELD(registry_exec_probe_status, outcome, REGISTRY_EXEC_OUTCOME_COUNT - 1),
+    WIRE_INT_FIELD(registry_exec_probe_status, attempt_id),
+    WIRE_BOUNDED_INT_FIELD(registry_exec_probe_status, outcome,
+                           REGISTRY_EXEC_PROBE_OUTCOME_COUNT - 1),
     WIRE_INT_FIELD(registry_exec_probe_status, code),
     WIRE_TEXT_FIELD(registry_exec_probe_status, output),
     WIRE_END_OF_FIELDS,
 };
 
 const struct wire_layout registry_message_exec_probe_status_layout =
-    LAYOUT(registry_exec_probe_status, REGISTRY_MESSAGE_EXEC_PROBE_STATUS, 1, exec_status_fields,
-           "exec status");
+    MESSAGE_LAYOUT(registry_exec_probe_status, REGISTRY_MESSAGE_EXEC_PROBE_STATUS, 1,
+                   exec_probe_status_fields, "exec status");
 
 const char *registry_message_state_name(enum registry_state state)
 {
@@ -192,13 +194,13 @@ const char *registry_message_state_name(enum registry_state state)
     return names[state];
 }
 
-const char *registry_message_cause_name(enum registry_exit_cause cause)
+const char *registry_message_exit_cause_name(enum registry_exit_cause cause)
 {
     static const char *const names[REGISTRY_EXIT_CAUSE_COUNT] = {
         [REGISTRY_EXIT_CAUSE_NONE] = "none",           [REGISTRY_EXIT_STOP_REQUESTED] = "asked",
         [REGISTRY_EXIT_KILLED_BY_LAUNCHER] = "killed", [REGISTRY_EXIT_ON_ITS_OWN] = "exited",
         [REGISTRY_EXIT_SIGNALLED] = "signalled",       [REGISTRY_EXIT_OOM] = "oom",
-        [REGISTRY_EXIT_EXEC_FAILED] = "no-binary",     [REGISTRY_EXIT_PORT_TAKEN] = "port-taken",
+        [REGISTRY_EXIT_EXEC_FAILED] = "no-binary",     [REGISTRY_EXIT_PORT_IN_USE] = "port-taken",
         [REGISTRY_EXIT_START_REFUSED] = "refused",     [REGISTRY_EXIT_CAUSE_UNKNOWN] = "unknown",
     };
 
@@ -208,15 +210,15 @@ const char *registry_message_cause_name(enum registry_exit_cause cause)
 
 const char *registry_message_hook_state_name(unsigned state)
 {
-    static const char *const names[REGISTRY_HOOK_FIRST_REGISTRY_STATE] = {
+    static const char *const names[REGISTRY_HOOK_REGISTRY_STATE_OFFSET] = {
         [REGISTRY_HOOK_STATE_NONE] = "NONE",     [REGISTRY_HOOK_STATE_MASTER] = "MASTER",
         [REGISTRY_HOOK_STATE_BACKUP] = "BACKUP", [REGISTRY_HOOK_STATE_FAULT] = "FAULT",
         [REGISTRY_HOOK_STATE_STOP] = "STOP",
     };
 
     assert(state < REGISTRY_HOOK_STATE_COUNT);
-    if (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE)
+    if (state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET)
         return registry_message_state_name(
-            (enum registry_state)(state - REGISTRY_HOOK_FIRST_REGISTRY_STATE));
+            (enum registry_state)(state - REGISTRY_HOOK_REGISTRY_STATE_OFFSET));
     return names[state];
 }

@@ -48,7 +48,7 @@ enum registry_exit_cause {
     REGISTRY_EXIT_SIGNALLED,          /* Killed by a signal that regha did not send. */
     REGISTRY_EXIT_OOM,                /* Killed by the OOM killer. */
     REGISTRY_EXIT_EXEC_FAILED,        /* execve() failed. */
-    REGISTRY_EXIT_PORT_TAKEN,         /* Another program listens on the port. */
+    REGISTRY_EXIT_PORT_IN_USE,        /* Another program listens on the port. */
     REGISTRY_EXIT_START_REFUSED,      /* Not permitted by the allowlist. */
     REGISTRY_EXIT_CAUSE_UNKNOWN,      /* Exited, but the exit status is not available. */
     REGISTRY_EXIT_CAUSE_COUNT,
@@ -58,7 +58,7 @@ struct registry_goal {
     struct registry_params params;
     bool should_run;
     /* Changing this number restarts the registry and resets its crash history. */
-    uint32_t restart_serial;
+    uint32_t restart_generation;
     /*
      * This and the next two members are options for the registry's next start. They do not count as
      * a configuration change.
@@ -68,8 +68,8 @@ struct registry_goal {
      * Disables the registry's periodic purging of abandoned uploads, because another node does the
      * purging.
      */
-    bool no_upload_purging;
-    bool no_descriptor_cache; /* Starts the registry without its blob descriptor cache. */
+    bool disable_upload_purging;
+    bool disable_descriptor_cache; /* Starts the registry without its blob descriptor cache. */
     /* Digest of the configuration bundle to start with; "" selects the local files. */
     char bundle_digest[REGISTRY_DIGEST_BYTES];
 };
@@ -77,21 +77,21 @@ struct registry_goal {
 struct registry_status {
     char name[REGISTRY_NAME_BYTES];
     uint8_t state;
-    uint8_t backend;          /* Backend in use; never AUTO. */
-    bool should_run;          /* The desired state is that the registry runs. */
-    bool readonly;            /* The process was started read-only; false if there is none. */
-    bool no_upload_purging;   /* The process was started with upload purging disabled. */
-    bool no_descriptor_cache; /* The process was started without the blob descriptor cache. */
-    int64_t pid;              /* 0 if there is no process. */
-    int64_t draining_pid;     /* PID of the previous process while it drains, or 0. */
-    int64_t started_ns;       /* Time of the last start on CLOCK_MONOTONIC; 0 if never started. */
+    uint8_t backend;               /* Backend in use; never AUTO. */
+    bool should_run;               /* The desired state is that the registry runs. */
+    bool readonly;                 /* The process was started read-only; false if there is none. */
+    bool disable_upload_purging;   /* The process was started with upload purging disabled. */
+    bool disable_descriptor_cache; /* The process was started without the blob descriptor cache. */
+    int64_t pid;                   /* 0 if there is no process. */
+    int64_t draining_pid;          /* PID of the previous process while it drains, or 0. */
+    int64_t started_ns; /* Time of the last start on CLOCK_MONOTONIC; 0 if never started. */
     uint32_t start_count;
     uint32_t exit_counts[REGISTRY_EXIT_CAUSE_COUNT];
-    uint8_t cause;    /* Cause of the last exit. */
-    int32_t code;     /* Exit status or signal of the last exit. */
-    char detail[192]; /* Describes the last exit or failed start; "" if none. */
+    uint8_t exit_cause; /* Cause of the last exit. */
+    int32_t exit_code;  /* Exit status or signal of the last exit. */
+    char detail[192];   /* Describes the last exit or failed start; "" if none. */
     /* Digest of the configuration bundle that the running process uses. */
-    char digest[REGISTRY_DIGEST_BYTES];
+    char running_config_digest[REGISTRY_DIGEST_BYTES];
     /*
      * Digest of the registry's local configuration files when they were last read; "" if unknown.
      */
@@ -103,7 +103,7 @@ struct registry_status {
     /* Why the configuration bundle could not be written to disk; "" on success. */
     char bundle_write_error[192];
     /* Serial number of the last completed registry_read_config_request. */
-    uint32_t config_read_serial;
+    uint32_t config_read_request_id;
     int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
 };
 
@@ -114,7 +114,7 @@ struct registry_status {
  */
 struct registry_read_config_request {
     char name[REGISTRY_NAME_BYTES];
-    uint32_t serial; /* Must be greater than all previous serials. */
+    uint32_t request_id; /* Must be greater than all previous serials. */
 };
 
 /* One-shot request to run regha-gc for this registry, connected to the attached socket. */
@@ -129,7 +129,7 @@ struct registry_run_gc_request {
  * The launcher sends the bundle of the local files on connect and after every change. reghad sends
  * a bundle if the registry is to start with one that differs from the local files.
  */
-struct registry_bundle {
+struct registry_bundle_info {
     char name[REGISTRY_NAME_BYTES];
     /* Path of the configuration file that the launcher read; "" if the bundle is sent by reghad. */
     char path[REGISTRY_PATH_BYTES];
@@ -155,8 +155,8 @@ enum registry_hook_state {
     REGISTRY_HOOK_STATE_FAULT,
     REGISTRY_HOOK_STATE_STOP,
     /* The registry states follow: each is this value plus the enum registry_state. */
-    REGISTRY_HOOK_FIRST_REGISTRY_STATE,
-    REGISTRY_HOOK_STATE_COUNT = REGISTRY_HOOK_FIRST_REGISTRY_STATE + REGISTRY_STATE_COUNT,
+    REGISTRY_HOOK_REGISTRY_STATE_OFFSET,
+    REGISTRY_HOOK_STATE_COUNT = REGISTRY_HOOK_REGISTRY_STATE_OFFSET + REGISTRY_STATE_COUNT,
 };
 
 struct registry_hook_goal {
@@ -166,7 +166,7 @@ struct registry_hook_goal {
      * registry tracks.
      */
     uint8_t vrid;
-    bool is_registry;
+    bool is_registry_hook;
     uint8_t state;
     uint8_t previous_state;
     uint8_t priority;
@@ -175,7 +175,7 @@ struct registry_hook_goal {
      */
     int64_t state_changed_ns;
     int64_t timeout_ns;
-    char node[REGISTRY_HOOK_NAME_BYTES];
+    char node_name[REGISTRY_HOOK_NAME_BYTES];
     char interface[16];
     char reason[REGISTRY_HOOK_NAME_BYTES];
     char addresses[REGISTRY_HOOK_ADDRESSES_BYTES]; /* Virtual IP addresses, separated by spaces. */
@@ -185,48 +185,49 @@ struct registry_hook_goal {
 
 struct registry_hook_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
-    bool is_registry;
+    bool is_registry_hook;
     uint8_t state;            /* State for which the hook programs are running or last ran. */
     int64_t state_changed_ns; /* Time of the change to `state`. */
-    bool running;
+    bool is_running;
     uint32_t run_count;
-    uint32_t failures; /* Number of hook runs that exited nonzero, timed out or could not start. */
+    uint32_t
+        failure_count; /* Number of hook runs that exited nonzero, timed out or could not start. */
     /* Number of state changes that were skipped because a newer change arrived. */
-    uint32_t skipped_change_count;
+    uint32_t skipped_state_change_count;
     char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* Describes the last failure; "" if none. */
 };
 
 struct registry_exec_probe_goal {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the probe. */
-    uint32_t serial; /* A changed value makes the launcher run the probe command again. */
+    uint32_t attempt_id; /* A changed value makes the launcher run the probe command again. */
     int64_t timeout_ns;
     uint16_t argv_bytes;
     char argv[REGISTRY_STRING_LIST_BYTES];
 };
 
 enum registry_exec_probe_outcome {
-    REGISTRY_EXEC_OUTCOME_EXITED, /* The command exited; `code` is its exit status. */
-    REGISTRY_EXEC_OUTCOME_SIGNAL, /* The command was killed; `code` is the signal. */
-    REGISTRY_EXEC_OUTCOME_TIMEOUT,
-    REGISTRY_EXEC_OUTCOME_REFUSED, /* The command is not in the allowlist or cannot be executed. */
-    REGISTRY_EXEC_OUTCOME_COUNT,
+    REGISTRY_EXEC_PROBE_OUTCOME_EXITED, /* The command exited; `code` is its exit status. */
+    REGISTRY_EXEC_PROBE_OUTCOME_SIGNAL, /* The command was killed; `code` is the signal. */
+    REGISTRY_EXEC_PROBE_OUTCOME_TIMEOUT,
+    REGISTRY_EXEC_PROBE_OUTCOME_REFUSED, /* The command is not in the allowlist or cannot be executed. */
+    REGISTRY_EXEC_PROBE_OUTCOME_COUNT,
 };
 
 struct registry_exec_probe_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
-    uint32_t serial;
+    uint32_t attempt_id;
     uint8_t outcome;
     int32_t code;
     char output[REGISTRY_HOOK_OUTPUT_BYTES]; /* First line of the command's output. */
 };
 
 enum registry_message_type {
-    REGISTRY_MESSAGE_GOAL = 32,
+    REGISTRY_MESSAGE_DESIRED_STATE = 32,
     REGISTRY_MESSAGE_STATUS,
-    REGISTRY_MESSAGE_BUNDLE,
-    REGISTRY_MESSAGE_HOOK_GOAL,
+    REGISTRY_MESSAGE_CONFIG_BUNDLE,
+    REGISTRY_MESSAGE_HOOK_DESIRED_STATE,
     REGISTRY_MESSAGE_HOOK_STATUS,
-    REGISTRY_MESSAGE_EXEC_PROBE_GOAL,
+    REGISTRY_MESSAGE_EXEC_PROBE_DESIRED_STATE,
     REGISTRY_MESSAGE_EXEC_PROBE_STATUS,
     REGISTRY_MESSAGE_READ_CONFIG,
     REGISTRY_MESSAGE_RUN_GC,
@@ -243,7 +244,7 @@ extern const struct wire_layout registry_message_read_config_layout, registry_me
 
 const char *registry_message_state_name(enum registry_state state); /* For example "running". */
 const char *
-registry_message_cause_name(enum registry_exit_cause cause); /* For example "port-taken". */
+registry_message_exit_cause_name(enum registry_exit_cause cause); /* For example "port-taken". */
 const char *
 registry_message_hook_state_name(unsigned state); /* For example "MASTER" or "running". */
 

@@ -48,8 +48,8 @@ struct registry_restart_policy {
      * registry failed until reghad changes its desired state.
      */
     int64_t window_ns;
-    int64_t first_delay_ns; /* Delay before the second restart; the first is immediate. */
-    int64_t max_delay_ns;   /* The delay doubles up to this maximum. */
+    int64_t initial_delay_ns; /* Delay before the second restart; the first is immediate. */
+    int64_t max_delay_ns;     /* The delay doubles up to this maximum. */
 };
 
 struct registry_params {
@@ -75,7 +75,7 @@ struct registry_params {
      * The registry releases its port when it starts draining, so during a restart the new process
      * can start at once.
      */
-    bool supports_handover;
+    bool supports_overlapping_restart;
     struct registry_restart_policy restart_policy;
     /* host:port that the registry binds; used to check that it is free. */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
@@ -92,7 +92,7 @@ struct registry_params {
  * Collects the environment settings of `params` as the argument for
  * registry_environment_file_compose().
  */
-#define REGISTRY_PARAMS_ENVIRONMENT(params)                                                        \
+#define REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params)                                                 \
     ((struct registry_environment_source){(params)->environment, (params)->environment_bytes,      \
                                           (params)->environment_file})
 

@@ -32,12 +32,13 @@ void registry_report_status(struct registry_instance *instance);
  * Checks whether a stopped registry could start; call this periodically. Two problems are reported
  * like a failed start: a port that is in use, and missing permission to start systemd units.
  */
-void registry_report_start_problems(struct registry_instance *instance, struct monotime now);
+void registry_report_check_start_preconditions(struct registry_instance *instance,
+                                               struct monotime now);
 
 /*
  * Callback that reports which process occupies the registry's port, once the search for it has
  * finished.
  */
-void registry_report_port_owner(void *instance, struct monotime now);
+void registry_report_process_using_port(void *instance, struct monotime now);
 
 #endif

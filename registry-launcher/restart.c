@@ -11,40 +11,40 @@ static void drop_expired_restarts(struct registry_restart_history *history, int6
     size_t expired_count = 0;
 
     while (expired_count < history->count &&
-           monotime_since(history->times[expired_count], now) > window_ns)
+           monotime_since(history->restart_times[expired_count], now) > window_ns)
         expired_count++;
     history->count -= expired_count;
-    memmove(history->times, history->times + expired_count,
-            history->count * sizeof(history->times[0]));
+    memmove(history->restart_times, history->restart_times + expired_count,
+            history->count * sizeof(history->restart_times[0]));
 }
 
 /*
  * Returns the delay after `previous_count` earlier restarts: 0 at first, then first_delay_ns,
  * doubling up to max_delay_ns.
  */
-static int64_t backoff_delay_ns(const struct registry_restart_policy *params, size_t previous_count)
+static int64_t backoff_delay_ns(const struct registry_restart_policy *policy, size_t restart_count)
 {
-    int64_t wait_ns = params->first_delay_ns;
+    int64_t wait_ns = policy->initial_delay_ns;
 
-    if (previous_count == 0)
+    if (restart_count == 0)
         return 0;
-    for (size_t i = 1; i < previous_count && wait_ns < params->max_delay_ns; i++)
+    for (size_t i = 1; i < restart_count && wait_ns < policy->max_delay_ns; i++)
         if (__builtin_mul_overflow(wait_ns, 2, &wait_ns))
-            return params->max_delay_ns;
-    return MIN(wait_ns, params->max_delay_ns);
+            return policy->max_delay_ns;
+    return MIN(wait_ns, policy->max_delay_ns);
 }
 
 int64_t registry_restart_record_crash(struct registry_restart_history *history,
-                                      const struct registry_restart_policy *params,
+                                      const struct registry_restart_policy *policy,
                                       struct monotime now)
 {
-    drop_expired_restarts(history, params->window_ns, now);
-    if (history->count >= params->max_restarts || history->count >= REGISTRY_RESTART_LIMIT_MAX)
+    drop_expired_restarts(history, policy->window_ns, now);
+    if (history->count >= policy->max_restarts || history->count >= REGISTRY_RESTART_LIMIT_MAX)
         return -1;
 
-    const int64_t wait_ns = backoff_delay_ns(params, history->count);
+    const int64_t wait_ns = backoff_delay_ns(policy, history->count);
 
-    history->times[history->count++] = monotime_add(now, wait_ns);
+    history->restart_times[history->count++] = monotime_add(now, wait_ns);
     return wait_ns;
 }
 

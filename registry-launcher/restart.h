@@ -23,7 +23,7 @@
 
 /* Scheduled times of the recent restarts, oldest first. */
 struct registry_restart_history {
-    struct monotime times[REGISTRY_RESTART_LIMIT_MAX];
+    struct monotime restart_times[REGISTRY_RESTART_LIMIT_MAX];
     size_t count;
 };
 
@@ -32,7 +32,7 @@ struct registry_restart_history {
  * the restart limit is reached.
  */
 int64_t registry_restart_record_crash(struct registry_restart_history *history,
-                                      const struct registry_restart_policy *params,
+                                      const struct registry_restart_policy *policy,
                                       struct monotime now);
 
 void registry_restart_reset_history(struct registry_restart_history *history);

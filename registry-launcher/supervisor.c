@@ -8,21 +8,21 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "registry-launcher/goal_check.h"
+#include "registry-launcher/validation.h"
 
-#define TICK_INTERVAL_NS (1 * NS_PER_S)
+#define PERIODIC_CHECK_INTERVAL_NS (1 * NS_PER_S)
 
 struct registry_supervisor {
     const struct registry_launcher_context *context;
-    struct registry_instance *instances[REGISTRY_STATE_FILES_MAX];
+    struct registry_instance *instances[REGISTRY_INSTANCES_MAX];
     size_t count;
-    struct loop_timer tick_timer;
+    struct loop_timer periodic_check_timer;
     void *owner;
     void (*on_stopped)(void *owner); /* NULL until a stop is requested. */
 };
 
-struct registry_instance *registry_supervisor_find(const struct registry_supervisor *supervisor,
-                                                   const char *name)
+struct registry_instance *
+registry_supervisor_find_instance(const struct registry_supervisor *supervisor, const char *name)
 {
     for (size_t i = 0; i < supervisor->count; i++)
         if (strcmp(supervisor->instances[i]->goal.params.name, name) == 0)
@@ -35,7 +35,7 @@ static struct registry_instance *add_instance(struct registry_supervisor *superv
 {
     struct registry_instance *instance = NULL;
 
-    if (supervisor->count < REGISTRY_STATE_FILES_MAX)
+    if (supervisor->count < REGISTRY_INSTANCES_MAX)
         instance = malloc(sizeof(*instance));
     if (instance == NULL) {
         log_err("there is no room for another registry", "registry=%s", goal->params.name);
@@ -64,7 +64,7 @@ static void free_removed_instances(struct registry_supervisor *supervisor)
     supervisor->count = kept_count;
 }
 
-static bool is_all_stopped(const struct registry_supervisor *supervisor)
+static bool are_all_registries_stopped(const struct registry_supervisor *supervisor)
 {
     for (size_t i = 0; i < supervisor->count; i++)
         if (!registry_fsm_is_fully_stopped(&supervisor->instances[i]->fsm))
@@ -72,21 +72,22 @@ static bool is_all_stopped(const struct registry_supervisor *supervisor)
     return true;
 }
 
-static void handle_tick(struct loop_timer *timer, struct monotime now)
+static void handle_periodic_check_timer(struct loop_timer *timer, struct monotime now)
 {
     struct registry_supervisor *supervisor = timer->owner;
-    const bool stopping = supervisor->on_stopped != NULL;
+    const bool is_stopping = supervisor->on_stopped != NULL;
 
     for (size_t i = 0; i < supervisor->count; i++)
-        registry_instance_tick(supervisor->instances[i], now);
+        registry_instance_run_periodic_checks(supervisor->instances[i], now);
     free_removed_instances(supervisor);
-    if (stopping && is_all_stopped(supervisor)) {
+    if (is_stopping && are_all_registries_stopped(supervisor)) {
         supervisor->on_stopped(supervisor->owner);
         return;
     }
     /* Poll faster during shutdown. */
     (void)loop_timer_set(supervisor->context->loop, timer,
-                         monotime_add(now, stopping ? TICK_INTERVAL_NS / 50 : TICK_INTERVAL_NS));
+                         monotime_add(now, is_stopping ? PERIODIC_CHECK_INTERVAL_NS / 50
+                                                       : PERIODIC_CHECK_INTERVAL_NS));
 }
 
 static void adopt_instance(struct registry_supervisor *supervisor, const char *name,
@@ -102,7 +103,7 @@ static void adopt_instance(struct registry_supervisor *supervisor, const char *n
         log_warning("the state file of a registry cannot be used" LOG_ID(
                         "a record of a registry is of no use"),
                     "registry=%s reason=\"%s\"", name, err.text);
-    if (r < 0 || ((state.is_from_previous_boot || !state.has_goal) &&
+    if (r < 0 || ((state.is_from_previous_boot || !state.has_desired_state) &&
                   !registry_state_file_has_live_process(&state))) {
         registry_state_file_remove(dir, name);
         return;
@@ -115,16 +116,17 @@ static void adopt_instance(struct registry_supervisor *supervisor, const char *n
 int registry_supervisor_new(const struct registry_launcher_context *context,
                             struct registry_supervisor **ret_supervisor, struct err *err)
 {
-    char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES];
+    char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES];
     struct registry_supervisor *supervisor = calloc(1, sizeof(*supervisor));
     const struct monotime now = monotime_now();
 
     if (supervisor == NULL)
         return err_set(err, ENOMEM, "no memory for the registries");
     supervisor->context = context;
-    loop_timer_init(&supervisor->tick_timer, "registries", handle_tick, supervisor);
-    const int r =
-        loop_timer_set(context->loop, &supervisor->tick_timer, monotime_add(now, TICK_INTERVAL_NS));
+    loop_timer_init(&supervisor->periodic_check_timer, "registries", handle_periodic_check_timer,
+                    supervisor);
+    const int r = loop_timer_set(context->loop, &supervisor->periodic_check_timer,
+                                 monotime_add(now, PERIODIC_CHECK_INTERVAL_NS));
     if (r < 0) {
         free(supervisor);
         return err_set(err, -r, "cannot set a timer");
@@ -144,11 +146,12 @@ void registry_supervisor_free(struct registry_supervisor *supervisor)
         registry_instance_fini(supervisor->instances[i]);
         free(supervisor->instances[i]);
     }
-    loop_timer_cancel(supervisor->context->loop, &supervisor->tick_timer);
+    loop_timer_cancel(supervisor->context->loop, &supervisor->periodic_check_timer);
     free(supervisor);
 }
 
-static bool has_goal(const struct registry_supervisor_goal_list *goal_list, const char *name)
+static bool is_registry_listed(const struct registry_supervisor_goal_list *goal_list,
+                               const char *name)
 {
     for (size_t i = 0; i < goal_list->count; i++)
         if (strcmp(goal_list->goals[i]->params.name, name) == 0)
@@ -156,23 +159,25 @@ static bool has_goal(const struct registry_supervisor_goal_list *goal_list, cons
     return false;
 }
 
-static void apply_goal(struct registry_supervisor *supervisor, const struct registry_goal *goal,
-                       bool is_first_goal, struct monotime now)
+static void apply_desired_state(struct registry_supervisor *supervisor,
+                                const struct registry_goal *goal, bool is_first_since_connect,
+                                struct monotime now)
 {
-    const char *problem = registry_goal_check_registry(goal);
-    char quoted[4 * REGISTRY_NAME_BYTES];
+    const char *problem = registry_validation_check_registry_goal(goal);
+    char quoted_name[4 * REGISTRY_NAME_BYTES];
 
     if (problem != NULL) {
         log_err("the goal of a registry is refused" LOG_ID("a goal for a registry makes no sense"),
                 "registry=\"%s\" reason=\"%s\"",
-                log_quote(goal->params.name, quoted, sizeof(quoted)), problem);
+                log_quote(goal->params.name, quoted_name, sizeof(quoted_name)), problem);
         return;
     }
-    struct registry_instance *instance = registry_supervisor_find(supervisor, goal->params.name);
+    struct registry_instance *instance =
+        registry_supervisor_find_instance(supervisor, goal->params.name);
     if (instance == NULL)
         instance = add_instance(supervisor, goal);
     if (instance != NULL)
-        registry_instance_set_goal(instance, goal, is_first_goal, now);
+        registry_instance_set_desired_state(instance, goal, is_first_since_connect, now);
 }
 
 void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
@@ -184,10 +189,11 @@ void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
     /* Stop removed registries first, because a new one may need their port. */
     for (size_t i = 0; i < supervisor->count && !goal_list->is_partial; i++)
         if (supervisor->instances[i]->is_configured &&
-            !has_goal(goal_list, supervisor->instances[i]->goal.params.name))
-            registry_instance_unconfigure(supervisor->instances[i], now);
+            !is_registry_listed(goal_list, supervisor->instances[i]->goal.params.name))
+            registry_instance_stop_for_removal(supervisor->instances[i], now);
     for (size_t i = 0; i < goal_list->count; i++)
-        apply_goal(supervisor, goal_list->goals[i], goal_list->is_first_goal, now);
+        apply_desired_state(supervisor, goal_list->goals[i], goal_list->is_first_since_connect,
+                            now);
 }
 
 void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owner,
@@ -196,8 +202,8 @@ void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owne
     supervisor->owner = owner;
     supervisor->on_stopped = on_stopped;
     for (size_t i = 0; i < supervisor->count; i++)
-        registry_instance_unconfigure(supervisor->instances[i], now);
-    (void)loop_timer_set(supervisor->context->loop, &supervisor->tick_timer, now);
+        registry_instance_stop_for_removal(supervisor->instances[i], now);
+    (void)loop_timer_set(supervisor->context->loop, &supervisor->periodic_check_timer, now);
 }
 
 size_t registry_supervisor_instance_count(const struct registry_supervisor *supervisor)
@@ -214,15 +220,15 @@ registry_supervisor_get_instance(const struct registry_supervisor *supervisor, s
 void registry_supervisor_format_summary(const struct registry_supervisor *supervisor, char *text,
                                         size_t size_bytes)
 {
-    unsigned counts[REGISTRY_STATE_COUNT] = {0};
+    unsigned counts_by_state[REGISTRY_STATE_COUNT] = {0};
     size_t used_bytes = 0;
 
     snprintf(text, size_bytes, "no registries");
     for (size_t i = 0; i < supervisor->count; i++)
-        counts[supervisor->instances[i]->fsm.state]++;
+        counts_by_state[supervisor->instances[i]->fsm.state]++;
     for (unsigned state = 0; state < REGISTRY_STATE_COUNT && used_bytes < size_bytes; state++)
-        if (counts[state] > 0)
+        if (counts_by_state[state] > 0)
             used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%u %s",
-                                           used_bytes > 0 ? ", " : "", counts[state],
+                                           used_bytes > 0 ? ", " : "", counts_by_state[state],
                                            registry_message_state_name(state));
 }

@@ -26,7 +26,7 @@ struct registry_supervisor_goal_list {
     const struct registry_goal *const *goals;
     size_t count;
     bool is_partial;
-    bool is_first_goal;
+    bool is_first_since_connect;
 };
 
 void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
@@ -34,8 +34,8 @@ void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
                                    struct monotime now);
 
 /* Returns NULL if there is no such registry. */
-struct registry_instance *registry_supervisor_find(const struct registry_supervisor *supervisor,
-                                                   const char *name);
+struct registry_instance *
+registry_supervisor_find_instance(const struct registry_supervisor *supervisor, const char *name);
 
 /*
  * Stops all registries and ignores later changes of the desired state. Calls on_stopped() once,

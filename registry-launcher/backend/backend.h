@@ -23,8 +23,8 @@
 struct registry_backend_exit_info {
     enum registry_exit_cause cause;
     int code;
-    const char *detail; /* Details beyond `cause` and `code`, or "". */
-    bool never_started; /* The process failed before it executed the registry binary. */
+    const char *detail;      /* Details beyond `cause` and `code`, or "". */
+    bool failed_before_exec; /* The process failed before it executed the registry binary. */
 };
 
 struct registry_backend_callbacks {
@@ -45,8 +45,8 @@ struct registry_backend_start_params {
     const struct registry_allowlist_entry *allowlist_entry;
     const char *bundle_dir; /* Base directory of all configuration bundles. */
     /* Digest of the configuration bundle to run; "" uses the command and files in `params`. */
-    const char *digest;
-    bool readonly, no_upload_purging, no_descriptor_cache;
+    const char *bundle_digest;
+    bool readonly, disable_upload_purging, disable_descriptor_cache;
 };
 
 #endif

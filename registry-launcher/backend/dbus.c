@@ -20,8 +20,8 @@
 #define JOB_INTERFACE         SYSTEMD_BUS_NAME ".Job"
 #define PROPERTIES_INTERFACE  "org.freedesktop.DBus.Properties"
 #define RECONNECT_INTERVAL_NS (1 * NS_PER_S)
-#define ERROR_BYTES           192
-#define DENIED_MESSAGE                                                                             \
+#define ERROR_TEXT_BYTES      192
+#define PERMISSION_DENIED_MESSAGE                                                                  \
     "regha-launcher may not start units: polkitd is missing, or dbus does not know of it "         \
     "(systemctl reload dbus)"
 
@@ -49,11 +49,11 @@ struct registry_dbus {
     /* Systemd or polkit denies the launcher permission to start units. */
     bool is_permission_denied;
     /* User data for on_reply(), the callback of registry_dbus_query_launcher_restart(). */
-    void *on_reply_user_data;
-    void (*on_reply)(void *owner, bool restart, struct monotime now);
+    void *restart_query_owner;
+    void (*on_reply)(void *owner, bool is_unit_restarting, struct monotime now);
 };
 
-static void dispatch(struct registry_dbus *bus, struct monotime now);
+static void process_bus_messages(struct registry_dbus *bus, struct monotime now);
 
 static void set_timer(struct registry_dbus *bus, struct monotime deadline)
 {
@@ -64,16 +64,16 @@ static void disconnect(struct registry_dbus *bus, struct monotime now)
 {
     for (struct registry_dbus_watch *watch = bus->watches; watch != NULL; watch = watch->next)
         for (size_t i = 0; i < 3; i++)
-            watch->slots[i] = sd_bus_slot_unref(watch->slots[i]);
+            watch->bus_slots[i] = sd_bus_slot_unref(watch->bus_slots[i]);
     loop_io_stop(bus->loop, &bus->io);
     bus->bus = sd_bus_close_unref(bus->bus);
     set_timer(bus, monotime_add(now, RECONNECT_INTERVAL_NS));
 }
 
 /* Waits for the I/O events that sd-bus currently needs and for its next timeout. */
-static void update_events(struct registry_dbus *bus, struct monotime now)
+static void update_bus_io_and_timer(struct registry_dbus *bus, struct monotime now)
 {
-    uint64_t until_us = UINT64_MAX;
+    uint64_t deadline_us = UINT64_MAX;
     const int events = sd_bus_get_events(bus->bus);
     const unsigned loop_events = (events > 0 && (events & POLLIN) ? (unsigned)LOOP_READ : 0) |
                                  (events > 0 && (events & POLLOUT) ? (unsigned)LOOP_WRITE : 0);
@@ -83,14 +83,14 @@ static void update_events(struct registry_dbus *bus, struct monotime now)
         return;
     }
     /* sd-bus also uses CLOCK_MONOTONIC. */
-    if (sd_bus_get_timeout(bus->bus, &until_us) >= 0 && until_us < INT64_MAX / 1000)
-        set_timer(bus, (struct monotime){(int64_t)until_us * 1000});
+    if (sd_bus_get_timeout(bus->bus, &deadline_us) >= 0 && deadline_us < INT64_MAX / 1000)
+        set_timer(bus, (struct monotime){(int64_t)deadline_us * 1000});
     else
         loop_timer_cancel(bus->loop, &bus->timer);
 }
 
 /* Schedules an immediate dispatch, which sends queued calls and updates the awaited events. */
-static void schedule_dispatch(struct registry_dbus *bus)
+static void schedule_bus_processing(struct registry_dbus *bus)
 {
     set_timer(bus, (struct monotime){0});
 }
@@ -102,9 +102,9 @@ static void schedule_dispatch(struct registry_dbus *bus)
 static void store_bus_slot(struct registry_dbus_watch *watch, enum slot slot_index,
                            sd_bus_slot *slot)
 {
-    (void)sd_bus_slot_unref(watch->slots[slot_index]);
-    watch->slots[slot_index] = slot;
-    schedule_dispatch(watch->bus);
+    (void)sd_bus_slot_unref(watch->bus_slots[slot_index]);
+    watch->bus_slots[slot_index] = slot;
+    schedule_bus_processing(watch->bus);
 }
 
 static void copy_text(char *destination, size_t size_bytes, const char *source)
@@ -112,7 +112,7 @@ static void copy_text(char *destination, size_t size_bytes, const char *source)
     snprintf(destination, size_bytes, "%s", source);
 }
 
-static int read_text(sd_bus_message *message, char *destination, size_t size_bytes)
+static int read_string_variant(sd_bus_message *message, char *destination, size_t size_bytes)
 {
     const char *text;
     const int r = sd_bus_message_read(message, "v", "s", &text);
@@ -130,9 +130,9 @@ static int read_property(sd_bus_message *message, const char *name,
     int r;
 
     if (strcmp(name, "ActiveState") == 0)
-        return read_text(message, unit->active_state, sizeof(unit->active_state));
+        return read_string_variant(message, unit->active_state, sizeof(unit->active_state));
     if (strcmp(name, "Result") == 0)
-        return read_text(message, unit->result, sizeof(unit->result));
+        return read_string_variant(message, unit->result, sizeof(unit->result));
     if (strcmp(name, "MainPID") == 0)
         return sd_bus_message_read(message, "v", "u", &unit->main_pid);
     if (strcmp(name, "ExecMainCode") == 0)
@@ -143,7 +143,7 @@ static int read_property(sd_bus_message *message, const char *name,
         return sd_bus_message_skip(message, "v");
     r = sd_bus_message_read(message, "v", "(uo)", &job, &path);
     if (r >= 0)
-        unit->has_job = job != 0;
+        unit->has_pending_job = job != 0;
     return r;
 }
 
@@ -170,7 +170,7 @@ static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *err
 
     (void)error;
     if (sd_bus_message_read(message, "s", &interface) < 0 ||
-        read_properties(message, &watch->state) < 0)
+        read_properties(message, &watch->properties) < 0)
         return 0;
     /*
      * Notify only on the Unit properties: systemd sends them after the Service properties, so the
@@ -190,7 +190,7 @@ static int handle_service_properties(sd_bus_message *message, void *owner, sd_bu
 
     (void)error;
     if (!sd_bus_message_is_method_error(message, NULL) &&
-        read_properties(message, &watch->state) >= 0)
+        read_properties(message, &watch->properties) >= 0)
         watch->on_changed(watch->owner, monotime_now());
     return 0;
 }
@@ -201,7 +201,7 @@ static int handle_unit_properties(sd_bus_message *message, void *owner, sd_bus_e
 
     (void)error;
     if (!sd_bus_message_is_method_error(message, NULL) &&
-        read_properties(message, &watch->state) >= 0)
+        read_properties(message, &watch->properties) >= 0)
         (void)get_all_properties(watch, SERVICE_INTERFACE, handle_service_properties);
     return 0;
 }
@@ -242,7 +242,7 @@ static int add_signal_match(struct registry_dbus_watch *watch)
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     (void)events;
-    dispatch(io->owner, now);
+    process_bus_messages(io->owner, now);
 }
 
 /*
@@ -265,7 +265,7 @@ static int handle_permission_reply(sd_bus_message *message, void *owner, sd_bus_
  * Tests whether the launcher may start units by calling ResetFailed on a dummy unit. That method
  * needs the same permission as a start and has no effect on a unit that never ran.
  */
-static void check_permission(struct registry_dbus *bus)
+static void check_unit_start_permission(struct registry_dbus *bus)
 {
     char *path = NULL;
 
@@ -276,16 +276,16 @@ static void check_permission(struct registry_dbus *bus)
     free(path);
 }
 
-const char *registry_dbus_permission_error(struct registry_dbus *bus)
+const char *registry_dbus_get_permission_error(struct registry_dbus *bus)
 {
     if (bus == NULL || !bus->is_permission_denied)
         return NULL;
     if (bus->bus != NULL) {
         /* Check again, because the operator may have granted the permission meanwhile. */
-        check_permission(bus);
-        schedule_dispatch(bus);
+        check_unit_start_permission(bus);
+        schedule_bus_processing(bus);
     }
-    return DENIED_MESSAGE;
+    return PERMISSION_DENIED_MESSAGE;
 }
 
 static int connect_bus(struct registry_dbus *bus)
@@ -299,7 +299,7 @@ static int connect_bus(struct registry_dbus *bus)
         bus->bus = sd_bus_close_unref(bus->bus);
         return r;
     }
-    check_permission(bus);
+    check_unit_start_permission(bus);
     bus->io.fd = sd_bus_get_fd(bus->bus);
     for (struct registry_dbus_watch *watch = bus->watches; watch != NULL; watch = watch->next) {
         (void)add_signal_match(watch);
@@ -308,7 +308,7 @@ static int connect_bus(struct registry_dbus *bus)
     return 0;
 }
 
-static void dispatch(struct registry_dbus *bus, struct monotime now)
+static void process_bus_messages(struct registry_dbus *bus, struct monotime now)
 {
     int r;
 
@@ -318,7 +318,7 @@ static void dispatch(struct registry_dbus *bus, struct monotime now)
     if (r < 0)
         disconnect(bus, now);
     else
-        update_events(bus, now);
+        update_bus_io_and_timer(bus, now);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -328,7 +328,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     if (bus->bus == NULL && connect_bus(bus) < 0)
         set_timer(bus, monotime_add(now, RECONNECT_INTERVAL_NS));
     else
-        dispatch(bus, now);
+        process_bus_messages(bus, now);
 }
 
 bool registry_dbus_has_systemd(void)
@@ -336,7 +336,7 @@ bool registry_dbus_has_systemd(void)
     return sd_booted() > 0;
 }
 
-bool registry_dbus_in_launcher_unit(void)
+bool registry_dbus_runs_in_launcher_unit(void)
 {
     char *unit = NULL;
     const bool in_unit = registry_dbus_has_systemd() && sd_pid_get_unit(0, &unit) >= 0 &&
@@ -357,7 +357,7 @@ int registry_dbus_open(struct loop *loop, struct registry_dbus **ret_bus, struct
     loop_timer_init(&bus->timer, "bus", handle_timer, bus);
     /* Calls wait in the bus's queue until it is connected. */
     (void)connect_bus(bus);
-    schedule_dispatch(bus);
+    schedule_bus_processing(bus);
     *ret_bus = bus;
     return 0;
 }
@@ -377,15 +377,15 @@ int registry_dbus_watch(struct registry_dbus *bus, struct registry_dbus_watch *w
     char *path = NULL;
 
     registry_dbus_unwatch(watch);
-    snprintf(watch->unit, sizeof(watch->unit), "regha-registry@%s.service", instance);
-    if (sd_bus_path_encode(MANAGER_PATH "/unit", watch->unit, &path) < 0)
+    snprintf(watch->unit_name, sizeof(watch->unit_name), "regha-registry@%s.service", instance);
+    if (sd_bus_path_encode(MANAGER_PATH "/unit", watch->unit_name, &path) < 0)
         return -ENOMEM;
     const bool path_fits = strlen(path) < sizeof(watch->path);
     copy_text(watch->path, sizeof(watch->path), path);
     free(path);
     if (!path_fits)
         return -ENAMETOOLONG;
-    memset(&watch->state, 0, sizeof(watch->state));
+    memset(&watch->properties, 0, sizeof(watch->properties));
     watch->bus = bus;
     watch->next = bus->watches;
     bus->watches = watch;
@@ -401,7 +401,7 @@ void registry_dbus_unwatch(struct registry_dbus_watch *watch)
         link = &(*link)->next;
     *link = watch->next;
     for (size_t i = 0; i < 3; i++)
-        watch->slots[i] = sd_bus_slot_unref(watch->slots[i]);
+        watch->bus_slots[i] = sd_bus_slot_unref(watch->bus_slots[i]);
     watch->bus = NULL;
 }
 
@@ -416,13 +416,13 @@ static int handle_job_queued(sd_bus_message *message, void *owner, sd_bus_error 
 {
     struct registry_dbus_watch *watch = owner;
     const sd_bus_error *reply_error = sd_bus_message_get_error(message);
-    char reason[ERROR_BYTES];
+    char reason[ERROR_TEXT_BYTES];
 
     (void)error;
     if (reply_error != NULL && is_access_denied(reply_error))
-        copy_text(reason, sizeof(reason), DENIED_MESSAGE);
+        copy_text(reason, sizeof(reason), PERMISSION_DENIED_MESSAGE);
     else if (reply_error != NULL)
-        snprintf(reason, sizeof(reason), "systemd does not start %.60s: %.80s", watch->unit,
+        snprintf(reason, sizeof(reason), "systemd does not start %.60s: %.80s", watch->unit_name,
                  reply_error->message != NULL ? reply_error->message : reply_error->name);
     watch->on_job_queued(watch->owner, reply_error != NULL ? reason : NULL, monotime_now());
     return 0;
@@ -435,9 +435,9 @@ static int call_systemd_manager(struct registry_dbus_watch *watch, const char *m
 
     if (bus == NULL || bus->bus == NULL)
         return -ENOTCONN;
-    const int r =
-        sd_bus_call_method_async(bus->bus, &slot, SYSTEMD_BUS_NAME, MANAGER_PATH, MANAGER_INTERFACE,
-                                 method, handle_job_queued, watch, "ss", watch->unit, "replace");
+    const int r = sd_bus_call_method_async(bus->bus, &slot, SYSTEMD_BUS_NAME, MANAGER_PATH,
+                                           MANAGER_INTERFACE, method, handle_job_queued, watch,
+                                           "ss", watch->unit_name, "replace");
     store_bus_slot(watch, BUS_SLOT_START_STOP_CALL, slot);
     return r < 0 ? r : 0;
 }
@@ -459,14 +459,14 @@ void registry_dbus_kill_unit(struct registry_dbus_watch *watch)
     if (bus == NULL || bus->bus == NULL)
         return;
     (void)sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, MANAGER_PATH,
-                                   MANAGER_INTERFACE, "KillUnit", NULL, NULL, "ssi", watch->unit,
-                                   "all", SIGKILL);
-    schedule_dispatch(bus);
+                                   MANAGER_INTERFACE, "KillUnit", NULL, NULL, "ssi",
+                                   watch->unit_name, "all", SIGKILL);
+    schedule_bus_processing(bus);
 }
 
-static void finish_restart_query(struct registry_dbus *bus, bool restart)
+static void report_launcher_restart_reply(struct registry_dbus *bus, bool is_unit_restarting)
 {
-    bus->on_reply(bus->on_reply_user_data, restart, monotime_now());
+    bus->on_reply(bus->restart_query_owner, is_unit_restarting, monotime_now());
 }
 
 static int handle_job_type_reply(sd_bus_message *message, void *owner, sd_bus_error *error)
@@ -477,7 +477,8 @@ static int handle_job_type_reply(sd_bus_message *message, void *owner, sd_bus_er
     if (sd_bus_message_is_method_error(message, NULL) ||
         sd_bus_message_read(message, "v", "s", &type) < 0)
         type = "";
-    finish_restart_query(owner, strcmp(type, "restart") == 0 || strcmp(type, "try-restart") == 0);
+    report_launcher_restart_reply(owner,
+                                  strcmp(type, "restart") == 0 || strcmp(type, "try-restart") == 0);
     return 0;
 }
 
@@ -488,7 +489,7 @@ static int get_property(struct registry_dbus *bus, const char *path, const char 
         sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, path, PROPERTIES_INTERFACE,
                                  "Get", on_result, bus, "ss", interface, property);
 
-    schedule_dispatch(bus);
+    schedule_bus_processing(bus);
     return r < 0 ? r : 0;
 }
 
@@ -501,18 +502,18 @@ static int handle_launcher_job_reply(sd_bus_message *message, void *owner, sd_bu
     if (sd_bus_message_is_method_error(message, NULL) ||
         sd_bus_message_read(message, "v", "(uo)", &job, &path) < 0 || job == 0 ||
         get_property(owner, path, JOB_INTERFACE, "JobType", handle_job_type_reply) < 0)
-        finish_restart_query(owner, false);
+        report_launcher_restart_reply(owner, false);
     return 0;
 }
 
 void registry_dbus_query_launcher_restart(struct registry_dbus *bus, void *owner,
-                                          void (*on_reply)(void *owner, bool restart,
+                                          void (*on_reply)(void *owner, bool is_unit_restarting,
                                                            struct monotime now))
 {
     char *unit = NULL, *path = NULL;
     int r = bus->bus == NULL ? -ENOTCONN : sd_pid_get_unit(0, &unit);
 
-    bus->on_reply_user_data = owner;
+    bus->restart_query_owner = owner;
     bus->on_reply = on_reply;
     if (r >= 0)
         r = sd_bus_path_encode(MANAGER_PATH "/unit", unit, &path);
@@ -521,5 +522,5 @@ void registry_dbus_query_launcher_restart(struct registry_dbus *bus, void *owner
     free(unit);
     free(path);
     if (r < 0)
-        finish_restart_query(bus, false);
+        report_launcher_restart_reply(bus, false);
 }

@@ -24,7 +24,7 @@ struct registry_dbus;
 /* Properties of a unit, see org.freedesktop.systemd1(5). */
 struct registry_dbus_unit_properties {
     char active_state[16];
-    bool has_job; /* A start or stop job is pending. */
+    bool has_pending_job; /* A start or stop job is pending. */
     uint32_t main_pid;
     int32_t exec_main_code; /* CLD_EXITED etc.; 0 if the main process has not exited. */
     int32_t exec_main_status;
@@ -34,7 +34,7 @@ struct registry_dbus_unit_properties {
 /* Subscription to the state of one systemd unit. The caller owns the memory. */
 struct registry_dbus_watch {
     struct registry_dbus *bus;
-    char unit[sizeof("regha-registry@:2.service") + REGISTRY_NAME_BYTES];
+    char unit_name[sizeof("regha-registry@:2.service") + REGISTRY_NAME_BYTES];
     char path[160]; /* D-Bus object path of the unit. */
     void *owner;
     /* Called when the properties have changed or a query has completed. */
@@ -44,14 +44,14 @@ struct registry_dbus_watch {
      * queued.
      */
     void (*on_job_queued)(void *owner, const char *error, struct monotime now);
-    struct registry_dbus_unit_properties state;
-    void *slots[3]; /* sd_bus_slot pointers of the signal match and of the pending calls. */
+    struct registry_dbus_unit_properties properties;
+    void *bus_slots[3]; /* sd_bus_slot pointers of the signal match and of the pending calls. */
     struct registry_dbus_watch *next;
 };
 
 /* Check whether systemd is running, and whether this process runs in regha-launcher.service. */
 bool registry_dbus_has_systemd(void);
-bool registry_dbus_in_launcher_unit(void);
+bool registry_dbus_runs_in_launcher_unit(void);
 
 /* Returns 0 or a negative errno. The connection is established in the background. */
 int registry_dbus_open(struct loop *loop, struct registry_dbus **ret_bus, struct err *err);
@@ -76,7 +76,7 @@ int registry_dbus_stop_unit(struct registry_dbus_watch *watch);
  * Returns a message if the launcher lacks permission to start units, otherwise NULL. The permission
  * is checked on every connect, and again on every call while it is denied.
  */
-const char *registry_dbus_permission_error(struct registry_dbus *bus); /* Accepts NULL. */
+const char *registry_dbus_get_permission_error(struct registry_dbus *bus); /* Accepts NULL. */
 
 /* Sends SIGKILL to all processes of the unit without waiting for a reply. */
 void registry_dbus_kill_unit(struct registry_dbus_watch *watch);
@@ -86,7 +86,7 @@ void registry_dbus_kill_unit(struct registry_dbus_watch *watch);
  * is called once, with false if the query fails.
  */
 void registry_dbus_query_launcher_restart(struct registry_dbus *bus, void *owner,
-                                          void (*on_reply)(void *owner, bool restart,
+                                          void (*on_reply)(void *owner, bool is_unit_restarting,
                                                            struct monotime now));
 
 #endif

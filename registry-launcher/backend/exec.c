@@ -13,11 +13,11 @@
  * Retries for reading the exit status of an adopted process. The status is available once its
  * parent has reaped it, which normally happens at once.
  */
-#define REAP_ATTEMPTS_MAX 20
-#define REAP_RETRY_NS     (5 * NS_PER_MS)
+#define REAP_ATTEMPTS_MAX      20
+#define REAP_RETRY_INTERVAL_NS (5 * NS_PER_MS)
 
 struct child {
-    const struct registry_backend_start_params *start;
+    const struct registry_backend_start_params *start_params;
     const char *cgroup;
     int socket;
 };
@@ -29,17 +29,17 @@ struct child {
 static int child_main(void *argument)
 {
     const struct child *child = argument;
-    struct registry_program_exec_failure failure = {.cause = REGISTRY_EXIT_CAUSE_NONE};
-    char continue_byte;
+    struct registry_program_exec_failure exec_failure = {.cause = REGISTRY_EXIT_CAUSE_NONE};
+    char unpause_byte;
 
-    if (recv(child->socket, &continue_byte, sizeof(continue_byte), 0) != sizeof(continue_byte))
+    if (recv(child->socket, &unpause_byte, sizeof(unpause_byte), 0) != sizeof(unpause_byte))
         return 1; /* The launcher died before it saved this PID. */
     /*
      * If joining the cgroup fails, leftover processes are killed through the process group instead.
      */
     (void)registry_cgroup_join(child->cgroup);
-    registry_program_exec(child->start, false, &failure);
-    (void)send(child->socket, &failure, sizeof(failure), MSG_NOSIGNAL);
+    registry_program_exec(child->start_params, false, &exec_failure);
+    (void)send(child->socket, &exec_failure, sizeof(exec_failure), MSG_NOSIGNAL);
     return 1;
 }
 
@@ -63,10 +63,10 @@ static void kill_leftover_processes(struct registry_exec_backend *exec)
 
 static struct registry_backend_exit_info
 classify_exit(const struct registry_exec_backend *exec,
-              const struct registry_process_exit *exit_info)
+              const struct registry_process_exit_status *exit_info)
 {
-    struct registry_backend_exit_info result = {REGISTRY_EXIT_CAUSE_UNKNOWN, exit_info->code, "",
-                                                false};
+    struct registry_backend_exit_info result = {REGISTRY_EXIT_CAUSE_UNKNOWN,
+                                                exit_info->status_or_signal, "", false};
 
     if (!exit_info->is_status_known)
         return result;
@@ -75,20 +75,20 @@ classify_exit(const struct registry_exec_backend *exec,
      * Attribute a SIGKILL that the launcher did not send to the OOM killer if the OOM kill count
      * has risen. The kernel increments the count before it sends the signal.
      */
-    if (exit_info->was_signaled && exit_info->code == SIGKILL && !exec->sigkill_sent &&
+    if (exit_info->was_signaled && exit_info->status_or_signal == SIGKILL && !exec->sigkill_sent &&
         registry_cgroup_read_host_oom_kills() != exec->oom_kills_baseline)
         result.cause = REGISTRY_EXIT_OOM;
     return result;
 }
 
 static void report_exit(struct registry_exec_backend *exec,
-                        const struct registry_process_exit *exit_info, struct monotime now)
+                        const struct registry_process_exit_status *exit_info, struct monotime now)
 {
-    const struct registry_program_exec_failure failure = exec->failure;
+    const struct registry_program_exec_failure exec_failure = exec->exec_failure;
     const struct registry_backend_exit_info result =
-        failure.cause == REGISTRY_EXIT_CAUSE_NONE
+        exec_failure.cause == REGISTRY_EXIT_CAUSE_NONE
             ? classify_exit(exec, exit_info)
-            : (struct registry_backend_exit_info){failure.cause, 0, failure.detail, true};
+            : (struct registry_backend_exit_info){exec_failure.cause, 0, exec_failure.detail, true};
 
     loop_io_stop(exec->loop, &exec->pidfd_io);
     loop_timer_cancel(exec->loop, &exec->reap_timer);
@@ -98,59 +98,61 @@ static void report_exit(struct registry_exec_backend *exec,
     exec->callbacks->on_exited(exec->owner, &result, now);
 }
 
-static void reap(struct registry_exec_backend *exec, struct monotime now)
+static void reap_process(struct registry_exec_backend *exec, struct monotime now)
 {
-    struct registry_process_exit exit_info = {.is_status_known = false};
+    struct registry_process_exit_status exit_info = {.is_status_known = false};
     /* Reaping closes the pidfd, so remove it from the loop first. */
     loop_io_stop(exec->loop, &exec->pidfd_io);
     const int r = registry_process_reap(&exec->process, &exit_info);
 
     if (r != -EAGAIN || ++exec->reap_attempts > REAP_ATTEMPTS_MAX)
         report_exit(exec, &exit_info, now);
-    else if (loop_timer_set(exec->loop, &exec->reap_timer, monotime_add(now, REAP_RETRY_NS)) < 0)
+    else if (loop_timer_set(exec->loop, &exec->reap_timer,
+                            monotime_add(now, REAP_RETRY_INTERVAL_NS)) < 0)
         report_exit(exec, &exit_info, now);
 }
 
 static void handle_reap_timer(struct loop_timer *timer, struct monotime now)
 {
-    reap(timer->owner, now);
+    reap_process(timer->owner, now);
 }
 
-static void handle_exec_result(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_exec_result(struct loop_io *io, unsigned callbacks, struct monotime now)
 {
     struct registry_exec_backend *exec = io->owner;
-    struct registry_program_exec_failure failure;
+    struct registry_program_exec_failure exec_failure;
 
-    (void)events;
-    const ssize_t length = recv(io->fd, &failure, sizeof(failure), MSG_DONTWAIT);
+    (void)callbacks;
+    const ssize_t length = recv(io->fd, &exec_failure, sizeof(exec_failure), MSG_DONTWAIT);
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     close_exec_result_socket(exec);
-    if (length == (ssize_t)sizeof(failure) && failure.cause < REGISTRY_EXIT_CAUSE_COUNT) {
-        failure.detail[sizeof(failure.detail) - 1] = '\0';
-        exec->failure = failure; /* The failure is reported once the process has exited. */
+    if (length == (ssize_t)sizeof(exec_failure) && exec_failure.cause < REGISTRY_EXIT_CAUSE_COUNT) {
+        exec_failure.detail[sizeof(exec_failure.detail) - 1] = '\0';
+        exec->exec_failure =
+            exec_failure; /* The failure is reported once the process has exited. */
         return;
     }
     exec->callbacks->on_spawned(exec->owner, now);
 }
 
-static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_exit(struct loop_io *io, unsigned callbacks, struct monotime now)
 {
     struct registry_exec_backend *exec = io->owner;
 
-    (void)events;
+    (void)callbacks;
     if (exec->exec_result_io.fd >= 0)
         handle_exec_result(&exec->exec_result_io, LOOP_READ, now);
     kill_leftover_processes(exec);
-    reap(exec, now);
+    reap_process(exec, now);
 }
 
 void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop *loop,
-                                const struct registry_backend_callbacks *events, void *owner)
+                                const struct registry_backend_callbacks *callbacks, void *owner)
 {
     *exec = (struct registry_exec_backend){
         .loop = loop,
-        .callbacks = events,
+        .callbacks = callbacks,
         .owner = owner,
         .cgroup_suffix = "",
         .process = REGISTRY_PROCESS_NONE,
@@ -166,7 +168,7 @@ void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop 
 static int watch_process(struct registry_exec_backend *exec)
 {
     exec->sigkill_sent = false;
-    exec->failure.cause = REGISTRY_EXIT_CAUSE_NONE;
+    exec->exec_failure.cause = REGISTRY_EXIT_CAUSE_NONE;
     exec->reap_attempts = 0;
     exec->oom_kills_baseline = exec->oom_kills_latest = registry_cgroup_read_host_oom_kills();
     exec->pidfd_io.fd = exec->process.pidfd;
@@ -192,7 +194,8 @@ static int unpause_child(struct registry_exec_backend *exec, struct err *err)
 
 int registry_exec_backend_start(struct registry_exec_backend *exec,
                                 const struct registry_cgroups *cgroups,
-                                const struct registry_backend_start_params *start, struct err *err)
+                                const struct registry_backend_start_params *start_params,
+                                struct err *err)
 {
     int sockets[2];
 
@@ -200,10 +203,10 @@ int registry_exec_backend_start(struct registry_exec_backend *exec,
         return err_set_from_errno(err, "cannot make a pair of sockets");
     CLEANUP(cleanup_close)
     int child_socket = sockets[1];
-    struct child child = {start, exec->cgroup, child_socket};
+    struct child child = {start_params, exec->cgroup, child_socket};
 
     exec->exec_result_io.fd = sockets[0];
-    registry_cgroup_create(cgroups, start->params->name, exec->cgroup_suffix, exec->cgroup);
+    registry_cgroup_create(cgroups, start_params->params->name, exec->cgroup_suffix, exec->cgroup);
     int r = registry_process_start(child_main, &child, &exec->process, err);
     if (r == 0)
         r = unpause_child(exec, err);

@@ -28,7 +28,7 @@ struct registry_exec_backend {
     char cgroup[REGISTRY_CGROUP_PATH_BYTES];
     bool sigkill_sent;
     struct registry_program_exec_failure
-        failure; /* Why the exec failed; the process is about to exit. */
+        exec_failure; /* Why the exec failed; the process is about to exit. */
     /*
      * The host's OOM kill count at the second-to-last sample, which predates any kill of this
      * process. A higher count at exit indicates an OOM kill.
@@ -51,7 +51,7 @@ struct registry_exec_backend {
 };
 
 void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop *loop,
-                                const struct registry_backend_callbacks *events, void *owner);
+                                const struct registry_backend_callbacks *callbacks, void *owner);
 
 /*
  * Forks the registry process. Calls on_forked() now, and on_spawned() or on_exited() later. Returns
@@ -59,7 +59,8 @@ void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop 
  */
 int registry_exec_backend_start(struct registry_exec_backend *exec,
                                 const struct registry_cgroups *cgroups,
-                                const struct registry_backend_start_params *start, struct err *err);
+                                const struct registry_backend_start_params *start_params,
+                                struct err *err);
 
 /*
  * Adopts a process that already runs in `cgroup` and reports its exit. Takes ownership of

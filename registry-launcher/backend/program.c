@@ -17,8 +17,8 @@
 #include "base/registry_environment_file.h"
 #include "registry-launcher/bundle/dir.h"
 #include "registry-launcher/bundle/paths.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/spawn/child.h"
+#include "registry-launcher/validation.h"
 
 __attribute__((format(printf, 3, 4))) static void
 set_failure(struct registry_program_exec_failure *failure, enum registry_exit_cause cause,
@@ -32,16 +32,16 @@ set_failure(struct registry_program_exec_failure *failure, enum registry_exit_ca
     va_end(args);
 }
 
-bool registry_program_is_allowed(const struct registry_backend_start_params *start,
+bool registry_program_is_allowed(const struct registry_backend_start_params *start_params,
                                  struct registry_program_exec_failure *ret_failure)
 {
-    const char *program = start->params->argv;
+    const char *program = start_params->params->argv;
 
-    if (strcmp(program, start->allowlist_entry->binary) == 0)
+    if (strcmp(program, start_params->allowlist_entry->binary_path) == 0)
         return true;
     set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED,
-                "the local policy allows %.80s, not %.80s", start->allowlist_entry->binary,
-                program);
+                "the local policy allows %.80s, not %.80s",
+                start_params->allowlist_entry->binary_path, program);
     return false;
 }
 
@@ -61,12 +61,12 @@ static bool stderr_is_journal(void)
 
 static int open_journal_stream(const char *name)
 {
-    char identifier[sizeof("regha-registry-") + REGISTRY_NAME_BYTES];
+    char syslog_identifier[sizeof("regha-registry-") + REGISTRY_NAME_BYTES];
 
     if (!stderr_is_journal())
         return -1;
-    snprintf(identifier, sizeof(identifier), "regha-registry-%s", name);
-    return sd_journal_stream_fd(identifier, LOG_INFO, 0);
+    snprintf(syslog_identifier, sizeof(syslog_identifier), "regha-registry-%s", name);
+    return sd_journal_stream_fd(syslog_identifier, LOG_INFO, 0);
 }
 
 /*
@@ -98,9 +98,11 @@ static int setup_standard_streams(const char *name, struct err *err)
  * of the original configuration file; any other use of "{bundle}" is an error.
  */
 static bool build_argv_without_bundle(const struct registry_params *params,
-                                      struct registry_bundle_dir_command *program, struct err *err)
+                                      struct registry_bundle_dir_command_line *program,
+                                      struct err *err)
 {
-    program->argc = registry_goal_check_split_list(params->argv, params->argv_bytes, program->argv);
+    program->argc =
+        registry_validation_split_string_list(params->argv, params->argv_bytes, program->argv);
     for (size_t i = 0; i < program->argc; i++) {
         if (strcmp(program->argv[i], REGISTRY_BUNDLE_CONFIG_PATH) == 0) {
             program->argv[i] = params->config_path;
@@ -116,37 +118,39 @@ static bool build_argv_without_bundle(const struct registry_params *params,
  * Builds the registry's command line and environment from the configuration bundle, or from
  * `start->params` if there is no bundle.
  */
-static bool build_argv_and_environment(const struct registry_backend_start_params *start,
-                                       struct registry_bundle_dir_command *program, struct err *err)
+static bool build_argv_and_environment(const struct registry_backend_start_params *start_params,
+                                       struct registry_bundle_dir_command_line *program,
+                                       struct err *err)
 {
     /* Static is safe: a process calls this only once. */
     static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
-    if (start->digest[0] == '\0')
-        return build_argv_without_bundle(start->params, program, err) &&
-               registry_environment_file_load_and_merge(REGISTRY_PARAMS_ENVIRONMENT(start->params),
-                                                        environment_file_text,
-                                                        &program->environment, err) == 0;
-    return registry_bundle_dir_path(start->bundle_dir, start->params->name, start->digest, path) ==
-               0 &&
-           registry_bundle_dir_command(path, start->digest, program, err) == 0;
+    if (start_params->bundle_digest[0] == '\0')
+        return build_argv_without_bundle(start_params->params, program, err) &&
+               registry_environment_file_load_and_merge(
+                   REGISTRY_PARAMS_ENVIRONMENT_SOURCE(start_params->params), environment_file_text,
+                   &program->environment, err) == 0;
+    return registry_bundle_dir_build_path(start_params->bundle_dir, start_params->params->name,
+                                          start_params->bundle_digest, path) == 0 &&
+           registry_bundle_dir_command_line(path, start_params->bundle_digest, program, err) == 0;
 }
 
 /*
  * Adds the environment variables that make the registry read-only, or disable its upload purging or
  * descriptor cache. They are not part of the configuration bundle.
  */
-static bool add_start_option_variables(const struct registry_backend_start_params *start,
-                                       struct registry_environment *environment, struct err *err)
+static bool add_env_vars_for_start_options(const struct registry_backend_start_params *start_params,
+                                           struct registry_environment *environment,
+                                           struct err *err)
 {
     enum registry_environment_result result = REGISTRY_ENVIRONMENT_OK;
 
-    if (start->readonly)
+    if (start_params->readonly)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_READONLY);
-    if (result == REGISTRY_ENVIRONMENT_OK && start->no_upload_purging)
+    if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_upload_purging)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING);
-    if (result == REGISTRY_ENVIRONMENT_OK && start->no_descriptor_cache)
+    if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_descriptor_cache)
         result = registry_environment_disable_cache(environment);
     if (result != REGISTRY_ENVIRONMENT_OK)
         (void)err_set(err, EINVAL, "its environment %s",
@@ -161,13 +165,13 @@ static bool add_start_option_variables(const struct registry_backend_start_param
     return result == REGISTRY_ENVIRONMENT_OK;
 }
 
-void registry_program_exec_tool(const struct registry_backend_start_params *start, const char *path,
-                                struct err *err)
+void registry_program_exec_with_registry_env(
+    const struct registry_backend_start_params *start_params, const char *path, struct err *err)
 {
-    struct registry_bundle_dir_command program;
+    struct registry_bundle_dir_command_line program;
     char variable[sizeof(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE "=") + REGISTRY_PATH_BYTES];
 
-    if (!build_argv_and_environment(start, &program, err))
+    if (!build_argv_and_environment(start_params, &program, err))
         return;
     snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE "=%s",
              program.argv[0]);
@@ -181,26 +185,27 @@ void registry_program_exec_tool(const struct registry_backend_start_params *star
     (void)err_set(err, -r, "cannot execute %.100s: %s", path, strerror(-r));
 }
 
-void registry_program_exec(const struct registry_backend_start_params *start, bool keep_output,
+void registry_program_exec(const struct registry_backend_start_params *start_params,
+                           bool keep_standard_streams,
                            struct registry_program_exec_failure *ret_failure)
 {
-    struct registry_bundle_dir_command program;
+    struct registry_bundle_dir_command_line program;
     struct err err;
 
-    if (!registry_program_is_allowed(start, ret_failure))
+    if (!registry_program_is_allowed(start_params, ret_failure))
         return;
-    if (registry_child_reset(&err) < 0 ||
-        registry_child_switch_user(start->allowlist_entry->user, &err) < 0 ||
-        (!keep_output && setup_standard_streams(start->params->name, &err) < 0) ||
-        !build_argv_and_environment(start, &program, &err) ||
-        !add_start_option_variables(start, &program.environment, &err)) {
+    if (registry_child_reset_inherited_state(&err) < 0 ||
+        registry_child_switch_user(start_params->allowlist_entry->user, &err) < 0 ||
+        (!keep_standard_streams && setup_standard_streams(start_params->params->name, &err) < 0) ||
+        !build_argv_and_environment(start_params, &program, &err) ||
+        !add_env_vars_for_start_options(start_params, &program.environment, &err)) {
         set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED, "%.180s", err.text);
         return;
     }
-    if (strcmp(program.argv[0], start->allowlist_entry->binary) != 0) {
+    if (strcmp(program.argv[0], start_params->allowlist_entry->binary_path) != 0) {
         set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED,
-                    "the local policy allows %.80s, not %.80s", start->allowlist_entry->binary,
-                    program.argv[0]);
+                    "the local policy allows %.80s, not %.80s",
+                    start_params->allowlist_entry->binary_path, program.argv[0]);
         return;
     }
     const int r = registry_child_execute(program.argv, program.environment.variables);

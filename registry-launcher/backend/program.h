@@ -22,18 +22,19 @@ struct registry_program_exec_failure {
  * Executes the registry if the allowlist permits it. `keep_output` means that the unit has already
  * set up stdout and stderr. Returns only on failure.
  */
-void registry_program_exec(const struct registry_backend_start_params *start, bool keep_output,
+void registry_program_exec(const struct registry_backend_start_params *start_params,
+                           bool keep_standard_streams,
                            struct registry_program_exec_failure *ret_failure);
 
 /*
  * Executes `path` with the registry's arguments and environment. Call this as the registry's user.
  * Returns only on failure.
  */
-void registry_program_exec_tool(const struct registry_backend_start_params *start, const char *path,
-                                struct err *err);
+void registry_program_exec_with_registry_env(
+    const struct registry_backend_start_params *start_params, const char *path, struct err *err);
 
 /* Returns true if the allowlist permits argv[0]; otherwise fills in `ret_failure`. */
-bool registry_program_is_allowed(const struct registry_backend_start_params *start,
+bool registry_program_is_allowed(const struct registry_backend_start_params *start_params,
                                  struct registry_program_exec_failure *ret_failure);
 
 #endif

@@ -13,44 +13,44 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/monotime.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/spawn/process.h"
+#include "registry-launcher/validation.h"
 
 #define STATE_FILE_SUFFIX ".state"
 /* Drain timeout for an adopted registry that must stop before reghad has sent its parameters. */
 #define DEFAULT_DRAIN_TIMEOUT_NS (30 * NS_PER_S)
 
 /* All launcher versions read this layout: only append fields, never change them. */
-static const struct wire_field state_fields[] = {
+static const struct wire_field state_file_fields[] = {
     WIRE_TEXT_FIELD(registry_state_file, boot_id),
     WIRE_BOUNDED_INT_FIELD(registry_state_file, pid, INT32_MAX),
-    WIRE_INT_FIELD(registry_state_file, start_ticks),
+    WIRE_INT_FIELD(registry_state_file, start_time_ticks),
     WIRE_BOUNDED_INT_FIELD(registry_state_file, started_ns, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(registry_state_file, backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_BOOL_FIELD(registry_state_file, readonly),
-    WIRE_BOOL_FIELD(registry_state_file, no_upload_purging),
-    WIRE_TEXT_FIELD(registry_state_file, digest),
+    WIRE_BOOL_FIELD(registry_state_file, disable_upload_purging),
+    WIRE_TEXT_FIELD(registry_state_file, config_digest),
     WIRE_TEXT_FIELD(registry_state_file, bundle_dir_digest),
     WIRE_TEXT_FIELD(registry_state_file, cgroup),
-    WIRE_BOUNDED_INT_FIELD(registry_state_file, draining.pid, INT32_MAX),
-    WIRE_INT_FIELD(registry_state_file, draining.start_ticks),
-    WIRE_BOUNDED_INT_FIELD(registry_state_file, draining.deadline_ns, INT64_MAX),
-    WIRE_TEXT_FIELD(registry_state_file, draining.cgroup),
+    WIRE_BOUNDED_INT_FIELD(registry_state_file, draining_process.pid, INT32_MAX),
+    WIRE_INT_FIELD(registry_state_file, draining_process.start_time_ticks),
+    WIRE_BOUNDED_INT_FIELD(registry_state_file, draining_process.deadline_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_state_file, draining_process.cgroup),
     WIRE_BOOL_FIELD(registry_state_file, uses_alternate_unit),
-    WIRE_BOOL_FIELD(registry_state_file, no_descriptor_cache),
+    WIRE_BOOL_FIELD(registry_state_file, disable_descriptor_cache),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-static const struct wire_layout state_layout = {
+static const struct wire_layout state_file_layout = {
     .type = 1,
     .version = 3,
     .struct_bytes = sizeof(struct registry_state_file),
-    .fields = state_fields,
+    .fields = state_file_fields,
     .name = "state of a registry",
 };
 
 /* Content of the state file: serialized messages, each prefixed with its 16-bit length. */
-struct state_buffer {
+struct state_file_buffer {
     uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES_MAX)];
     size_t length_bytes;
 };
@@ -69,7 +69,7 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES])
     return 0;
 }
 
-static int append_message(struct state_buffer *file, const struct wire_layout *layout,
+static int append_message(struct state_file_buffer *file, const struct wire_layout *layout,
                           const void *value)
 {
     uint8_t *out = file->bytes + file->length_bytes;
@@ -83,7 +83,7 @@ static int append_message(struct state_buffer *file, const struct wire_layout *l
     return 0;
 }
 
-static int read_message(const struct state_buffer *file, size_t *offset,
+static int read_message(const struct state_file_buffer *file, size_t *offset,
                         const struct wire_layout *layout, void *value)
 {
     if (file->length_bytes - *offset < 2)
@@ -107,14 +107,14 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
                               const struct registry_goal *goal, struct err *err)
 {
     const char *name = goal->params.name;
-    struct state_buffer file = {.length_bytes = 0};
+    struct state_file_buffer file = {.length_bytes = 0};
     char path[PATH_MAX] = "", temp_path[PATH_MAX] = "";
     const struct file_replace_params target = {
         .path = path, .temporary_path = temp_path, .mode = 0600};
     int r = read_boot_id(state->boot_id);
 
     if (r == 0)
-        r = append_message(&file, &state_layout, state);
+        r = append_message(&file, &state_file_layout, state);
     if (r == 0)
         r = append_message(&file, &registry_message_goal_layout, goal);
     if (r == 0)
@@ -128,7 +128,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
                             strerror(-r));
 }
 
-static int read_file(const char *path, struct state_buffer *file)
+static int read_file(const char *path, struct state_file_buffer *file)
 {
     struct stat stat;
 
@@ -146,22 +146,23 @@ static int read_file(const char *path, struct state_buffer *file)
     return 0;
 }
 
-static int parse_file(const struct state_buffer *file, const char *name,
+static int parse_file(const struct state_file_buffer *file, const char *name,
                       struct registry_state_file *state, struct registry_goal *goal)
 {
     char boot_id[BOOT_ID_BYTES];
     size_t offset = 0;
-    int r = read_message(file, &offset, &state_layout, state);
+    int r = read_message(file, &offset, &state_file_layout, state);
 
     if (r == 0)
         r = read_boot_id(boot_id);
     if (r < 0)
         return r;
     state->is_from_previous_boot = strcmp(boot_id, state->boot_id) != 0;
-    state->has_goal = read_message(file, &offset, &registry_message_goal_layout, goal) == 0 &&
-                      registry_goal_check_registry(goal) == NULL &&
-                      strcmp(goal->params.name, name) == 0;
-    if (!state->has_goal) {
+    state->has_desired_state =
+        read_message(file, &offset, &registry_message_goal_layout, goal) == 0 &&
+        registry_validation_check_registry_goal(goal) == NULL &&
+        strcmp(goal->params.name, name) == 0;
+    if (!state->has_desired_state) {
         *goal = (struct registry_goal){.params = {.drain_timeout_ns = DEFAULT_DRAIN_TIMEOUT_NS},
                                        .should_run = true};
         snprintf(goal->params.name, sizeof(goal->params.name), "%s", name);
@@ -173,9 +174,9 @@ int registry_state_file_read(const char *dir, const char *name,
                              struct registry_state_file *ret_state, struct registry_goal *ret_goal,
                              struct err *err)
 {
-    struct state_buffer file;
+    struct state_file_buffer file;
     char path[PATH_MAX];
-    int r = registry_goal_check_is_valid_name(name) ? build_path(path, dir, name, STATE_FILE_SUFFIX)
+    int r = registry_validation_is_valid_name(name) ? build_path(path, dir, name, STATE_FILE_SUFFIX)
                                                     : -EINVAL;
 
     if (r == 0)
@@ -187,11 +188,11 @@ int registry_state_file_read(const char *dir, const char *name,
                             strerror(-r));
 }
 
-static bool is_alive(int64_t pid, uint64_t start_ticks)
+static bool is_process_alive(int64_t pid, uint64_t start_time_ticks)
 {
     struct registry_process process;
 
-    if (registry_process_open((pid_t)pid, start_ticks, &process) < 0)
+    if (registry_process_open((pid_t)pid, start_time_ticks, &process) < 0)
         return false;
     registry_process_detach(&process);
     return true;
@@ -199,8 +200,8 @@ static bool is_alive(int64_t pid, uint64_t start_ticks)
 
 bool registry_state_file_has_live_process(const struct registry_state_file *state)
 {
-    return is_alive(state->pid, state->start_ticks) ||
-           is_alive(state->draining.pid, state->draining.start_ticks);
+    return is_process_alive(state->pid, state->start_time_ticks) ||
+           is_process_alive(state->draining_process.pid, state->draining_process.start_time_ticks);
 }
 
 void registry_state_file_remove(const char *dir, const char *name)
@@ -212,7 +213,7 @@ void registry_state_file_remove(const char *dir, const char *name)
 }
 
 /* Extracts the registry name from "NAME.state". Returns false for other files. */
-static bool parse_name(const char *file, char name[REGISTRY_NAME_BYTES])
+static bool parse_state_file_name(const char *file, char name[REGISTRY_NAME_BYTES])
 {
     const size_t length = strlen(file);
     const size_t suffix_length = sizeof(STATE_FILE_SUFFIX) - 1;
@@ -222,11 +223,11 @@ static bool parse_name(const char *file, char name[REGISTRY_NAME_BYTES])
         return false;
     memcpy(name, file, length - suffix_length);
     name[length - suffix_length] = '\0';
-    return registry_goal_check_is_valid_name(name);
+    return registry_validation_is_valid_name(name);
 }
 
 size_t registry_state_file_list(const char *dir,
-                                char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES])
+                                char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES])
 {
     size_t count = 0;
     DIR *entries = opendir(dir);
@@ -234,8 +235,8 @@ size_t registry_state_file_list(const char *dir,
     if (entries == NULL)
         return 0;
     for (const struct dirent *entry = readdir(entries);
-         entry != NULL && count < REGISTRY_STATE_FILES_MAX; entry = readdir(entries))
-        if (parse_name(entry->d_name, names[count]))
+         entry != NULL && count < REGISTRY_INSTANCES_MAX; entry = readdir(entries))
+        if (parse_state_file_name(entry->d_name, names[count]))
             count++;
     closedir(entries);
     return count;

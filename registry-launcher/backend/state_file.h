@@ -18,31 +18,31 @@
 #include "registry-launcher/message.h"
 #include "registry-launcher/spawn/cgroup.h"
 
-#define REGISTRY_STATE_FILES_MAX 64 /* Maximum number of registries on one host. */
+#define REGISTRY_INSTANCES_MAX 64 /* Maximum number of registries on one host. */
 
 struct registry_state_file {
     char boot_id[40]; /* Set by registry_state_file_write(). */
     int64_t pid;      /* 0 if there is no process or the unit is still starting. */
-    uint64_t start_ticks;
+    uint64_t start_time_ticks;
     int64_t started_ns;
     uint8_t backend;
-    bool readonly, no_upload_purging,
-        no_descriptor_cache; /* Options that the process was started with. */
+    bool readonly, disable_upload_purging,
+        disable_descriptor_cache; /* Options that the process was started with. */
     /* Digest of the configuration that the process was started with. */
-    char digest[REGISTRY_DIGEST_BYTES];
+    char config_digest[REGISTRY_DIGEST_BYTES];
     /* Digest that names the directory of the configuration bundle in use; "" if none. */
     char bundle_dir_digest[REGISTRY_DIGEST_BYTES];
     char cgroup[REGISTRY_CGROUP_PATH_BYTES];
     struct registry_draining_process {
         int64_t pid; /* 0 if no process is draining. */
-        uint64_t start_ticks;
+        uint64_t start_time_ticks;
         int64_t deadline_ns; /* CLOCK_MONOTONIC time at which SIGKILL is sent. */
         char cgroup[REGISTRY_CGROUP_PATH_BYTES];
-    } draining; /* The previous process, while it drains. */
+    } draining_process; /* The previous process, while it drains. */
     bool
         uses_alternate_unit; /* The registry runs, or is starting, as the systemd instance NAME:2. */
     /* Not stored in the file; set by registry_state_file_read(). */
-    bool has_goal;
+    bool has_desired_state;
     bool is_from_previous_boot;
 };
 
@@ -63,7 +63,7 @@ void registry_state_file_remove(const char *dir, const char *name);
 
 /* Lists the registries that have a state file, up to REGISTRY_STATE_FILES_MAX. */
 size_t registry_state_file_list(const char *dir,
-                                char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES]);
+                                char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES]);
 
 /* Returns true if the registry's current process or its old, draining process is alive. */
 bool registry_state_file_has_live_process(const struct registry_state_file *state);

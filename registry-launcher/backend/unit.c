@@ -11,21 +11,21 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "registry-launcher/goal_check.h"
+#include "registry-launcher/validation.h"
 
-#define POLL_INTERVAL_NS (500 * NS_PER_MS)
+#define UNIT_POLL_INTERVAL_NS (500 * NS_PER_MS)
 /* Retry interval for the start request while D-Bus is not connected, as during launcher startup. */
-#define START_RETRY_NS (50 * NS_PER_MS)
+#define START_REQUEST_RETRY_NS (50 * NS_PER_MS)
 /*
  * After the main process has exited, the launcher polls systemd for the exit status. It kills the
  * unit's remaining processes after POLLS_BEFORE_KILL polls and gives up after EXIT_POLLS_MAX.
  */
-#define POLLS_BEFORE_KILL 2
-#define EXIT_POLLS_MAX    10
+#define EXIT_POLLS_BEFORE_SIGKILL 2
+#define EXIT_POLLS_MAX            10
 /* Polls after which a start fails if systemd has reported no result. */
 #define START_POLLS_MAX 60
 
-static int build_report_path(char path[PATH_MAX], const char *dir, const char *name)
+static int build_failure_report_path(char path[PATH_MAX], const char *dir, const char *name)
 {
     const int length = snprintf(path, PATH_MAX, "%s/%s.failure", dir, name);
 
@@ -35,7 +35,7 @@ static int build_report_path(char path[PATH_MAX], const char *dir, const char *n
 int registry_unit_open_failure_report(const char *dir, const char *name)
 {
     char path[PATH_MAX];
-    const int r = build_report_path(path, dir, name);
+    const int r = build_failure_report_path(path, dir, name);
 
     if (r < 0)
         return r;
@@ -50,7 +50,7 @@ static bool consume_failure_report(const struct registry_unit *unit,
     struct registry_program_exec_failure failure;
     char path[PATH_MAX];
 
-    if (build_report_path(path, unit->state_dir, unit->name) < 0)
+    if (build_failure_report_path(path, unit->state_dir, unit->name) < 0)
         return false;
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -67,8 +67,9 @@ static bool consume_failure_report(const struct registry_unit *unit,
 
 static int64_t poll_interval_ns(const struct registry_unit *unit)
 {
-    return unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent ? START_RETRY_NS
-                                                                              : POLL_INTERVAL_NS;
+    return unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent
+               ? START_REQUEST_RETRY_NS
+               : UNIT_POLL_INTERVAL_NS;
 }
 
 static void enter_phase(struct registry_unit *unit, enum registry_unit_phase phase,
@@ -83,7 +84,7 @@ static void enter_phase(struct registry_unit *unit, enum registry_unit_phase pha
         loop_timer_cancel(unit->loop, &unit->poll_timer);
 }
 
-static int request_start(struct registry_unit *unit)
+static int request_unit_start(struct registry_unit *unit)
 {
     const int r = registry_dbus_start_unit(&unit->watch);
 
@@ -112,7 +113,7 @@ static void fail_start(struct registry_unit *unit, const char *reason, struct mo
                                                          true};
 
     registry_unit_detach(unit);
-    unit->events->on_exited(unit->owner, &exit_info, now);
+    unit->callbacks->on_exited(unit->owner, &exit_info, now);
 }
 
 /* Reports the exit, once the unit is down or systemd has stopped responding. */
@@ -125,13 +126,13 @@ static void report_exit(struct registry_unit *unit, struct registry_backend_exit
     if (consume_failure_report(unit, &failure)) {
         exit_info = (struct registry_backend_exit_info){failure.cause, 0, failure.detail, false};
     } else if (unit->phase == REGISTRY_UNIT_STARTING) {
-        snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit,
-                 unit->watch.state.result);
+        snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit_name,
+                 unit->watch.properties.result);
         fail_start(unit, reason, now);
         return;
     }
     registry_unit_detach(unit);
-    unit->events->on_exited(unit->owner, &exit_info, now);
+    unit->callbacks->on_exited(unit->owner, &exit_info, now);
 }
 
 static bool is_unit_down(const struct registry_dbus_unit_properties *state)
@@ -154,27 +155,27 @@ static void handle_unit_active(struct registry_unit *unit, struct monotime now)
 {
     struct registry_process process;
 
-    if (registry_process_open_by_pid((pid_t)unit->watch.state.main_pid, &process) < 0)
+    if (registry_process_open_by_pid((pid_t)unit->watch.properties.main_pid, &process) < 0)
         return; /* The process has already exited; systemd reports that next. */
     if (watch_process(unit, &process, now) < 0) {
         registry_unit_kill(unit); /* Kill the process, because its exit could not be detected. */
         return;
     }
-    unit->events->on_forked(unit->owner, &unit->process);
-    unit->events->on_spawned(unit->owner, now);
+    unit->callbacks->on_forked(unit->owner, &unit->process);
+    unit->callbacks->on_spawned(unit->owner, now);
 }
 
 static void handle_unit_changed(void *owner, struct monotime now)
 {
     struct registry_unit *unit = owner;
-    const struct registry_dbus_unit_properties *state = &unit->watch.state;
+    const struct registry_dbus_unit_properties *state = &unit->watch.properties;
 
     /* Until the start job completes, the properties may describe the unit's previous run. */
     if (unit->phase == REGISTRY_UNIT_STARTING && state->main_pid != 0 &&
         strcmp(state->active_state, "active") == 0)
         handle_unit_active(unit, now);
-    else if (unit->phase == REGISTRY_UNIT_STARTING && is_unit_down(state) && !state->has_job &&
-             unit->start_job_queued)
+    else if (unit->phase == REGISTRY_UNIT_STARTING && is_unit_down(state) &&
+             !state->has_pending_job && unit->start_job_queued)
         report_exit(unit, classify_exit(state), now);
     else if (unit->phase == REGISTRY_UNIT_EXITING && is_unit_down(state))
         report_exit(unit, classify_exit(state), now);
@@ -194,11 +195,11 @@ static void handle_job_queued(void *owner, const char *error, struct monotime no
     registry_dbus_query_unit(&unit->watch);
 }
 
-static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_exit(struct loop_io *io, unsigned callbacks, struct monotime now)
 {
     struct registry_unit *unit = io->owner;
 
-    (void)events;
+    (void)callbacks;
     loop_io_stop(unit->loop, io);
     registry_process_detach(&unit->process);
     enter_phase(unit, REGISTRY_UNIT_EXITING, now);
@@ -213,7 +214,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 
     unit->poll_count++;
     if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent &&
-        request_start(unit) < 0) {
+        request_unit_start(unit) < 0) {
         fail_start(unit, "systemd cannot be asked over the system bus", now);
         return;
     }
@@ -226,19 +227,19 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
         fail_start(unit, "systemd does not answer", now);
         return;
     }
-    if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count == POLLS_BEFORE_KILL)
+    if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count == EXIT_POLLS_BEFORE_SIGKILL)
         registry_dbus_kill_unit(&unit->watch);
     registry_dbus_query_unit(&unit->watch);
     (void)loop_timer_set(unit->loop, timer, monotime_add(now, poll_interval_ns(unit)));
 }
 
 void registry_unit_init(struct registry_unit *unit, struct loop *loop, const char *dir,
-                        const struct registry_backend_callbacks *events, void *owner)
+                        const struct registry_backend_callbacks *callbacks, void *owner)
 {
     *unit = (struct registry_unit){
         .loop = loop,
         .state_dir = dir,
-        .events = events,
+        .callbacks = callbacks,
         .owner = owner,
         .process = REGISTRY_PROCESS_NONE,
         .watch = {.owner = unit,
@@ -271,7 +272,7 @@ int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, c
         (void)consume_failure_report(unit,
                                      &stale_report); /* Discard the report of a previous start. */
         unit->start_job_queued = false;
-        r = request_start(unit);
+        r = request_unit_start(unit);
         enter_phase(unit, REGISTRY_UNIT_STARTING, monotime_now());
     }
     if (r == 0)
@@ -322,7 +323,7 @@ void registry_unit_detach(struct registry_unit *unit)
     unit->phase = REGISTRY_UNIT_IDLE;
 }
 
-struct registry_process registry_unit_release_process(struct registry_unit *unit)
+struct registry_process registry_unit_take_draining_process(struct registry_unit *unit)
 {
     const struct registry_process process = unit->process;
 
@@ -344,5 +345,5 @@ bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGIS
         return false;
     memcpy(ret_name, instance, length);
     ret_name[length] = '\0';
-    return registry_goal_check_is_valid_name(ret_name);
+    return registry_validation_is_valid_name(ret_name);
 }

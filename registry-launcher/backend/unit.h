@@ -21,7 +21,7 @@
 #include "registry-launcher/backend/program.h"
 
 /* Exit status of "regha-launcher --exec NAME" if it could not execute the registry. */
-#define REGISTRY_UNIT_EXEC_FAILED 203 /* Same as systemd's EXIT_EXEC. */
+#define REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED 203 /* Same as systemd's EXIT_EXEC. */
 
 /*
  * Suffix of the instance name of a registry's second systemd unit, which runs while the first
@@ -43,7 +43,7 @@ struct registry_unit {
     char name[REGISTRY_NAME_BYTES];
     bool
         uses_alternate_unit; /* The current or next start uses the alternate systemd unit, NAME:2. */
-    const struct registry_backend_callbacks *events;
+    const struct registry_backend_callbacks *callbacks;
     void *owner;
     enum registry_unit_phase phase;
     struct registry_process process;
@@ -60,7 +60,7 @@ struct registry_unit {
 };
 
 void registry_unit_init(struct registry_unit *unit, struct loop *loop, const char *dir,
-                        const struct registry_backend_callbacks *events, void *owner);
+                        const struct registry_backend_callbacks *callbacks, void *owner);
 
 /*
  * Starts the registry's systemd unit and reports the outcome through `unit->events`. Fails if `bus`
@@ -81,7 +81,7 @@ void registry_unit_detach(struct registry_unit *unit);
  * Hands the unit's main process, which is draining, over to the caller. The registry has two
  * systemd units, NAME and NAME:2; the next start uses the one that is free.
  */
-struct registry_process registry_unit_release_process(struct registry_unit *unit);
+struct registry_process registry_unit_take_draining_process(struct registry_unit *unit);
 
 /* Parses a unit instance of the form "NAME" or "NAME:2". Returns false if it is invalid. */
 bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGISTRY_NAME_BYTES],

@@ -17,12 +17,12 @@
 #include "base/ipc/sealed_memfd.h"
 #include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/spawn/allowlist.h"
+#include "registry-launcher/validation.h"
 
-#define HELPER_TIMEOUT_NS   (2 * NS_PER_S)
-#define REFRESH_INTERVAL_NS (10 * NS_PER_S)
-#define BINARY_BYTES_MAX    (1024LL * 1024 * 1024)
+#define HELPER_TIMEOUT_NS         (2 * NS_PER_S)
+#define CONFIG_REREAD_INTERVAL_NS (10 * NS_PER_S)
+#define REGISTRY_BINARY_BYTES_MAX (1024LL * 1024 * 1024)
 
 /* Reads a file in the short-lived helper process, which never frees the buffer. */
 static int read_file(const struct registry_config_capture *capture, const char *path,
@@ -36,7 +36,7 @@ static int read_file(const struct registry_config_capture *capture, const char *
     return r < 0 ? err_set(err, -r, "%.100s %s", path, read_err.text) : 0;
 }
 
-static int add_item(struct bundle *bundle, const struct bundle_item *item, struct err *err)
+static int add_bundle_item(struct bundle *bundle, const struct bundle_item *item, struct err *err)
 {
     return bundle_add(bundle, item)
                ? 0
@@ -54,7 +54,7 @@ static int add_config_to_bundle(const struct registry_config_capture *capture,
     if (r < 0)
         return r;
     const struct bundle_item item = {BUNDLE_ITEM_CONFIG_FILE, "", file.bytes, file.length_bytes};
-    return add_item(bundle, &item, err);
+    return add_bundle_item(bundle, &item, err);
 }
 
 /*
@@ -75,15 +75,15 @@ static int add_file_to_bundle(const struct registry_config_capture *capture, str
     } else if (r < 0) {
         return r;
     }
-    return add_item(bundle, &item, err);
+    return add_bundle_item(bundle, &item, err);
 }
 
 static int add_files_to_bundle(const struct registry_config_capture *capture, struct bundle *bundle,
                                struct err *err)
 {
     const char *paths[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
-    const size_t count =
-        registry_goal_check_split_list(capture->params->files, capture->params->files_bytes, paths);
+    const size_t count = registry_validation_split_string_list(capture->params->files,
+                                                               capture->params->files_bytes, paths);
 
     for (size_t i = 0; i < count; i++) {
         const int r = add_file_to_bundle(capture, bundle, paths[i], err);
@@ -97,13 +97,13 @@ static int add_arguments_to_bundle(const struct registry_config_capture *capture
                                    struct bundle *bundle, struct err *err)
 {
     const char *args[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
-    const size_t count =
-        registry_goal_check_split_list(capture->params->argv, capture->params->argv_bytes, args);
+    const size_t count = registry_validation_split_string_list(capture->params->argv,
+                                                               capture->params->argv_bytes, args);
     int r = 0;
 
     for (size_t i = 0; i < count && r == 0; i++) {
         const struct bundle_item item = {BUNDLE_ITEM_ARGUMENT, "", args[i], strlen(args[i])};
-        r = add_item(bundle, &item, err);
+        r = add_bundle_item(bundle, &item, err);
     }
     return r;
 }
@@ -120,7 +120,8 @@ static int add_variable_to_bundle(struct bundle *bundle, const char *text, struc
     if (name == NULL)
         return err_set(err, EINVAL, "its environment is no list of NAME=value");
     const struct bundle_item item = {BUNDLE_ITEM_ENV_VARIABLE, name, value + 1, strlen(value + 1)};
-    return add_item(bundle, &item, err); /* `name` is not freed because the child exits soon. */
+    return add_bundle_item(bundle, &item,
+                           err); /* `name` is not freed because the child exits soon. */
 }
 
 static int add_environment_to_bundle(const struct registry_config_capture *capture,
@@ -128,8 +129,9 @@ static int add_environment_to_bundle(const struct registry_config_capture *captu
 {
     static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     struct registry_environment environment;
-    int r = registry_environment_file_load_and_merge(REGISTRY_PARAMS_ENVIRONMENT(capture->params),
-                                                     environment_file_text, &environment, err);
+    int r = registry_environment_file_load_and_merge(
+        REGISTRY_PARAMS_ENVIRONMENT_SOURCE(capture->params), environment_file_text, &environment,
+        err);
 
     for (size_t i = 0; r == 0 && i < environment.count; i++)
         r = add_variable_to_bundle(bundle, environment.variables[i], err);
@@ -196,7 +198,7 @@ static void read_binary_info(const char *path, const struct registry_binary_info
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
     if (fd < 0 || fstat(fd, &stat) < 0 || !S_ISREG(stat.st_mode) || stat.st_size <= 0 ||
-        stat.st_size > BINARY_BYTES_MAX)
+        stat.st_size > REGISTRY_BINARY_BYTES_MAX)
         return;
     ret_binary->device = stat.st_dev;
     ret_binary->inode = stat.st_ino;
@@ -242,15 +244,15 @@ static void build_bundle_in_child(const void *argument, int socket)
         result.digest[0] = '\0';
         snprintf(result.error, sizeof(result.error), "%.190s", err.text);
     }
-    registry_helper_send_reply(socket, &result, sizeof(result), sealed_fd);
+    registry_helper_process_send_reply(socket, &result, sizeof(result), sealed_fd);
 }
 
 /*
  * Parses and validates the helper's reply, which is untrusted because the helper runs as another
  * user.
  */
-static void parse_reply(struct registry_helper_reply *reply, const char *user,
-                        struct registry_config_capture_result *result)
+static void parse_helper_reply(struct registry_helper_process_reply *reply, const char *user,
+                               struct registry_config_capture_result *result)
 {
     memset(result, 0, sizeof(*result));
     if (reply->error_message == NULL && reply->length_bytes == sizeof(*result))
@@ -292,9 +294,9 @@ static void store_bundle(struct registry_config_capture *capture,
     capture->captured_bundle.bundle_bytes = result->bundle_bytes;
 }
 
-static void finish_capture(struct registry_config_capture *capture,
-                           struct registry_config_capture_result *result, bool is_up_to_date,
-                           struct monotime now)
+static void finish_config_read(struct registry_config_capture *capture,
+                               struct registry_config_capture_result *result, bool is_up_to_date,
+                               struct monotime now)
 {
     const bool is_same_digest = strcmp(result->digest, capture->captured_bundle.digest) == 0;
 
@@ -308,28 +310,29 @@ static void finish_capture(struct registry_config_capture *capture,
         result->binary = capture->last_result.binary;
     capture->last_result = *result;
     if (is_up_to_date)
-        capture->completed_serial = capture->requested_serial;
+        capture->completed_request_id = capture->last_request_id;
     capture->on_captured(capture->owner, is_up_to_date, now);
 }
 
-static void fail_capture(struct registry_config_capture *capture, const char *error,
-                         struct monotime now)
+static void fail_config_read(struct registry_config_capture *capture, const char *error,
+                             struct monotime now)
 {
     struct registry_config_capture_result result = {.bundle_fd = -1};
 
     snprintf(result.error, sizeof(result.error), "%.190s", error);
-    finish_capture(capture, &result, true, now);
+    finish_config_read(capture, &result, true, now);
 }
 
 /*
  * Starts a helper process that reads the registry's files. The user is looked up in the allowlist
  * each time, because root may have changed it.
  */
-static void start_capture(struct registry_config_capture *capture, bool should_hash_binary,
-                          struct monotime now)
+static void start_config_read(struct registry_config_capture *capture, bool should_hash_binary,
+                              struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_helper_job job = {capture->user, build_bundle_in_child, capture, NULL};
+    const struct registry_helper_process_job job = {capture->user, build_bundle_in_child, capture,
+                                                    NULL};
     struct err err;
 
     capture->refresh_pending = false;
@@ -338,17 +341,19 @@ static void start_capture(struct registry_config_capture *capture, bool should_h
                                             NULL, &allowlist_entry, &err);
     if (r == 0)
         memcpy(capture->user, allowlist_entry.user, sizeof(capture->user));
-    if (r < 0 || registry_helper_start(&capture->helper, &job, HELPER_TIMEOUT_NS, now, &err) < 0)
-        fail_capture(capture, err.text, now);
+    if (r < 0 ||
+        registry_helper_process_start(&capture->helper, &job, HELPER_TIMEOUT_NS, now, &err) < 0)
+        fail_config_read(capture, err.text, now);
 }
 
-static void handle_reply(void *owner, struct registry_helper_reply *reply, struct monotime now)
+static void handle_reply(void *owner, struct registry_helper_process_reply *reply,
+                         struct monotime now)
 {
     struct registry_config_capture *capture = owner;
     struct registry_config_capture_result result;
 
-    parse_reply(reply, capture->user, &result);
-    finish_capture(capture, &result, !capture->refresh_pending, now);
+    parse_helper_reply(reply, capture->user, &result);
+    finish_config_read(capture, &result, !capture->refresh_pending, now);
 }
 
 static void schedule_refresh(struct registry_config_capture *capture, int64_t wait_ns,
@@ -366,9 +371,9 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     struct registry_config_capture *capture = timer->owner;
 
     /* Do not start a second helper while one hangs. */
-    if (!registry_helper_is_busy(&capture->helper))
-        start_capture(capture, true, now);
-    schedule_refresh(capture, REFRESH_INTERVAL_NS, now);
+    if (!registry_helper_process_is_busy(&capture->helper))
+        start_config_read(capture, true, now);
+    schedule_refresh(capture, CONFIG_REREAD_INTERVAL_NS, now);
 }
 
 static void handle_helper_idle(void *owner, struct monotime now)
@@ -376,7 +381,7 @@ static void handle_helper_idle(void *owner, struct monotime now)
     struct registry_config_capture *capture = owner;
 
     if (capture->refresh_pending)
-        start_capture(capture, false, now);
+        start_config_read(capture, false, now);
 }
 
 void registry_config_capture_init(struct registry_config_capture *capture,
@@ -388,25 +393,25 @@ void registry_config_capture_init(struct registry_config_capture *capture,
                                                 .owner = owner,
                                                 .last_result = {.bundle_fd = -1},
                                                 .bundle_fd = -1};
-    registry_helper_init(&capture->helper, context->loop, "registry-files", capture);
+    registry_helper_process_init(&capture->helper, context->loop, "registry-files", capture);
     capture->helper.on_done = handle_reply;
-    capture->helper.on_idle = handle_helper_idle;
+    capture->helper.on_child_reaped = handle_helper_idle;
     loop_timer_init(&capture->timer, "registry-files", handle_timer, capture);
 }
 
 void registry_config_capture_refresh(struct registry_config_capture *capture, struct monotime now)
 {
-    if (registry_helper_is_busy(&capture->helper))
+    if (registry_helper_process_is_busy(&capture->helper))
         capture->refresh_pending = true;
     else
-        start_capture(capture, false, now);
-    schedule_refresh(capture, REFRESH_INTERVAL_NS, now);
+        start_config_read(capture, false, now);
+    schedule_refresh(capture, CONFIG_REREAD_INTERVAL_NS, now);
 }
 
-void registry_config_capture_request(struct registry_config_capture *capture, uint32_t serial,
+void registry_config_capture_request(struct registry_config_capture *capture, uint32_t request_id,
                                      struct monotime now)
 {
-    capture->requested_serial = serial;
+    capture->last_request_id = request_id;
     registry_config_capture_refresh(capture, now);
 }
 
@@ -414,13 +419,13 @@ void registry_config_capture_stop(struct registry_config_capture *capture)
 {
     capture->refresh_pending = false;
     loop_timer_cancel(capture->context->loop, &capture->timer);
-    registry_helper_stop(&capture->helper);
+    registry_helper_process_cancel(&capture->helper);
 }
 
 void registry_config_capture_fini(struct registry_config_capture *capture)
 {
     registry_config_capture_stop(capture);
-    registry_helper_fini(&capture->helper);
+    registry_helper_process_fini(&capture->helper);
     if (capture->bundle_fd >= 0)
         close(capture->bundle_fd);
     capture->bundle_fd = -1;

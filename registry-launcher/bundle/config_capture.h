@@ -24,7 +24,7 @@
 
 #include "registry-launcher/context.h"
 #include "registry-launcher/spawn/allowlist_parse.h"
-#include "registry-launcher/spawn/helper.h"
+#include "registry-launcher/spawn/helper_process.h"
 
 #define REGISTRY_CONFIG_CAPTURE_ERROR_BYTES 192
 
@@ -59,21 +59,21 @@ struct registry_config_capture {
      * was requested after this one began.
      */
     void (*on_captured)(void *owner, bool is_up_to_date, struct monotime now);
-    char user[REGISTRY_ALLOWLIST_USER_BYTES]; /* User that reads the files. */
-    struct registry_helper helper;
+    char user[REGISTRY_ALLOWLIST_USER_NAME_BYTES]; /* User that reads the files. */
+    struct registry_helper_process helper;
     struct loop_timer timer;
     /*
      * Also hash the registry binary. Set only for periodic reads, so that hashing never delays a
      * start.
      */
     bool should_hash_binary;
-    bool refresh_pending;      /* Another read of the files was requested while one was running. */
-    uint32_t requested_serial; /* Serial of the last registry_config_capture_request(). */
-    uint32_t completed_serial; /* Serial of the last completed request. */
+    bool refresh_pending;     /* Another read of the files was requested while one was running. */
+    uint32_t last_request_id; /* Serial of the last registry_config_capture_request(). */
+    uint32_t completed_request_id; /* Serial of the last completed request. */
     /* Result of the latest read of the files, successful or not, without its file descriptor. */
     struct registry_config_capture_result last_result;
     /* Describes the configuration bundle from the last successful read. */
-    struct registry_bundle captured_bundle;
+    struct registry_bundle_info captured_bundle;
     /* Sealed memfd with the content of `captured_bundle`; -1 if there is none yet. */
     int bundle_fd;
     /*
@@ -94,7 +94,7 @@ void registry_config_capture_refresh(struct registry_config_capture *capture, st
  * Reads the configuration files at reghad's request. `completed_serial` becomes `serial` when that
  * read has finished.
  */
-void registry_config_capture_request(struct registry_config_capture *capture, uint32_t serial,
+void registry_config_capture_request(struct registry_config_capture *capture, uint32_t request_id,
                                      struct monotime now);
 
 /* Cancels a running read of the files and stops the periodic reads. */

@@ -25,12 +25,12 @@
  */
 #define PATH_REWRITE_EXTRA_BYTES (256 * 1024)
 
-struct helper_report {
+struct install_result {
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 };
 
-int registry_bundle_dir_path(const char *base_dir, const char *name, const char *digest,
-                             char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES])
+int registry_bundle_dir_build_path(const char *base_dir, const char *name, const char *digest,
+                                   char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES])
 {
     const int length =
         snprintf(ret_path, REGISTRY_BUNDLE_DIR_PATH_BYTES, "%s/%s/%s", base_dir, name, digest);
@@ -51,7 +51,7 @@ static void create_parent_dir(const void *argument)
     gid_t gid;
 
     if (snprintf(path, sizeof(path), "%s/%s", job->base_dir, job->name) >= (int)sizeof(path) ||
-        registry_child_lookup_group(job->user, &gid, &err) < 0 ||
+        registry_child_lookup_primary_group(job->user, &gid, &err) < 0 ||
         setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
         return; /* Writing the bundle will fail later and report the error. */
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
@@ -81,14 +81,14 @@ static int write_file(int dir_fd, const char *name, const char *bytes, size_t le
 
 static int write_config(int dir_fd, const char *path, const struct bundle *bundle)
 {
-    const struct registry_bundle_paths path_rewrite = {.bundle = bundle, .dir = path};
+    const struct registry_bundle_rewrite_params rewrite_params = {.bundle = bundle, .dir = path};
     const struct bundle_item *config = bundle_get_config_file(bundle);
     const size_t size_bytes = config->data_bytes + PATH_REWRITE_EXTRA_BYTES;
     char *text = malloc(size_bytes);
 
     if (text == NULL)
         return -ENOMEM;
-    const int64_t length = registry_bundle_paths_rewrite(&path_rewrite, config->data,
+    const int64_t length = registry_bundle_paths_rewrite(&rewrite_params, config->data,
                                                          config->data_bytes, text, size_bytes);
     const int r = length < 0
                       ? (int)length
@@ -157,8 +157,8 @@ static void remove_unused_dirs(const struct registry_bundle_dir_write_job *job, 
         return;
     while ((entry = readdir(entries)) != NULL)
         if (entry->d_name[0] != '.' && strcmp(entry->d_name, job->digest) != 0 &&
-            strcmp(entry->d_name, job->keep_digests[0]) != 0 &&
-            strcmp(entry->d_name, job->keep_digests[1]) != 0)
+            strcmp(entry->d_name, job->digests_to_keep[0]) != 0 &&
+            strcmp(entry->d_name, job->digests_to_keep[1]) != 0)
             remove_dir(parent_fd, entry->d_name);
     (void)closedir(entries);
 }
@@ -166,22 +166,22 @@ static void remove_unused_dirs(const struct registry_bundle_dir_write_job *job, 
 /*
  * Returns true if the directory already holds the complete bundle and only this user can access it.
  */
-static bool is_installed(const char *path, const char *digest)
+static bool is_bundle_installed(const char *path, const char *digest)
 {
-    struct registry_bundle_dir_command command;
+    struct registry_bundle_dir_command_line command_line;
     struct stat stat;
     struct err err;
 
     if (lstat(path, &stat) < 0 || !S_ISDIR(stat.st_mode) || stat.st_uid != geteuid() ||
         (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0 ||
-        registry_bundle_dir_command(path, digest, &command, &err) < 0)
+        registry_bundle_dir_command_line(path, digest, &command_line, &err) < 0)
         return false;
-    registry_bundle_dir_command_free(&command);
+    registry_bundle_dir_free_command_line(&command_line);
     return true;
 }
 
-static int write_dir(const struct registry_bundle_dir_write_job *job, const char *path,
-                     const struct bundle *bundle, struct err *err)
+static int write_bundle_dir(const struct registry_bundle_dir_write_job *job, const char *path,
+                            const struct bundle *bundle, struct err *err)
 {
     char parent_path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
@@ -213,9 +213,9 @@ static int install_bundle(const struct registry_bundle_dir_write_job *job, struc
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES], digest[DIGEST_TEXT_BYTES];
     struct bundle bundle;
 
-    if (registry_bundle_dir_path(job->base_dir, job->name, job->digest, path) < 0)
+    if (registry_bundle_dir_build_path(job->base_dir, job->name, job->digest, path) < 0)
         return err_set(err, ENAMETOOLONG, "the folder of the bundle has too long a name");
-    if (is_installed(path, job->digest))
+    if (is_bundle_installed(path, job->digest))
         return 0;
     if (job->bytes == NULL)
         return err_set(err, ENOENT, "the bundle %.12s has not come yet", job->digest);
@@ -223,60 +223,62 @@ static int install_bundle(const struct registry_bundle_dir_write_job *job, struc
     if (strcmp(digest, job->digest) != 0 ||
         bundle_decode(job->bytes, job->length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what came is not the bundle %.12s", job->digest);
-    return write_dir(job, path, &bundle, err);
+    return write_bundle_dir(job, path, &bundle, err);
 }
 
-static void install_in_child(const void *argument, int socket)
+static void install_bundle_in_child(const void *argument, int socket)
 {
-    struct helper_report helper_report = {.error = ""};
+    struct install_result install_result = {.error = ""};
     struct err err;
 
     if (install_bundle(argument, &err) < 0)
-        snprintf(helper_report.error, sizeof(helper_report.error), "%.190s", err.text);
-    registry_helper_send_reply(socket, &helper_report, sizeof(helper_report), -1);
+        snprintf(install_result.error, sizeof(install_result.error), "%.190s", err.text);
+    registry_helper_process_send_reply(socket, &install_result, sizeof(install_result), -1);
 }
 
-int registry_bundle_dir_start_write(struct registry_helper *helper,
+int registry_bundle_dir_start_write(struct registry_helper_process *helper,
                                     const struct registry_bundle_dir_write_job *job,
                                     struct monotime now, struct err *err)
 {
-    const struct registry_helper_job helper_job = {
-        .user = job->user, .run = install_in_child, .argument = job, .prepare = create_parent_dir};
+    const struct registry_helper_process_job helper_job = {.user = job->user,
+                                                           .run = install_bundle_in_child,
+                                                           .argument = job,
+                                                           .before_user_switch = create_parent_dir};
 
-    return registry_helper_start(helper, &helper_job, REGISTRY_BUNDLE_DIR_WRITE_TIMEOUT_NS, now,
-                                 err);
+    return registry_helper_process_start(helper, &helper_job, REGISTRY_BUNDLE_DIR_WRITE_TIMEOUT_NS,
+                                         now, err);
 }
 
-void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
-                                     char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES])
+void registry_bundle_dir_parse_write_reply(const struct registry_helper_process_reply *reply,
+                                           char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES])
 {
-    struct helper_report helper_report = {
+    struct install_result install_result = {
         .error = "the process that writes the bundle answers nonsense"};
 
     if (reply->error_message != NULL)
-        snprintf(helper_report.error, sizeof(helper_report.error),
+        snprintf(install_result.error, sizeof(install_result.error),
                  "the bundle cannot be written: %.100s", reply->error_message);
-    else if (reply->length_bytes == sizeof(helper_report))
-        memcpy(&helper_report, reply->bytes, sizeof(helper_report));
-    helper_report.error[sizeof(helper_report.error) - 1] = '\0';
-    memcpy(ret_error, helper_report.error, sizeof(helper_report.error));
+    else if (reply->length_bytes == sizeof(install_result))
+        memcpy(&install_result, reply->bytes, sizeof(install_result));
+    install_result.error[sizeof(install_result.error) - 1] = '\0';
+    memcpy(ret_error, install_result.error, sizeof(install_result.error));
 }
 
 /* Builds the argument and environment strings in one buffer. */
 
 struct string_writer {
-    struct registry_bundle_paths path_rewrite;
+    struct registry_bundle_rewrite_params rewrite_params;
     char *next;
     size_t remaining_bytes;
 };
 
 /* Appends a string with its paths rewritten. Returns NULL if the buffer is full. */
-static const char *write_text(struct string_writer *string_writer, const char *text,
-                              size_t length_bytes)
+static const char *append_rewritten_string(struct string_writer *string_writer, const char *text,
+                                           size_t length_bytes)
 {
     char *const start = string_writer->next;
     const int64_t length = registry_bundle_paths_rewrite(
-        &string_writer->path_rewrite, text, length_bytes, start, string_writer->remaining_bytes);
+        &string_writer->rewrite_params, text, length_bytes, start, string_writer->remaining_bytes);
 
     if (length < 0)
         return NULL;
@@ -285,8 +287,8 @@ static const char *write_text(struct string_writer *string_writer, const char *t
     return start;
 }
 
-static bool write_variable(struct string_writer *string_writer, const struct bundle_item *item,
-                           struct registry_environment *environment)
+static bool append_env_variable(struct string_writer *string_writer, const struct bundle_item *item,
+                                struct registry_environment *environment)
 {
     const size_t name_bytes = strlen(item->name);
     char *const start = string_writer->next;
@@ -297,34 +299,36 @@ static bool write_variable(struct string_writer *string_writer, const struct bun
     start[name_bytes] = '=';
     string_writer->next += name_bytes + 1;
     string_writer->remaining_bytes -= name_bytes + 1;
-    return write_text(string_writer, item->data, item->data_bytes) != NULL &&
+    return append_rewritten_string(string_writer, item->data, item->data_bytes) != NULL &&
            registry_environment_add(environment, start) == REGISTRY_ENVIRONMENT_OK;
 }
 
 static bool write_argv_and_environment(struct string_writer *string_writer,
                                        const struct bundle *bundle,
-                                       struct registry_bundle_dir_command *command)
+                                       struct registry_bundle_dir_command_line *command_line)
 {
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
         if (item->kind == BUNDLE_ITEM_ENV_VARIABLE &&
-            !write_variable(string_writer, item, &command->environment))
+            !append_env_variable(string_writer, item, &command_line->environment))
             return false;
         if (item->kind != BUNDLE_ITEM_ARGUMENT)
             continue;
-        if (command->argc == REGISTRY_STRING_LIST_ITEMS_MAX)
+        if (command_line->argc == REGISTRY_STRING_LIST_ITEMS_MAX)
             return false;
-        command->argv[command->argc] = write_text(string_writer, item->data, item->data_bytes);
-        if (command->argv[command->argc++] == NULL)
+        command_line->argv[command_line->argc] =
+            append_rewritten_string(string_writer, item->data, item->data_bytes);
+        if (command_line->argv[command_line->argc++] == NULL)
             return false;
     }
-    command->argv[command->argc] = NULL;
+    command_line->argv[command_line->argc] = NULL;
     return true;
 }
 
 static int build_command_from_bundle(const struct file *file, const char *path, const char *digest,
-                                     struct registry_bundle_dir_command *command, struct err *err)
+                                     struct registry_bundle_dir_command_line *command_line,
+                                     struct err *err)
 {
     char actual_digest[DIGEST_TEXT_BYTES];
     struct bundle bundle;
@@ -334,13 +338,15 @@ static int build_command_from_bundle(const struct file *file, const char *path, 
         bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what is in %.150s is another bundle", path);
     const size_t size_bytes = file->length_bytes + PATH_REWRITE_EXTRA_BYTES;
-    command->strings = malloc(size_bytes);
+    command_line->strings = malloc(size_bytes);
     struct string_writer string_writer = {
-        {.bundle = &bundle, .dir = path, .expand_placeholder = true}, command->strings, size_bytes};
-    if (command->strings == NULL)
+        {.bundle = &bundle, .dir = path, .expand_placeholder = true},
+        command_line->strings,
+        size_bytes};
+    if (command_line->strings == NULL)
         return err_set(err, ENOMEM, "no memory for the bundle");
-    if (!write_argv_and_environment(&string_writer, &bundle, command)) {
-        registry_bundle_dir_command_free(command);
+    if (!write_argv_and_environment(&string_writer, &bundle, command_line)) {
+        registry_bundle_dir_free_command_line(command_line);
         return err_set(err, EINVAL,
                        "the bundle in %.150s has a command or variable that is not "
                        "allowed",
@@ -349,26 +355,27 @@ static int build_command_from_bundle(const struct file *file, const char *path, 
     return 0;
 }
 
-int registry_bundle_dir_command(const char *path, const char *digest,
-                                struct registry_bundle_dir_command *ret_command, struct err *err)
+int registry_bundle_dir_command_line(const char *path, const char *digest,
+                                     struct registry_bundle_dir_command_line *ret_command_line,
+                                     struct err *err)
 {
     char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(ENCODED_BUNDLE_FILE)];
     struct file file;
     struct err read_err;
 
-    memset(ret_command, 0, sizeof(*ret_command));
+    memset(ret_command_line, 0, sizeof(*ret_command_line));
     snprintf(bundle_path, sizeof(bundle_path), "%s/" ENCODED_BUNDLE_FILE, path);
     const int read_result = file_read(bundle_path, BUNDLE_BYTES_MAX, &file, &read_err);
     if (read_result < 0)
         return err_set(err, -read_result, "%.150s %.80s", bundle_path, read_err.text);
-    const int r = build_command_from_bundle(&file, path, digest, ret_command, err);
+    const int r = build_command_from_bundle(&file, path, digest, ret_command_line, err);
     explicit_bzero(file.bytes, file.length_bytes);
     file_free(&file);
     return r;
 }
 
-void registry_bundle_dir_command_free(struct registry_bundle_dir_command *command)
+void registry_bundle_dir_free_command_line(struct registry_bundle_dir_command_line *command_line)
 {
-    free(command->strings);
-    command->strings = NULL;
+    free(command_line->strings);
+    command_line->strings = NULL;
 }

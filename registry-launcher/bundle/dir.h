@@ -12,7 +12,7 @@
 
 #include "base/registry_environment.h"
 #include "registry-launcher/message.h"
-#include "registry-launcher/spawn/helper.h"
+#include "registry-launcher/spawn/helper_process.h"
 
 #define REGISTRY_BUNDLE_DIR_WRITE_TIMEOUT_NS (5 * NS_PER_S)
 #define REGISTRY_BUNDLE_DIR_ERROR_BYTES      192
@@ -27,7 +27,8 @@ struct registry_bundle_dir_write_job {
     const char *name;
     const char *user;
     const char *digest;
-    const char *keep_digests[2]; /* Digests whose directories must not be removed; "" if unused. */
+    const char
+        *digests_to_keep[2]; /* Digests whose directories must not be removed; "" if unused. */
     /* Content of the bundle. If NULL, the job only checks whether the bundle is already on disk. */
     const void *bytes;
     size_t length_bytes;
@@ -37,7 +38,7 @@ struct registry_bundle_dir_write_job {
  * Starts writing the bundle in a helper process. Pass the helper's reply to
  * registry_bundle_dir_parse_reply().
  */
-int registry_bundle_dir_start_write(struct registry_helper *helper,
+int registry_bundle_dir_start_write(struct registry_helper_process *helper,
                                     const struct registry_bundle_dir_write_job *job,
                                     struct monotime now, struct err *err);
 
@@ -45,14 +46,14 @@ int registry_bundle_dir_start_write(struct registry_helper *helper,
  * Sets `ret_error` to "" if the helper reports that the bundle is on disk, otherwise to an error
  * message.
  */
-void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
-                                     char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES]);
+void registry_bundle_dir_parse_write_reply(const struct registry_helper_process_reply *reply,
+                                           char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES]);
 
-int registry_bundle_dir_path(const char *base_dir, const char *name, const char *digest,
-                             char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES]);
+int registry_bundle_dir_build_path(const char *base_dir, const char *name, const char *digest,
+                                   char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES]);
 
 /* A command line and an environment, with the buffer that holds their strings. */
-struct registry_bundle_dir_command {
+struct registry_bundle_dir_command_line {
     char *strings;
     const char *argv[REGISTRY_STRING_LIST_ITEMS_MAX + 1]; /* NULL-terminated. */
     size_t argc;
@@ -63,8 +64,9 @@ struct registry_bundle_dir_command {
  * Loads the command line and environment from the bundle in `path`, which must match `digest`. Call
  * this as the registry's user. Returns 0, or a negative errno with a message in `err`.
  */
-int registry_bundle_dir_command(const char *path, const char *digest,
-                                struct registry_bundle_dir_command *ret_command, struct err *err);
-void registry_bundle_dir_command_free(struct registry_bundle_dir_command *command);
+int registry_bundle_dir_command_line(const char *path, const char *digest,
+                                     struct registry_bundle_dir_command_line *ret_command_line,
+                                     struct err *err);
+void registry_bundle_dir_free_command_line(struct registry_bundle_dir_command_line *command_line);
 
 #endif

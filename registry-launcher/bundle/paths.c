@@ -61,31 +61,33 @@ static size_t find_item_by_path(const struct bundle *bundle, const char *text,
  * If `text` starts with "{bundle}" or the path of a bundled file, appends the replacement to
  * `output`. Returns the number of bytes consumed, or 0 if nothing matches.
  */
-static size_t replace_path(const struct registry_bundle_paths *paths, const char *text,
-                           size_t remaining_bytes, struct strbuf *output)
+static size_t replace_path(const struct registry_bundle_rewrite_params *rewrite_params,
+                           const char *text, size_t remaining_bytes, struct strbuf *output)
 {
     char name[REGISTRY_BUNDLE_FILE_NAME_BYTES];
     size_t length;
 
-    if (paths->expand_placeholder &&
+    if (rewrite_params->expand_placeholder &&
         starts_with(text, remaining_bytes, REGISTRY_BUNDLE_PLACEHOLDER, &length)) {
-        strbuf_add(output, paths->dir);
+        strbuf_add(output, rewrite_params->dir);
         return length;
     }
     if (text[0] != '/')
         return 0;
-    const size_t item_index = find_item_by_path(paths->bundle, text, remaining_bytes, &length);
+    const size_t item_index =
+        find_item_by_path(rewrite_params->bundle, text, remaining_bytes, &length);
     if (item_index == BUNDLE_ITEMS_MAX)
         return 0;
-    registry_bundle_paths_format_file_name(paths->bundle, item_index, name);
-    strbuf_add(output, paths->dir);
+    registry_bundle_paths_format_file_name(rewrite_params->bundle, item_index, name);
+    strbuf_add(output, rewrite_params->dir);
     strbuf_add(output, "/");
     strbuf_add(output, name);
     return length;
 }
 
-int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths, const char *text,
-                                      size_t length_bytes, char *output_text, size_t size_bytes)
+int64_t registry_bundle_paths_rewrite(const struct registry_bundle_rewrite_params *rewrite_params,
+                                      const char *text, size_t length_bytes, char *output_text,
+                                      size_t size_bytes)
 {
     size_t offset = 0;
 
@@ -96,7 +98,7 @@ int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths,
         const bool at_path_start = offset == 0 || !is_path_char(text[offset - 1]);
         const size_t consumed_bytes =
             at_path_start || text[offset] == '{'
-                ? replace_path(paths, text + offset, length_bytes - offset, &output)
+                ? replace_path(rewrite_params, text + offset, length_bytes - offset, &output)
                 : 0;
 
         if (consumed_bytes == 0)

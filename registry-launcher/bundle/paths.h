@@ -16,7 +16,7 @@
 
 #define REGISTRY_BUNDLE_FILE_NAME_BYTES 64
 
-struct registry_bundle_paths {
+struct registry_bundle_rewrite_params {
     const struct bundle *bundle;
     /* Directory that holds the bundle's files: an absolute path without special characters. */
     const char *dir;
@@ -38,7 +38,8 @@ void registry_bundle_paths_format_file_name(const struct bundle *bundle, size_t 
  * Copies `text` with its paths rewritten and NUL-terminates the result. Returns the length, or
  * -EMSGSIZE if `size_bytes` is too small.
  */
-int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths, const char *text,
-                                      size_t length_bytes, char *output_text, size_t size_bytes);
+int64_t registry_bundle_paths_rewrite(const struct registry_bundle_rewrite_params *rewrite_params,
+                                      const char *text, size_t length_bytes, char *output_text,
+                                      size_t size_bytes);
 
 #endif

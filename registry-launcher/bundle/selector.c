@@ -15,11 +15,11 @@
 static void record_failure(struct registry_bundle_selector *selector, const char *digest,
                            const char *error)
 {
-    if (strcmp(selector->failed_digest, digest) != 0)
+    if (strcmp(selector->failed_write_digest, digest) != 0)
         log_warning("the bundle of the registry cannot be put in its folder",
                     "registry=%s digest=%.12s reason=\"%s\"", selector->goal->params.name, digest,
                     error);
-    snprintf(selector->failed_digest, sizeof(selector->failed_digest), "%s", digest);
+    snprintf(selector->failed_write_digest, sizeof(selector->failed_write_digest), "%s", digest);
     snprintf(selector->error, sizeof(selector->error), "%s", error);
 }
 
@@ -27,35 +27,36 @@ static void record_failure(struct registry_bundle_selector *selector, const char
  * Returns the memfd with the content of the bundle `digest`, or -1 if the launcher has none. The
  * bundle may be on disk in either case.
  */
-static int find_content_fd(const struct registry_bundle_selector *selector, const char *digest)
+static int find_bundle_memfd(const struct registry_bundle_selector *selector, const char *digest)
 {
-    if (selector->received_fd >= 0 && strcmp(selector->received_bundle.digest, digest) == 0)
-        return selector->received_fd;
+    if (selector->received_bundle_fd >= 0 && strcmp(selector->received_bundle.digest, digest) == 0)
+        return selector->received_bundle_fd;
     return strcmp(selector->capture->captured_bundle.digest, digest) == 0
                ? selector->capture->bundle_fd
                : -1;
 }
 
-static void handle_write_done(void *owner, struct registry_helper_reply *reply, struct monotime now)
+static void handle_write_done(void *owner, struct registry_helper_process_reply *reply,
+                              struct monotime now)
 {
     struct registry_bundle_selector *selector = owner;
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 
-    registry_bundle_dir_parse_reply(reply, error);
+    registry_bundle_dir_parse_write_reply(reply, error);
     if (error[0] != '\0' && !selector->last_write_had_content &&
-        find_content_fd(selector, selector->writing_digest) >= 0) {
+        find_bundle_memfd(selector, selector->write_in_progress_digest) >= 0) {
         /*
          * Not a failure: the helper had no content to write and only looked for the bundle on disk.
          * The content has arrived since, so the next attempt writes it.
          */
     } else if (error[0] != '\0') {
-        record_failure(selector, selector->writing_digest, error);
+        record_failure(selector, selector->write_in_progress_digest, error);
     } else {
-        memcpy(selector->written_digest, selector->writing_digest,
-               sizeof(selector->written_digest));
-        selector->failed_digest[0] = selector->error[0] = '\0';
+        memcpy(selector->last_written_digest, selector->write_in_progress_digest,
+               sizeof(selector->last_written_digest));
+        selector->failed_write_digest[0] = selector->error[0] = '\0';
     }
-    selector->writing_digest[0] = '\0';
+    selector->write_in_progress_digest[0] = '\0';
     selector->on_write_done(selector->owner, now);
 }
 
@@ -72,15 +73,18 @@ void registry_bundle_selector_init(struct registry_bundle_selector *selector,
                                    const struct registry_goal *goal,
                                    const struct registry_config_capture *capture, void *owner)
 {
-    *selector = (struct registry_bundle_selector){
-        .context = context, .goal = goal, .capture = capture, .owner = owner, .received_fd = -1};
-    registry_helper_init(&selector->helper, context->loop, "registry-bundle", selector);
+    *selector = (struct registry_bundle_selector){.context = context,
+                                                  .goal = goal,
+                                                  .capture = capture,
+                                                  .owner = owner,
+                                                  .received_bundle_fd = -1};
+    registry_helper_process_init(&selector->helper, context->loop, "registry-bundle", selector);
     selector->helper.on_done = handle_write_done;
-    selector->helper.on_idle = handle_helper_idle;
+    selector->helper.on_child_reaped = handle_helper_idle;
 }
 
 void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
-                                      const struct registry_bundle *bundle, int fd)
+                                      const struct registry_bundle_info *bundle, int fd)
 {
     CLEANUP(cleanup_close)
     int owned_fd = fd;
@@ -90,11 +94,11 @@ void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
                 selector->goal->params.name);
         return;
     }
-    if (selector->received_fd >= 0)
-        close(selector->received_fd);
-    selector->received_fd = cleanup_take_fd(&owned_fd);
+    if (selector->received_bundle_fd >= 0)
+        close(selector->received_bundle_fd);
+    selector->received_bundle_fd = cleanup_take_fd(&owned_fd);
     selector->received_bundle = *bundle;
-    registry_bundle_selector_allow_retry(selector);
+    registry_bundle_selector_clear_write_failure(selector);
 }
 
 void registry_bundle_selector_mark_in_use(struct registry_bundle_selector *selector,
@@ -107,12 +111,12 @@ void registry_bundle_selector_mark_in_use(struct registry_bundle_selector *selec
     snprintf(selector->in_use_digests[0], sizeof(selector->in_use_digests[0]), "%s", digest);
 }
 
-void registry_bundle_selector_allow_retry(struct registry_bundle_selector *selector)
+void registry_bundle_selector_clear_write_failure(struct registry_bundle_selector *selector)
 {
-    selector->failed_digest[0] = '\0';
+    selector->failed_write_digest[0] = '\0';
 }
 
-static int start_write(struct registry_bundle_selector *selector, int content_fd,
+static int start_write(struct registry_bundle_selector *selector, int bundle_fd,
                        struct monotime now, struct err *err)
 {
     struct registry_allowlist_entry allowlist_entry;
@@ -120,17 +124,17 @@ static int start_write(struct registry_bundle_selector *selector, int content_fd
         .base_dir = selector->context->bundle_dir,
         .name = selector->goal->params.name,
         .user = allowlist_entry.user,
-        .digest = selector->writing_digest,
-        .keep_digests = {selector->in_use_digests[0], selector->in_use_digests[1]}};
+        .digest = selector->write_in_progress_digest,
+        .digests_to_keep = {selector->in_use_digests[0], selector->in_use_digests[1]}};
     struct stat stat;
     void *bytes = NULL;
     int r = registry_allowlist_lookup(selector->context->allowlist_path, job.name, NULL,
                                       &allowlist_entry, err);
 
-    if (r == 0 && content_fd >= 0) {
-        if (fstat(content_fd, &stat) == 0)
+    if (r == 0 && bundle_fd >= 0) {
+        if (fstat(bundle_fd, &stat) == 0)
             job.length_bytes = (size_t)stat.st_size;
-        bytes = sealed_memfd_map(content_fd, job.length_bytes);
+        bytes = sealed_memfd_map(bundle_fd, job.length_bytes);
         if (bytes == NULL)
             return err_set_from_errno(err, "cannot map the bundle");
         job.bytes = bytes;
@@ -147,17 +151,18 @@ static int start_write(struct registry_bundle_selector *selector, int content_fd
 static void write_bundle(struct registry_bundle_selector *selector, const char *digest,
                          struct monotime now)
 {
-    const int content_fd = find_content_fd(selector, digest);
+    const int bundle_fd = find_bundle_memfd(selector, digest);
     struct err err;
 
-    if (registry_helper_is_busy(&selector->helper))
+    if (registry_helper_process_is_busy(&selector->helper))
         return;
-    snprintf(selector->writing_digest, sizeof(selector->writing_digest), "%s", digest);
-    selector->last_write_had_content = content_fd >= 0;
-    if (start_write(selector, content_fd, now, &err) == 0)
+    snprintf(selector->write_in_progress_digest, sizeof(selector->write_in_progress_digest), "%s",
+             digest);
+    selector->last_write_had_content = bundle_fd >= 0;
+    if (start_write(selector, bundle_fd, now, &err) == 0)
         return;
     record_failure(selector, digest, err.text);
-    selector->writing_digest[0] = '\0';
+    selector->write_in_progress_digest[0] = '\0';
 }
 
 /*
@@ -172,18 +177,19 @@ static const char *select_bundle_digest(const struct registry_bundle_selector *s
         return selector->goal->bundle_digest;
     return last_capture->error[0] == '\0' && last_capture->digest[0] != '\0'
                ? last_capture->digest
-               : selector->written_digest;
+               : selector->last_written_digest;
 }
 
 /* Decides how to proceed after the bundle could not be written. */
 static enum registry_bundle_selector_result
-result_after_write_failure(const struct registry_bundle_selector *selector, const char *digest)
+choose_fallback_after_write_failure(const struct registry_bundle_selector *selector,
+                                    const char *digest)
 {
     if (strcmp(selector->capture->last_result.digest, digest) == 0)
         return REGISTRY_BUNDLE_USE_LOCAL_FILES;
     /* If the launcher lacks the bundle's content, wait for reghad to send it. */
-    return find_content_fd(selector, digest) < 0 ? REGISTRY_BUNDLE_PENDING
-                                                 : REGISTRY_BUNDLE_WRITE_FAILED;
+    return find_bundle_memfd(selector, digest) < 0 ? REGISTRY_BUNDLE_NOT_ON_DISK_YET
+                                                   : REGISTRY_BUNDLE_WRITE_FAILED;
 }
 
 enum registry_bundle_selector_result
@@ -194,26 +200,26 @@ registry_bundle_selector_select(struct registry_bundle_selector *selector, struc
 
     snprintf(digest, sizeof(digest), "%s", select_bundle_digest(selector));
     memcpy(ret_digest, digest, sizeof(digest));
-    if (selector->goal->bundle_digest[0] == '\0' && !selector->capture->helper.has_replied)
-        return REGISTRY_BUNDLE_PENDING; /* The local files are still being read. */
+    if (selector->goal->bundle_digest[0] == '\0' && !selector->capture->helper.is_result_delivered)
+        return REGISTRY_BUNDLE_NOT_ON_DISK_YET; /* The local files are still being read. */
     if (digest[0] == '\0')
         return REGISTRY_BUNDLE_USE_LOCAL_FILES;
-    if (strcmp(selector->written_digest, digest) == 0)
+    if (strcmp(selector->last_written_digest, digest) == 0)
         return REGISTRY_BUNDLE_READY;
     /* Allow a retry if the last write failed only because the bundle's content had not arrived. */
-    if (!selector->last_write_had_content && find_content_fd(selector, digest) >= 0)
-        selector->failed_digest[0] = '\0';
-    if (strcmp(selector->failed_digest, digest) != 0)
+    if (!selector->last_write_had_content && find_bundle_memfd(selector, digest) >= 0)
+        selector->failed_write_digest[0] = '\0';
+    if (strcmp(selector->failed_write_digest, digest) != 0)
         write_bundle(selector, digest, now);
-    return strcmp(selector->failed_digest, digest) == 0
-               ? result_after_write_failure(selector, digest)
-               : REGISTRY_BUNDLE_PENDING;
+    return strcmp(selector->failed_write_digest, digest) == 0
+               ? choose_fallback_after_write_failure(selector, digest)
+               : REGISTRY_BUNDLE_NOT_ON_DISK_YET;
 }
 
 void registry_bundle_selector_fini(struct registry_bundle_selector *selector)
 {
-    registry_helper_fini(&selector->helper);
-    if (selector->received_fd >= 0)
-        close(selector->received_fd);
-    selector->received_fd = -1;
+    registry_helper_process_fini(&selector->helper);
+    if (selector->received_bundle_fd >= 0)
+        close(selector->received_bundle_fd);
+    selector->received_bundle_fd = -1;
 }

@@ -24,19 +24,20 @@ struct registry_bundle_selector {
     const struct registry_config_capture *capture;
     void *owner;
     void (*on_write_done)(void *owner, struct monotime now);
-    struct registry_helper helper;
-    struct registry_bundle received_bundle; /* Last bundle received from reghad. */
-    int received_fd;                        /* Sealed memfd with the received bundle; -1 if none. */
+    struct registry_helper_process helper;
+    struct registry_bundle_info received_bundle; /* Last bundle received from reghad. */
+    int received_bundle_fd; /* Sealed memfd with the received bundle; -1 if none. */
     /* Digest of the bundle being written; "" if none. */
-    char writing_digest[REGISTRY_DIGEST_BYTES];
+    char write_in_progress_digest[REGISTRY_DIGEST_BYTES];
     /*
      * The bundle's content was available for the last write attempt. If false, that attempt only
      * checked whether the bundle was already on disk.
      */
     bool last_write_had_content;
     /* Digest of the last bundle written successfully. */
-    char written_digest[REGISTRY_DIGEST_BYTES];
-    char failed_digest[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that could not be written. */
+    char last_written_digest[REGISTRY_DIGEST_BYTES];
+    char failed_write_digest
+        [REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that could not be written. */
     /*
      * Bundle digests of the registry's last two starts. Both directories are kept, because the
      * older process may still be draining.
@@ -55,7 +56,7 @@ void registry_bundle_selector_init(struct registry_bundle_selector *selector,
  * sealed memfd.
  */
 void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
-                                      const struct registry_bundle *bundle, int fd);
+                                      const struct registry_bundle_info *bundle, int fd);
 
 enum registry_bundle_selector_result {
     REGISTRY_BUNDLE_READY, /* The configuration bundle has been written to its directory. */
@@ -63,7 +64,7 @@ enum registry_bundle_selector_result {
      * The bundle is not on disk yet. Try again after the on_write_done() callback, a change of the
      * local files or the arrival of a bundle.
      */
-    REGISTRY_BUNDLE_PENDING,
+    REGISTRY_BUNDLE_NOT_ON_DISK_YET,
     /* There is no bundle directory; start the registry with its original configuration files. */
     REGISTRY_BUNDLE_USE_LOCAL_FILES,
     /*
@@ -89,7 +90,7 @@ void registry_bundle_selector_mark_in_use(struct registry_bundle_selector *selec
                                           const char *digest);
 
 /* Clears a recorded write failure, so that writing the configuration bundle is tried again. */
-void registry_bundle_selector_allow_retry(struct registry_bundle_selector *selector);
+void registry_bundle_selector_clear_write_failure(struct registry_bundle_selector *selector);
 
 void registry_bundle_selector_fini(struct registry_bundle_selector *selector);
 

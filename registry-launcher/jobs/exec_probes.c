@@ -7,140 +7,144 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/spawn/allowlist.h"
-#include "registry-launcher/spawn/runner.h"
+#include "registry-launcher/spawn/program_runner.h"
+#include "registry-launcher/validation.h"
 
-struct command {
+struct probe_command {
     struct registry_exec_probes *probes;
     bool is_configured;
-    bool is_pending; /* reghad has requested a probe attempt that has not been started yet. */
+    bool
+        is_attempt_pending; /* reghad has requested a probe attempt that has not been started yet. */
     struct registry_exec_probe_goal goal;
-    uint32_t attempt_serial; /* Sequence number that reghad gave to the running probe attempt. */
-    struct registry_runner runner;
+    uint32_t attempt_sequence; /* Sequence number that reghad gave to the running probe attempt. */
+    struct registry_program_runner runner;
 };
 
 struct registry_exec_probes {
     const struct registry_launcher_context *context;
-    struct command *commands[REGISTRY_EXEC_PROBES_MAX];
+    struct probe_command *probe_commands[REGISTRY_EXEC_PROBES_MAX];
     size_t count;
 };
 
-static void start_command(struct command *command, struct monotime now);
+static void start_probe_command(struct probe_command *probe_command, struct monotime now);
 
-static void report_status(const struct registry_exec_probes *probes, const char *name,
-                          struct registry_exec_probe_status *status, const char *output)
+static void send_probe_status(const struct registry_exec_probes *probes, const char *name,
+                              struct registry_exec_probe_status *status, const char *output)
 {
     const size_t length = strcspn(output, "\n");
 
     snprintf(status->name, sizeof(status->name), "%s", name);
     snprintf(status->output, sizeof(status->output), "%.*s",
              (int)(length < sizeof(status->output) ? length : sizeof(status->output) - 1), output);
-    probes->context->send_report(probes->context->owner, &registry_message_exec_probe_status_layout,
-                                 status, -1);
+    probes->context->send_to_reghad(probes->context->owner,
+                                    &registry_message_exec_probe_status_layout, status, -1);
 }
 
 /* Reports to reghad that the probe command could not be run; `output` is the reason. */
 static void report_start_failure(const struct registry_exec_probes *probes,
                                  const struct registry_exec_probe_goal *goal, const char *output)
 {
-    struct registry_exec_probe_status status = {.serial = goal->serial,
-                                                .outcome = REGISTRY_EXEC_OUTCOME_REFUSED};
+    struct registry_exec_probe_status status = {.attempt_id = goal->attempt_id,
+                                                .outcome = REGISTRY_EXEC_PROBE_OUTCOME_REFUSED};
 
-    report_status(probes, goal->name, &status, output);
+    send_probe_status(probes, goal->name, &status, output);
 }
 
-static void handle_command_exit(void *owner, const struct registry_runner_exit *exit_info,
-                                struct monotime now)
+static void handle_probe_command_exit(void *owner, const struct registry_program_result *exit_info,
+                                      struct monotime now)
 {
-    struct command *command = owner;
-    struct registry_exec_probe_status status = {.serial = command->attempt_serial,
-                                                .outcome = REGISTRY_EXEC_OUTCOME_EXITED,
-                                                .code = exit_info->code};
+    struct probe_command *probe_command = owner;
+    struct registry_exec_probe_status status = {.attempt_id = probe_command->attempt_sequence,
+                                                .outcome = REGISTRY_EXEC_PROBE_OUTCOME_EXITED,
+                                                .code = exit_info->status_or_signal};
 
     if (exit_info->timed_out)
-        status.outcome = REGISTRY_EXEC_OUTCOME_TIMEOUT;
+        status.outcome = REGISTRY_EXEC_PROBE_OUTCOME_TIMEOUT;
     else if (!exit_info->is_status_known || exit_info->was_signaled)
-        status.outcome = REGISTRY_EXEC_OUTCOME_SIGNAL;
-    else if (exit_info->code == REGISTRY_RUNNER_EXEC_FAILED)
-        status.outcome = REGISTRY_EXEC_OUTCOME_REFUSED;
-    if (command->is_configured)
-        report_status(command->probes, command->goal.name, &status, exit_info->output);
-    if (command->is_pending)
-        start_command(command, now);
+        status.outcome = REGISTRY_EXEC_PROBE_OUTCOME_SIGNAL;
+    else if (exit_info->status_or_signal == REGISTRY_PROGRAM_EXIT_EXEC_FAILED)
+        status.outcome = REGISTRY_EXEC_PROBE_OUTCOME_REFUSED;
+    if (probe_command->is_configured)
+        send_probe_status(probe_command->probes, probe_command->goal.name, &status,
+                          exit_info->output);
+    if (probe_command->is_attempt_pending)
+        start_probe_command(probe_command, now);
 }
 
-static void start_command(struct command *command, struct monotime now)
+static void start_probe_command(struct probe_command *probe_command, struct monotime now)
 {
-    static const char *const environment[] = {REGISTRY_RUNNER_PATH_VARIABLE, NULL};
+    static const char *const environment[] = {REGISTRY_PROGRAM_PATH_ENV_VARIABLE, NULL};
     const char *argv[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
-    const struct registry_exec_probe_goal *goal = &command->goal;
+    const struct registry_exec_probe_goal *goal = &probe_command->goal;
     struct registry_allowlist_entry allowlist_entry;
     struct err err;
 
-    command->is_pending = false;
-    command->attempt_serial = goal->serial;
-    registry_goal_check_split_list(goal->argv, goal->argv_bytes, argv);
-    int r = registry_allowlist_lookup(command->probes->context->allowlist_path,
+    probe_command->is_attempt_pending = false;
+    probe_command->attempt_sequence = goal->attempt_id;
+    registry_validation_split_string_list(goal->argv, goal->argv_bytes, argv);
+    int r = registry_allowlist_lookup(probe_command->probes->context->allowlist_path,
                                       REGISTRY_ALLOWLIST_EXEC_KEYWORD, goal->argv, &allowlist_entry,
                                       &err);
     if (r == 0) {
-        const struct registry_runner_job job = {.user = allowlist_entry.user,
-                                                .argv = argv,
-                                                .environment = environment,
-                                                .timeout_ns = goal->timeout_ns};
-        r = registry_runner_start(&command->runner, &job, now, &err);
+        const struct registry_program_runner_job job = {.user = allowlist_entry.user,
+                                                        .argv = argv,
+                                                        .environment = environment,
+                                                        .timeout_ns = goal->timeout_ns};
+        r = registry_program_runner_start(&probe_command->runner, &job, now, &err);
     }
     if (r < 0)
-        report_start_failure(command->probes, goal, err.text);
+        report_start_failure(probe_command->probes, goal, err.text);
 }
 
-static struct command *find_command(const struct registry_exec_probes *probes, const char *name)
+static struct probe_command *find_probe_command(const struct registry_exec_probes *probes,
+                                                const char *name)
 {
     for (size_t i = 0; i < probes->count; i++)
-        if (strcmp(probes->commands[i]->goal.name, name) == 0)
-            return probes->commands[i];
+        if (strcmp(probes->probe_commands[i]->goal.name, name) == 0)
+            return probes->probe_commands[i];
     return NULL;
 }
 
-static struct command *add_command(struct registry_exec_probes *probes,
-                                   const struct registry_exec_probe_goal *goal)
+static struct probe_command *add_probe_command(struct registry_exec_probes *probes,
+                                               const struct registry_exec_probe_goal *goal)
 {
-    struct command *command =
-        probes->count < REGISTRY_EXEC_PROBES_MAX ? calloc(1, sizeof(*command)) : NULL;
+    struct probe_command *probe_command =
+        probes->count < REGISTRY_EXEC_PROBES_MAX ? calloc(1, sizeof(*probe_command)) : NULL;
 
-    if (command == NULL)
+    if (probe_command == NULL)
         return NULL;
-    command->probes = probes;
-    command->goal = *goal;
+    probe_command->probes = probes;
+    probe_command->goal = *goal;
     /*
      * Start with a number that differs from the requested one, so that the first attempt is not
      * skipped as a repeat.
      */
-    command->attempt_serial = ~goal->serial;
-    registry_runner_init(&command->runner, probes->context->loop, "probe-command", command);
-    command->runner.on_done = handle_command_exit;
-    probes->commands[probes->count++] = command;
-    return command;
+    probe_command->attempt_sequence = ~goal->attempt_id;
+    registry_program_runner_init(&probe_command->runner, probes->context->loop, "probe-command",
+                                 probe_command);
+    probe_command->runner.on_done = handle_probe_command_exit;
+    probes->probe_commands[probes->count++] = probe_command;
+    return probe_command;
 }
 
-static void apply_goal(struct command *command, const struct registry_exec_probe_goal *goal,
-                       struct monotime now)
+static void apply_probe_goal(struct probe_command *probe_command,
+                             const struct registry_exec_probe_goal *goal, struct monotime now)
 {
-    command->is_configured = true;
-    if (goal->serial == command->attempt_serial ||
-        (command->is_pending && goal->serial == command->goal.serial))
+    probe_command->is_configured = true;
+    if (goal->attempt_id == probe_command->attempt_sequence ||
+        (probe_command->is_attempt_pending && goal->attempt_id == probe_command->goal.attempt_id))
         return;
-    command->goal = *goal;
-    command->is_pending = true;
-    if (!registry_runner_is_busy(&command->runner))
-        start_command(command, now);
+    probe_command->goal = *goal;
+    probe_command->is_attempt_pending = true;
+    if (!registry_program_runner_is_busy(&probe_command->runner))
+        start_probe_command(probe_command, now);
 }
 
-static void free_command(struct command *command)
+static void free_probe_command(struct probe_command *probe_command)
 {
-    registry_runner_fini(&command->runner);
-    free(command);
+    registry_program_runner_fini(&probe_command->runner);
+    free(probe_command);
 }
 
 /*
@@ -153,16 +157,16 @@ static void remove_unconfigured_probes(struct registry_exec_probes *probes)
     size_t kept_count = 0;
 
     for (size_t i = 0; i < probes->count; i++) {
-        struct command *command = probes->commands[i];
+        struct probe_command *probe_command = probes->probe_commands[i];
 
-        if (!command->is_configured) {
-            command->is_pending = false;
-            registry_runner_kill(&command->runner);
+        if (!probe_command->is_configured) {
+            probe_command->is_attempt_pending = false;
+            registry_program_runner_kill(&probe_command->runner);
         }
-        if (command->is_configured || registry_runner_is_busy(&command->runner))
-            probes->commands[kept_count++] = command;
+        if (probe_command->is_configured || registry_program_runner_is_busy(&probe_command->runner))
+            probes->probe_commands[kept_count++] = probe_command;
         else
-            free_command(command);
+            free_probe_command(probe_command);
     }
     probes->count = kept_count;
 }
@@ -178,26 +182,26 @@ static bool goals_contain_probe(const struct registry_exec_probe_goal *const *go
 
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
                                     const struct registry_exec_probe_goal *const *goals,
-                                    size_t count, bool partial, struct monotime now)
+                                    size_t count, bool is_partial_update, struct monotime now)
 {
-    for (size_t i = 0; i < probes->count && !partial; i++)
-        probes->commands[i]->is_configured =
-            goals_contain_probe(goals, count, probes->commands[i]->goal.name);
+    for (size_t i = 0; i < probes->count && !is_partial_update; i++)
+        probes->probe_commands[i]->is_configured =
+            goals_contain_probe(goals, count, probes->probe_commands[i]->goal.name);
     /* Remove old probes first, so that their array slots are free for new ones. */
     remove_unconfigured_probes(probes);
     for (size_t i = 0; i < count; i++) {
-        const char *error_message = registry_goal_check_exec_probe(goals[i]);
+        const char *error_message = registry_validation_check_exec_probe_goal(goals[i]);
         if (error_message != NULL) {
             log_err("the goal of an exec probe is refused" LOG_ID(
                         "a goal for the command of a probe makes no sense"),
                     "reason=\"%s\"", error_message);
             continue;
         }
-        struct command *command = find_command(probes, goals[i]->name);
-        if (command == NULL)
-            command = add_command(probes, goals[i]);
-        if (command != NULL)
-            apply_goal(command, goals[i], now);
+        struct probe_command *probe_command = find_probe_command(probes, goals[i]->name);
+        if (probe_command == NULL)
+            probe_command = add_probe_command(probes, goals[i]);
+        if (probe_command != NULL)
+            apply_probe_goal(probe_command, goals[i], now);
         else
             report_start_failure(probes, goals[i],
                                  "there is no room for the command of another probe");
@@ -221,6 +225,6 @@ void registry_exec_probes_free(struct registry_exec_probes *probes)
     if (probes == NULL)
         return;
     for (size_t i = 0; i < probes->count; i++)
-        free_command(probes->commands[i]);
+        free_probe_command(probes->probe_commands[i]);
     free(probes);
 }

@@ -24,6 +24,6 @@ void registry_exec_probes_free(struct registry_exec_probes *probes);
  */
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
                                     const struct registry_exec_probe_goal *const *goals,
-                                    size_t count, bool partial, struct monotime now);
+                                    size_t count, bool is_partial_update, struct monotime now);
 
 #endif

@@ -18,7 +18,7 @@
 /* A state change of a virtual router or registry, identified by the new state and its time. */
 struct registry_hook_state_change {
     uint8_t state; /* The new state (REGISTRY_HOOK_*); 0 if there is no change. */
-    int64_t since_ns;
+    int64_t changed_at_ns;
 };
 
 struct registry_hook_queue {
@@ -27,8 +27,8 @@ struct registry_hook_queue {
     struct registry_hook_state_change current_change;
     size_t program_count; /* Number of hook programs to run for `current_change`. */
     size_t program_index; /* Index of the running or next program. */
-    bool is_running;
-    bool is_done; /* All hook programs have run for `current_change`. */
+    bool is_program_running;
+    bool have_all_programs_run; /* All hook programs have run for `current_change`. */
     uint32_t skipped_change_count;
 };
 
@@ -37,7 +37,7 @@ struct registry_hook_queue {
  * hooks, or zero.
  */
 void registry_hook_queue_init(struct registry_hook_queue *queue,
-                              struct registry_hook_state_change current);
+                              struct registry_hook_state_change completed_change);
 
 void registry_hook_queue_push(struct registry_hook_queue *queue,
                               struct registry_hook_state_change change);
@@ -47,8 +47,8 @@ void registry_hook_queue_push(struct registry_hook_queue *queue,
  * `ret_index` and marks it as running. Call this after adding a state change and after a program
  * has exited.
  */
-bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_count,
-                              size_t *ret_index);
+bool registry_hook_queue_next_program(struct registry_hook_queue *queue, size_t program_count,
+                                      size_t *ret_index);
 
 /* Records that the running program has exited or could not be started. */
 void registry_hook_queue_record_exit(struct registry_hook_queue *queue);

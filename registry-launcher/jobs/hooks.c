@@ -13,14 +13,14 @@
 #include "base/cleanup.h"
 #include "base/log.h"
 #include "base/macro.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/jobs/hook_queue.h"
 #include "registry-launcher/spawn/allowlist.h"
-#include "registry-launcher/spawn/runner.h"
+#include "registry-launcher/spawn/program_runner.h"
+#include "registry-launcher/validation.h"
 
-#define LOGGED_LINES_MAX   8 /* Maximum output lines logged per program run. */
-#define ENV_VARIABLES_MAX  16
-#define ENV_VARIABLE_BYTES 640
+#define LOGGED_OUTPUT_LINES_MAX 8 /* Maximum output lines logged per program run. */
+#define ENV_VARIABLES_MAX       16
+#define ENV_VARIABLE_BYTES      640
 
 struct hook {
     struct registry_hooks *hooks;
@@ -31,8 +31,8 @@ struct hook {
     /* The state and program list for which the programs are running now. */
     struct registry_hook_goal current_goal;
     struct registry_hook_queue queue;
-    struct registry_runner runner;
-    const char *program; /* Path of the running program; points into `current_goal`. */
+    struct registry_program_runner runner;
+    const char *program_path; /* Path of the running program; points into `current_goal`. */
     struct registry_hook_status status;
 };
 
@@ -46,9 +46,9 @@ static void run_next_program(struct hook *hook, struct monotime now);
 
 static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
 {
-    const int length =
-        snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
-                 hook->latest_goal.name, hook->latest_goal.is_registry ? "registry" : "vrouter");
+    const int length = snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
+                                hook->latest_goal.name,
+                                hook->latest_goal.is_registry_hook ? "registry" : "vrouter");
 
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
@@ -85,7 +85,7 @@ static void write_marker_file(const struct hook *hook)
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     const int length = snprintf(text, sizeof(text), "%u %lld\n", hook->queue.current_change.state,
-                                (long long)hook->queue.current_change.since_ns);
+                                (long long)hook->queue.current_change.changed_at_ns);
     if (fd < 0 || write(fd, text, (size_t)length) != length)
         log_warning("the note of a hook cannot be written" LOG_ID(
                         "a restart of the launcher would tell a hook again"),
@@ -100,53 +100,55 @@ static void remove_marker_file(const struct hook *hook)
         (void)unlink(path);
 }
 
-static void report_status(struct hook *hook)
+static void send_hook_status(struct hook *hook)
 {
     struct registry_hook_status *status = &hook->status;
 
     status->state = hook->queue.current_change.state;
-    status->state_changed_ns = hook->queue.current_change.since_ns;
-    status->running = hook->queue.is_running;
-    status->skipped_change_count = hook->queue.skipped_change_count;
-    hook->hooks->context->send_report(hook->hooks->context->owner,
-                                      &registry_message_hook_status_layout, status, -1);
+    status->state_changed_ns = hook->queue.current_change.changed_at_ns;
+    status->is_running = hook->queue.is_program_running;
+    status->skipped_state_change_count = hook->queue.skipped_change_count;
+    hook->hooks->context->send_to_reghad(hook->hooks->context->owner,
+                                         &registry_message_hook_status_layout, status, -1);
 }
 
-static void record_failure(struct hook *hook, const char *reason)
+static void record_hook_failure(struct hook *hook, const char *reason)
 {
-    hook->status.failures++;
+    hook->status.failure_count++;
     snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
-             hook->program, reason);
-    log_warning(
-        "a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current_goal.name,
-        registry_message_hook_state_name(hook->queue.current_change.state), hook->program, reason);
+             hook->program_path, reason);
+    log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"",
+                hook->current_goal.name,
+                registry_message_hook_state_name(hook->queue.current_change.state),
+                hook->program_path, reason);
 }
 
 /* Logs only the first few lines; a hook with more output should have its own log. */
-static void log_output(const struct hook *hook, const struct registry_runner_exit *exit_info)
+static void log_hook_output(const struct hook *hook,
+                            const struct registry_program_result *exit_info)
 {
     const char *line = exit_info->output;
-    char quoted[512];
+    char quoted_line[512];
 
-    for (int line_count = 0; *line != '\0' && line_count < LOGGED_LINES_MAX; line_count++) {
+    for (int line_count = 0; *line != '\0' && line_count < LOGGED_OUTPUT_LINES_MAX; line_count++) {
         const size_t length = strcspn(line, "\n");
         char text[200];
 
         snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
         if (length > 0)
             log_info("output of a hook" LOG_ID("a hook says"), "vrouter=%s program=%s text=\"%s\"",
-                     hook->current_goal.name, hook->program,
-                     log_quote(text, quoted, sizeof(quoted)));
+                     hook->current_goal.name, hook->program_path,
+                     log_quote(text, quoted_line, sizeof(quoted_line)));
         line += length + (line[length] == '\n');
     }
-    if (*line != '\0' || exit_info->dropped_bytes > 0)
+    if (*line != '\0' || exit_info->dropped_output_bytes > 0)
         log_info("output of a hook is cut" LOG_ID("a hook says more than is kept"),
-                 "vrouter=%s program=%s", hook->current_goal.name, hook->program);
+                 "vrouter=%s program=%s", hook->current_goal.name, hook->program_path);
 }
 
 static void free_hook(struct hook *hook)
 {
-    registry_runner_fini(&hook->runner);
+    registry_program_runner_fini(&hook->runner);
     free(hook);
 }
 
@@ -170,19 +172,20 @@ static void remove_unconfigured_hooks(struct registry_hooks *hooks)
     hooks->count = kept_count;
 }
 
-static void handle_program_exit(void *owner, const struct registry_runner_exit *exit_info,
+static void handle_program_exit(void *owner, const struct registry_program_result *exit_info,
                                 struct monotime now)
 {
     struct hook *hook = owner;
     char reason[64];
 
-    log_output(hook, exit_info);
+    log_hook_output(hook, exit_info);
     if (exit_info->timed_out)
-        record_failure(hook, "it was killed, for its time was over");
-    else if (exit_info->is_status_known && (exit_info->was_signaled || exit_info->code != 0)) {
+        record_hook_failure(hook, "it was killed, for its time was over");
+    else if (exit_info->is_status_known &&
+             (exit_info->was_signaled || exit_info->status_or_signal != 0)) {
         snprintf(reason, sizeof(reason), "it ended with %s %d",
-                 exit_info->was_signaled ? "signal" : "status", exit_info->code);
-        record_failure(hook, reason);
+                 exit_info->was_signaled ? "signal" : "status", exit_info->status_or_signal);
+        record_hook_failure(hook, reason);
     }
     registry_hook_queue_record_exit(&hook->queue);
     run_next_program(hook, now);
@@ -212,8 +215,8 @@ static void build_environment(struct environment *environment, const struct hook
 {
     const struct registry_hook_goal *goal = &hook->current_goal;
 
-    add_env_variable(environment, "%s", REGISTRY_RUNNER_PATH_VARIABLE);
-    add_env_variable(environment, "REGHA_%s=%s", goal->is_registry ? "REGISTRY" : "VROUTER",
+    add_env_variable(environment, "%s", REGISTRY_PROGRAM_PATH_ENV_VARIABLE);
+    add_env_variable(environment, "REGHA_%s=%s", goal->is_registry_hook ? "REGISTRY" : "VROUTER",
                      goal->name);
     add_env_variable(environment, "REGHA_VRID=%u", goal->vrid);
     add_env_variable(environment, "REGHA_INTERFACE=%s", goal->interface);
@@ -224,17 +227,17 @@ static void build_environment(struct environment *environment, const struct hook
     add_env_variable(environment, "REGHA_PRIORITY=%u", goal->priority);
     add_env_variable(environment, "REGHA_REASON=%s", goal->reason);
     add_env_variable(environment, "REGHA_ADDRESSES=%s", goal->addresses);
-    add_env_variable(environment, "REGHA_NODE=%s", goal->node);
+    add_env_variable(environment, "REGHA_NODE=%s", goal->node_name);
 }
 
 /* Starts the current program with the same four arguments as a keepalived notify script. */
-static int start_program(struct hook *hook, struct monotime now, struct err *err)
+static int start_hook_program(struct hook *hook, struct monotime now, struct err *err)
 {
     const struct registry_launcher_context *context = hook->hooks->context;
     struct registry_allowlist_entry allowlist_entry;
     struct environment environment = {.count = 0};
     char priority[8];
-    const char *const argv[] = {hook->program,
+    const char *const argv[] = {hook->program_path,
                                 "INSTANCE",
                                 hook->current_goal.name,
                                 registry_message_hook_state_name(hook->queue.current_change.state),
@@ -243,53 +246,55 @@ static int start_program(struct hook *hook, struct monotime now, struct err *err
 
     const int r =
         registry_allowlist_lookup(context->allowlist_path, REGISTRY_ALLOWLIST_HOOK_KEYWORD,
-                                  hook->program, &allowlist_entry, err);
+                                  hook->program_path, &allowlist_entry, err);
     if (r < 0)
         return r;
     snprintf(priority, sizeof(priority), "%u", hook->current_goal.priority);
     build_environment(&environment, hook);
-    const struct registry_runner_job job = {.user = allowlist_entry.user,
-                                            .argv = argv,
-                                            .environment = environment.envp,
-                                            .timeout_ns = hook->current_goal.timeout_ns};
-    return registry_runner_start(&hook->runner, &job, now, err);
+    const struct registry_program_runner_job job = {.user = allowlist_entry.user,
+                                                    .argv = argv,
+                                                    .environment = environment.envp,
+                                                    .timeout_ns = hook->current_goal.timeout_ns};
+    return registry_program_runner_start(&hook->runner, &job, now, err);
 }
 
-static const char *const *split_programs(const struct registry_hook_goal *goal,
-                                         const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1],
-                                         size_t *ret_count)
+static const char *const *
+split_program_list(const struct registry_hook_goal *goal,
+                   const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1], size_t *ret_count)
 {
-    *ret_count = registry_goal_check_split_list(goal->programs, goal->programs_bytes, programs);
+    *ret_count =
+        registry_validation_split_string_list(goal->programs, goal->programs_bytes, programs);
     return programs;
 }
 
 static void run_next_program(struct hook *hook, struct monotime now)
 {
     const struct registry_hook_state_change previous_change = hook->queue.current_change;
-    const bool was_done = hook->queue.is_done;
+    const bool had_all_programs_run = hook->queue.have_all_programs_run;
     const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     struct err err;
     size_t count, i;
 
-    split_programs(&hook->latest_goal, programs, &count);
-    while (registry_hook_queue_next(&hook->queue, count, &i)) {
+    split_program_list(&hook->latest_goal, programs, &count);
+    while (registry_hook_queue_next_program(&hook->queue, count, &i)) {
         if (i == 0) {
             hook->current_goal = hook->latest_goal;
             log_info("hooks are run for a change of state" LOG_ID("hooks are told"),
                      "vrouter=%s state=%s programs=%zu", hook->latest_goal.name,
                      registry_message_hook_state_name(hook->queue.current_change.state), count);
         }
-        hook->program = split_programs(&hook->current_goal, programs, &count)[i];
+        hook->program_path = split_program_list(&hook->current_goal, programs, &count)[i];
         hook->status.run_count++;
-        if (start_program(hook, now, &err) == 0)
+        if (start_hook_program(hook, now, &err) == 0)
             break;
-        record_failure(hook, err.text);
+        record_hook_failure(hook, err.text);
         registry_hook_queue_record_exit(&hook->queue);
     }
-    if (hook->queue.is_done &&
-        (!was_done || previous_change.since_ns != hook->queue.current_change.since_ns))
+    if (hook->queue.have_all_programs_run &&
+        (!had_all_programs_run ||
+         previous_change.changed_at_ns != hook->queue.current_change.changed_at_ns))
         write_marker_file(hook);
-    report_status(hook);
+    send_hook_status(hook);
 }
 
 static struct hook *find_hook(const struct registry_hooks *hooks,
@@ -297,7 +302,7 @@ static struct hook *find_hook(const struct registry_hooks *hooks,
 {
     for (size_t i = 0; i < hooks->count; i++)
         if (strcmp(hooks->hooks[i]->latest_goal.name, goal->name) == 0 &&
-            hooks->hooks[i]->latest_goal.is_registry == goal->is_registry)
+            hooks->hooks[i]->latest_goal.is_registry_hook == goal->is_registry_hook)
             return hooks->hooks[i];
     return NULL;
 }
@@ -313,9 +318,9 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
     hook->hooks = hooks;
     hook->latest_goal = *goal;
     memcpy(hook->status.name, goal->name, sizeof(hook->status.name));
-    hook->status.is_registry = goal->is_registry;
+    hook->status.is_registry_hook = goal->is_registry_hook;
     registry_hook_queue_init(&hook->queue, read_marker_file(hook));
-    registry_runner_init(&hook->runner, hooks->context->loop, "hook", hook);
+    registry_program_runner_init(&hook->runner, hooks->context->loop, "hook", hook);
     hook->runner.on_done = handle_program_exit;
     hooks->hooks[hooks->count++] = hook;
     return hook;
@@ -330,11 +335,11 @@ static bool is_repeated_state(const struct hook *hook, const struct registry_hoo
 {
     return goal->previous_state == REGISTRY_HOOK_STATE_NONE &&
            goal->state == hook->queue.latest_change.state &&
-           (!goal->is_registry || goal->state_changed_ns == 0);
+           (!goal->is_registry_hook || goal->state_changed_ns == 0);
 }
 
-static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
-                       struct monotime now)
+static void apply_hook_goal(struct hook *hook, const struct registry_hook_goal *goal,
+                            struct monotime now)
 {
     const uint8_t previous_state = hook->latest_goal.previous_state;
 
@@ -357,7 +362,7 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
 }
 
 /* Runs the hook with the state STOP, unless it never ran or STOP is already its latest state. */
-static void stop_hook(struct hook *hook, struct monotime now)
+static void run_hook_for_stop_state(struct hook *hook, struct monotime now)
 {
     hook->is_configured = false;
     if (hook->queue.latest_change.state == REGISTRY_HOOK_STATE_NONE ||
@@ -374,22 +379,23 @@ static bool goals_contain_hook(const struct registry_hook_goal *const *goals, si
                                const struct registry_hook_goal *goal)
 {
     for (size_t i = 0; i < count; i++)
-        if (strcmp(goals[i]->name, goal->name) == 0 && goals[i]->is_registry == goal->is_registry)
+        if (strcmp(goals[i]->name, goal->name) == 0 &&
+            goals[i]->is_registry_hook == goal->is_registry_hook)
             return true;
     return false;
 }
 
 void registry_hooks_set_goals(struct registry_hooks *hooks,
                               const struct registry_hook_goal *const *goals, size_t count,
-                              bool partial, struct monotime now)
+                              bool is_partial_update, struct monotime now)
 {
-    for (size_t i = 0; i < hooks->count && !partial; i++)
+    for (size_t i = 0; i < hooks->count && !is_partial_update; i++)
         if (hooks->hooks[i]->is_configured &&
             !goals_contain_hook(goals, count, &hooks->hooks[i]->latest_goal))
-            stop_hook(hooks->hooks[i], now);
+            run_hook_for_stop_state(hooks->hooks[i], now);
     remove_unconfigured_hooks(hooks);
     for (size_t i = 0; i < count; i++) {
-        const char *error_message = registry_goal_check_hook(goals[i]);
+        const char *error_message = registry_validation_check_hook_goal(goals[i]);
         if (error_message != NULL) {
             log_err("the goal of a hook is refused" LOG_ID("a goal for a hook makes no sense"),
                     "reason=\"%s\"", error_message);
@@ -399,14 +405,14 @@ void registry_hooks_set_goals(struct registry_hooks *hooks,
         if (hook == NULL)
             hook = add_hook(hooks, goals[i]);
         if (hook != NULL)
-            apply_goal(hook, goals[i], now);
+            apply_hook_goal(hook, goals[i], now);
     }
 }
 
-void registry_hooks_stop(struct registry_hooks *hooks, struct monotime now)
+void registry_hooks_run_for_stop_state(struct registry_hooks *hooks, struct monotime now)
 {
     for (size_t i = 0; i < hooks->count; i++)
-        stop_hook(hooks->hooks[i], now);
+        run_hook_for_stop_state(hooks->hooks[i], now);
 }
 
 bool registry_hooks_are_idle(const struct registry_hooks *hooks)

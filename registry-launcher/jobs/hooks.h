@@ -27,10 +27,10 @@ void registry_hooks_free(struct registry_hooks *hooks);
  */
 void registry_hooks_set_goals(struct registry_hooks *hooks,
                               const struct registry_hook_goal *const *goals, size_t count,
-                              bool partial, struct monotime now);
+                              bool is_partial_update, struct monotime now);
 
 /* Runs all hooks with the state STOP. */
-void registry_hooks_stop(struct registry_hooks *hooks, struct monotime now);
+void registry_hooks_run_for_stop_state(struct registry_hooks *hooks, struct monotime now);
 
 bool registry_hooks_are_idle(const struct registry_hooks *hooks);
 

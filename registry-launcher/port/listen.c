@@ -21,21 +21,22 @@ static bool parse_port(const char *text, uint16_t *ret_port)
     return port > 0;
 }
 
-bool registry_listen_parse(const char *text, struct registry_listen_address *ret_listen)
+bool registry_listen_parse(const char *text, struct registry_listen_address *ret_address)
 {
-    struct registry_listen_address listen = {.port = 0};
+    struct registry_listen_address listen_address = {.port = 0};
     size_t length = strlen(text);
 
     while (length > 0 && text[length - 1] != ':')
         length--;
-    if (length == 0 || length > sizeof(listen.host) || !parse_port(text + length, &listen.port))
+    if (length == 0 || length > sizeof(listen_address.host) ||
+        !parse_port(text + length, &listen_address.port))
         return false;
     length--; /* Exclude the colon from the host part. */
     if (length >= 2 && text[0] == '[' && text[length - 1] == ']') {
         text++;
         length -= 2;
     }
-    memcpy(listen.host, text, length);
-    *ret_listen = listen;
+    memcpy(listen_address.host, text, length);
+    *ret_address = listen_address;
     return true;
 }

@@ -21,6 +21,6 @@ struct registry_listen_address {
 };
 
 /* Parses a listen address such as ":5000". Returns false if `text` has no valid port. */
-bool registry_listen_parse(const char *text, struct registry_listen_address *ret_listen);
+bool registry_listen_parse(const char *text, struct registry_listen_address *ret_address);
 
 #endif

@@ -8,8 +8,8 @@
 
 #include "base/cleanup.h"
 
-static int result_to_error(enum registry_allowlist_result result, size_t line, const char *path,
-                           const char *name, struct err *err)
+static int lookup_result_to_error(enum registry_allowlist_result result, size_t line,
+                                  const char *path, const char *name, struct err *err)
 {
     switch (result) {
     case REGISTRY_ALLOWLIST_FOUND:
@@ -22,9 +22,9 @@ static int result_to_error(enum registry_allowlist_result result, size_t line, c
                        REGISTRY_ALLOWLIST_FILE_BYTES_MAX);
     case REGISTRY_ALLOWLIST_BAD_LINE:
         return err_set(err, EACCES, "%s:%zu: must be NAME USER BINARY", path, line);
-    case REGISTRY_ALLOWLIST_BAD_PATH:
+    case REGISTRY_ALLOWLIST_PATH_NOT_ABSOLUTE:
         return err_set(err, EACCES, "%s:%zu: the path of the binary must be absolute", path, line);
-    case REGISTRY_ALLOWLIST_DUPLICATE:
+    case REGISTRY_ALLOWLIST_DUPLICATE_ENTRY:
         return err_set(err, EACCES, "%s:%zu: names the registry %s again", path, line, name);
     }
     return err_set(err, EACCES, "the local policy %s cannot be understood", path);
@@ -34,8 +34,9 @@ static int result_to_error(enum registry_allowlist_result result, size_t line, c
  * Returns the length or a negative errno. Reads one byte more than the size limit so that an
  * oversized file is detected.
  */
-static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1],
-                         struct err *err)
+static ssize_t read_allowlist_file(const char *path,
+                                   char text[REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1],
+                                   struct err *err)
 {
     struct stat stat;
 
@@ -54,7 +55,7 @@ int registry_allowlist_lookup(const char *path, const char *name, const char *pr
 {
     char text[REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1];
     const struct registry_allowlist_query query = {name, program};
-    const ssize_t length = load_file(path, text, err);
+    const ssize_t length = read_allowlist_file(path, text, err);
     size_t line = 0;
 
     if (length < 0)
@@ -64,5 +65,5 @@ int registry_allowlist_lookup(const char *path, const char *name, const char *pr
     if (result == REGISTRY_ALLOWLIST_NO_SUCH_NAME && program != NULL)
         return err_set(err, EACCES, "the local policy %s does not allow %s %s", path, name,
                        program);
-    return result_to_error(result, line, path, program != NULL ? program : name, err);
+    return lookup_result_to_error(result, line, path, program != NULL ? program : name, err);
 }

@@ -9,15 +9,15 @@ struct token {
     size_t length_bytes;
 };
 
-enum token_index {
-    TOKEN_NAME,
-    TOKEN_USER,
-    TOKEN_BINARY,
-    TOKEN_COUNT,
+enum allowlist_column {
+    COLUMN_NAME,
+    COLUMN_USER,
+    COLUMN_BINARY_PATH,
+    COLUMN_COUNT,
 };
 
 struct line {
-    struct token tokens[TOKEN_COUNT];
+    struct token tokens[COLUMN_COUNT];
     size_t count; /* Number of tokens found. */
 };
 
@@ -45,7 +45,7 @@ static bool split_line(const char *text, size_t length_bytes, struct line *ret_l
             in_token = false;
             continue;
         }
-        if (!in_token && ret_line->count == TOKEN_COUNT)
+        if (!in_token && ret_line->count == COLUMN_COUNT)
             return false;
         if (!in_token)
             ret_line->tokens[ret_line->count++] = (struct token){text + i, 0};
@@ -65,13 +65,13 @@ static enum registry_allowlist_result validate_line(const struct line *line)
 {
     const struct registry_allowlist_entry *const entry_for_sizeof = NULL;
 
-    if (line->count != TOKEN_COUNT ||
-        line->tokens[TOKEN_NAME].length_bytes >= REGISTRY_NAME_BYTES ||
-        line->tokens[TOKEN_USER].length_bytes >= sizeof(entry_for_sizeof->user) ||
-        line->tokens[TOKEN_BINARY].length_bytes >= sizeof(entry_for_sizeof->binary))
+    if (line->count != COLUMN_COUNT ||
+        line->tokens[COLUMN_NAME].length_bytes >= REGISTRY_NAME_BYTES ||
+        line->tokens[COLUMN_USER].length_bytes >= sizeof(entry_for_sizeof->user) ||
+        line->tokens[COLUMN_BINARY_PATH].length_bytes >= sizeof(entry_for_sizeof->binary_path))
         return REGISTRY_ALLOWLIST_BAD_LINE;
-    if (line->tokens[TOKEN_BINARY].text[0] != '/')
-        return REGISTRY_ALLOWLIST_BAD_PATH;
+    if (line->tokens[COLUMN_BINARY_PATH].text[0] != '/')
+        return REGISTRY_ALLOWLIST_PATH_NOT_ABSOLUTE;
     return REGISTRY_ALLOWLIST_FOUND;
 }
 
@@ -83,8 +83,9 @@ static void copy_token(char *destination, const struct token *token)
 
 static bool matches_query(const struct line *line, const struct registry_allowlist_query *query)
 {
-    return token_equals(&line->tokens[TOKEN_NAME], query->name) &&
-           (query->program == NULL || token_equals(&line->tokens[TOKEN_BINARY], query->program));
+    return token_equals(&line->tokens[COLUMN_NAME], query->name) &&
+           (query->program == NULL ||
+            token_equals(&line->tokens[COLUMN_BINARY_PATH], query->program));
 }
 
 /* Parses one line and increments `match_count` if it matches `query`. */
@@ -104,13 +105,13 @@ static enum registry_allowlist_result parse_line(const struct token *text,
     if (result != REGISTRY_ALLOWLIST_FOUND || !matches_query(&line, query))
         return result;
     if ((*match_count)++ > 0)
-        return REGISTRY_ALLOWLIST_DUPLICATE;
-    copy_token(entry->user, &line.tokens[TOKEN_USER]);
-    copy_token(entry->binary, &line.tokens[TOKEN_BINARY]);
+        return REGISTRY_ALLOWLIST_DUPLICATE_ENTRY;
+    copy_token(entry->user, &line.tokens[COLUMN_USER]);
+    copy_token(entry->binary_path, &line.tokens[COLUMN_BINARY_PATH]);
     return REGISTRY_ALLOWLIST_FOUND;
 }
 
-static struct token next_line(const char *text, size_t length_bytes)
+static struct token get_first_line(const char *text, size_t length_bytes)
 {
     struct token line = {text, 0};
 
@@ -132,7 +133,7 @@ registry_allowlist_parse_find_entry(const char *text, size_t length_bytes,
         return REGISTRY_ALLOWLIST_FILE_TOO_LARGE;
 
     while (offset < length_bytes) {
-        const struct token line = next_line(text + offset, length_bytes - offset);
+        const struct token line = get_first_line(text + offset, length_bytes - offset);
         const enum registry_allowlist_result result =
             parse_line(&line, query, &entry, &match_count);
 

@@ -17,11 +17,11 @@
 
 #define REGISTRY_ALLOWLIST_FILE_BYTES_MAX (64 * 1024)
 /* Maximum length of a user name in useradd(8), plus a NUL. */
-#define REGISTRY_ALLOWLIST_USER_BYTES 33
+#define REGISTRY_ALLOWLIST_USER_NAME_BYTES 33
 
 struct registry_allowlist_entry {
-    char user[REGISTRY_ALLOWLIST_USER_BYTES];
-    char binary[REGISTRY_PATH_BYTES]; /* Absolute path. */
+    char user[REGISTRY_ALLOWLIST_USER_NAME_BYTES];
+    char binary_path[REGISTRY_PATH_BYTES]; /* Absolute path. */
 };
 
 enum registry_allowlist_result {
@@ -30,8 +30,8 @@ enum registry_allowlist_result {
     REGISTRY_ALLOWLIST_FILE_TOO_LARGE, /* The file exceeds the size limit. */
     /* A line does not have three fields, has an overlong field, or contains control characters. */
     REGISTRY_ALLOWLIST_BAD_LINE,
-    REGISTRY_ALLOWLIST_BAD_PATH,  /* The path of a line's executable is not absolute. */
-    REGISTRY_ALLOWLIST_DUPLICATE, /* Two lines match the same registry or program. */
+    REGISTRY_ALLOWLIST_PATH_NOT_ABSOLUTE, /* The path of a line's executable is not absolute. */
+    REGISTRY_ALLOWLIST_DUPLICATE_ENTRY,   /* Two lines match the same registry or program. */
 };
 
 struct registry_allowlist_query {

@@ -22,17 +22,18 @@ static void close_file(FILE **file)
  * Finds the cgroup2 mount point. In mountinfo it is field 5, and the file system type follows " -
  * "; see proc(5).
  */
-static bool find_cgroup2_mount(char mount[REGISTRY_CGROUP_PATH_BYTES])
+static bool find_cgroup2_mount(char mount_point[REGISTRY_CGROUP_PATH_BYTES])
 {
-    char line[LINE_BYTES], type[32];
+    char line[LINE_BYTES], filesystem_type[32];
 
     CLEANUP(close_file)
     FILE *file = fopen("/proc/self/mountinfo", "re");
     while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
         const char *separator = strstr(line, " - ");
 
-        if (separator != NULL && sscanf(separator, " - %31s", type) == 1 &&
-            strcmp(type, "cgroup2") == 0 && sscanf(line, "%*s %*s %*s %*s %511s", mount) == 1)
+        if (separator != NULL && sscanf(separator, " - %31s", filesystem_type) == 1 &&
+            strcmp(filesystem_type, "cgroup2") == 0 &&
+            sscanf(line, "%*s %*s %*s %*s %511s", mount_point) == 1)
             return true;
     }
     return false;
@@ -58,40 +59,41 @@ static bool join_path(char *destination, size_t size_bytes, const char *dir, con
 
 void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
 {
-    char mount[REGISTRY_CGROUP_PATH_BYTES], own_cgroup[REGISTRY_CGROUP_PATH_BYTES];
+    char mount_point[REGISTRY_CGROUP_PATH_BYTES], own_cgroup[REGISTRY_CGROUP_PATH_BYTES];
     char procs_path[REGISTRY_CGROUP_PATH_BYTES + 16];
 
-    cgroups->dir[0] = '\0';
+    cgroups->parent_dir[0] = '\0';
     /*
      * Without a cgroup of its own (the root cgroup does not count), the launcher cannot create
      * cgroups for registries.
      */
-    if (!find_cgroup2_mount(mount) || !find_own_cgroup(own_cgroup) || strcmp(own_cgroup, "/") == 0)
+    if (!find_cgroup2_mount(mount_point) || !find_own_cgroup(own_cgroup) ||
+        strcmp(own_cgroup, "/") == 0)
         return;
-    if (!join_path(cgroups->dir, sizeof(cgroups->dir), mount, own_cgroup))
-        cgroups->dir[0] = '\0';
+    if (!join_path(cgroups->parent_dir, sizeof(cgroups->parent_dir), mount_point, own_cgroup))
+        cgroups->parent_dir[0] = '\0';
     /*
      * To move a process into a child cgroup, the launcher also needs write access to cgroup.procs
      * of its own cgroup; see "Delegation" in the kernel's cgroup-v2.rst.
      */
-    if (!join_path(procs_path, sizeof(procs_path), cgroups->dir, "/cgroup.procs") ||
-        access(cgroups->dir, W_OK) < 0 || access(procs_path, W_OK) < 0)
-        cgroups->dir[0] = '\0';
+    if (!join_path(procs_path, sizeof(procs_path), cgroups->parent_dir, "/cgroup.procs") ||
+        access(cgroups->parent_dir, W_OK) < 0 || access(procs_path, W_OK) < 0)
+        cgroups->parent_dir[0] = '\0';
 }
 
 void registry_cgroup_create(const struct registry_cgroups *cgroups, const char *name,
-                            const char *suffix, char ret_path[REGISTRY_CGROUP_PATH_BYTES])
+                            const char *name_suffix, char ret_path[REGISTRY_CGROUP_PATH_BYTES])
 {
     ret_path[0] = '\0';
-    if (cgroups->dir[0] == '\0')
+    if (cgroups->parent_dir[0] == '\0')
         return;
     if ((size_t)snprintf(ret_path, REGISTRY_CGROUP_PATH_BYTES, "%s/regha-registry-%s%s",
-                         cgroups->dir, name, suffix) >= REGISTRY_CGROUP_PATH_BYTES ||
+                         cgroups->parent_dir, name, name_suffix) >= REGISTRY_CGROUP_PATH_BYTES ||
         (mkdir(ret_path, 0755) < 0 && errno != EEXIST))
         ret_path[0] = '\0';
 }
 
-static int write_file(const char *path, const char *file, const char *text)
+static int write_cgroup_file(const char *path, const char *file, const char *text)
 {
     char name[REGISTRY_CGROUP_PATH_BYTES + 32];
 
@@ -106,12 +108,12 @@ static int write_file(const char *path, const char *file, const char *text)
 
 int registry_cgroup_join(const char *path)
 {
-    return path[0] == '\0' ? 0 : write_file(path, "/cgroup.procs", "0");
+    return path[0] == '\0' ? 0 : write_cgroup_file(path, "/cgroup.procs", "0");
 }
 
 bool registry_cgroup_kill(const char *path)
 {
-    return path[0] != '\0' && write_file(path, "/cgroup.kill", "1") == 0;
+    return path[0] != '\0' && write_cgroup_file(path, "/cgroup.kill", "1") == 0;
 }
 
 void registry_cgroup_remove(const char *path)

@@ -22,14 +22,14 @@
  * startup.
  */
 struct registry_cgroups {
-    char dir[REGISTRY_CGROUP_PATH_BYTES];
+    char parent_dir[REGISTRY_CGROUP_PATH_BYTES];
 };
 
 void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups);
 
 /* Creates the cgroup of registry `name` if necessary. `ret_path` is "" if that is not possible. */
 void registry_cgroup_create(const struct registry_cgroups *cgroups, const char *name,
-                            const char *suffix, char ret_path[REGISTRY_CGROUP_PATH_BYTES]);
+                            const char *name_suffix, char ret_path[REGISTRY_CGROUP_PATH_BYTES]);
 
 /*
  * Moves the calling process into the cgroup; does nothing if `path` is "". Returns 0 or a negative

@@ -57,7 +57,7 @@ static void reset_scheduling(void)
  * Resets limits that the launcher's unit may have raised. RLIMIT_CORE stays 0 because a core dump
  * would contain secrets.
  */
-static void reset_limits(void)
+static void reset_resource_limits(void)
 {
     const struct rlimit zero_limit = {0, 0};
 
@@ -65,7 +65,7 @@ static void reset_limits(void)
     (void)setrlimit(RLIMIT_NICE, &zero_limit);
 }
 
-int registry_child_reset(struct err *err)
+int registry_child_reset_inherited_state(struct err *err)
 {
     loop_reset_signals();
     /*
@@ -76,7 +76,7 @@ int registry_child_reset(struct err *err)
         return err_set_from_errno(err, "cannot make a session");
     reset_oom_score();
     reset_scheduling();
-    reset_limits();
+    reset_resource_limits();
     umask(S_IWGRP | S_IWOTH);
     if (chdir("/") < 0)
         return err_set_from_errno(err, "cannot change to /");
@@ -158,7 +158,7 @@ int registry_child_switch_user(const char *user, struct err *err)
     return 0;
 }
 
-int registry_child_lookup_group(const char *user, gid_t *ret_gid, struct err *err)
+int registry_child_lookup_primary_group(const char *user, gid_t *ret_gid, struct err *err)
 {
     uid_t uid;
 
@@ -173,12 +173,12 @@ void registry_child_close_fds_from(unsigned first_fd)
 /*
  * Casts away const for execve(2), which declares its lists without const but does not modify them.
  */
-static char *const *cast_away_const(const char *const *texts)
+static char *const *cast_away_const(const char *const *strings)
 {
     const union {
         const char *const *const_strings;
         char *const *mutable_strings;
-    } list = {.const_strings = texts};
+    } list = {.const_strings = strings};
 
     return list.mutable_strings;
 }

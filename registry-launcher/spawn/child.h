@@ -19,7 +19,7 @@
  * directory "/", default scheduling and OOM score, and none of the launcher's resource limits. Call
  * this before registry_child_switch_user().
  */
-int registry_child_reset(struct err *err);
+int registry_child_reset_inherited_state(struct err *err);
 
 /*
  * Switches to `user` and its groups, drops all capabilities for good and sets no_new_privs. Returns
@@ -28,7 +28,7 @@ int registry_child_reset(struct err *err);
 int registry_child_switch_user(const char *user, struct err *err);
 
 /* Looks up the primary group of `user`, who must not be root. */
-int registry_child_lookup_group(const char *user, gid_t *ret_gid, struct err *err);
+int registry_child_lookup_primary_group(const char *user, gid_t *ret_gid, struct err *err);
 
 /* Closes all file descriptors from `first_fd` upward. */
 void registry_child_close_fds_from(unsigned first_fd);

@@ -19,7 +19,7 @@
 
 struct pidfd_exit_info {
     uint64_t mask;
-    uint64_t cgroup;
+    uint64_t cgroup_id;
     uint32_t unused_ids[11];
     int32_t exit_code; /* In the format of waitpid(2); set once the process has been reaped. */
 };
@@ -27,17 +27,18 @@ struct pidfd_exit_info {
 _Static_assert(sizeof(struct pidfd_exit_info) == 64,
                "the first published size of the kernel's struct");
 
-#define KILL_WAIT_MS 1000 /* Maximum wait for a killed process, which may be stuck in the kernel. */
+#define KILL_TIMEOUT_MS                                                                            \
+    1000 /* Maximum wait for a killed process, which may be stuck in the kernel. */
 
 /* Returns 0, which is never a valid start time, if the process is gone. */
-static uint64_t read_start_ticks(pid_t pid)
+static uint64_t read_start_time_ticks(pid_t pid)
 {
     const int64_t ticks = process_read_start_time_ticks(pid);
 
     return ticks < 0 ? 0 : (uint64_t)ticks;
 }
 
-int registry_process_start(int (*work)(void *argument), void *argument,
+int registry_process_start(int (*child_main)(void *argument), void *argument,
                            struct registry_process *ret_process, struct err *err)
 {
     const pid_t pid = fork();
@@ -45,10 +46,10 @@ int registry_process_start(int (*work)(void *argument), void *argument,
     if (pid < 0)
         return err_set_from_errno(err, "cannot start a process");
     if (pid == 0)
-        _exit(work(argument));
+        _exit(child_main(argument));
 
     struct registry_process process = {
-        .pid = pid, .is_child = true, .start_ticks = read_start_ticks(pid)};
+        .pid = pid, .is_child = true, .start_time_ticks = read_start_time_ticks(pid)};
     process.pidfd = process_open_exit_fd(pid);
     if (process.pidfd < 0) {
         const int r =
@@ -82,22 +83,23 @@ int registry_process_open_by_pid(pid_t pid, struct registry_process *ret_process
      * Read the start time before the liveness check. If the process is still alive afterward, its
      * PID was not reused and the start time is its own.
      */
-    process.start_ticks = read_start_ticks(pid);
-    if (process.start_ticks == 0 || has_exited(pidfd))
+    process.start_time_ticks = read_start_time_ticks(pid);
+    if (process.start_time_ticks == 0 || has_exited(pidfd))
         return -ESRCH;
     process.pidfd = cleanup_take_fd(&pidfd);
     *ret_process = process;
     return 0;
 }
 
-int registry_process_open(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process)
+int registry_process_open(pid_t pid, uint64_t start_time_ticks,
+                          struct registry_process *ret_process)
 {
     struct registry_process process;
     const int r = registry_process_open_by_pid(pid, &process);
 
     if (r < 0)
         return r;
-    if (process.start_ticks != start_ticks) {
+    if (process.start_time_ticks != start_time_ticks) {
         close(process.pidfd);
         return -ESRCH;
     }
@@ -109,7 +111,8 @@ int registry_process_signal(const struct registry_process *process, int signal)
 {
     if (process->pid <= 0)
         return -ESRCH;
-    return process_send_signal(process->pidfd, process->pid, (int64_t)process->start_ticks, signal);
+    return process_send_signal(process->pidfd, process->pid, (int64_t)process->start_time_ticks,
+                               signal);
 }
 
 void registry_process_signal_group(const struct registry_process *process, int signal)
@@ -131,15 +134,16 @@ void registry_process_signal_group(const struct registry_process *process, int s
         (void)kill(-process->pid, signal);
 }
 
-static void decode_wait_status(struct registry_process_exit *exit_status, int status)
+static void decode_wait_status(struct registry_process_exit_status *exit_status, int status)
 {
     exit_status->is_status_known = true;
     exit_status->was_signaled = WIFSIGNALED(status);
-    exit_status->code = exit_status->was_signaled ? WTERMSIG(status) : WEXITSTATUS(status);
+    exit_status->status_or_signal =
+        exit_status->was_signaled ? WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 static int reap_child(const struct registry_process *process,
-                      struct registry_process_exit *exit_status)
+                      struct registry_process_exit_status *exit_status)
 {
     siginfo_t info = {.si_pid = 0};
 
@@ -150,12 +154,12 @@ static int reap_child(const struct registry_process *process,
         return -EAGAIN;
     exit_status->is_status_known = true;
     exit_status->was_signaled = info.si_code != CLD_EXITED;
-    exit_status->code = info.si_status;
+    exit_status->status_or_signal = info.si_status;
     return 0;
 }
 
-static int query_pidfd_exit(const struct registry_process *process,
-                            struct registry_process_exit *exit_status)
+static int query_pidfd_exit_status(const struct registry_process *process,
+                                   struct registry_process_exit_status *exit_status)
 {
     struct pidfd_exit_info info = {.mask = COMPAT_PIDFD_INFO_EXIT};
 
@@ -170,11 +174,12 @@ static int query_pidfd_exit(const struct registry_process *process,
     return 0;
 }
 
-int registry_process_reap(struct registry_process *process, struct registry_process_exit *ret_exit)
+int registry_process_reap(struct registry_process *process,
+                          struct registry_process_exit_status *ret_exit)
 {
-    struct registry_process_exit exit_status = {.is_status_known = false};
+    struct registry_process_exit_status exit_status = {.is_status_known = false};
     const int r = process->is_child ? reap_child(process, &exit_status)
-                                    : query_pidfd_exit(process, &exit_status);
+                                    : query_pidfd_exit_status(process, &exit_status);
 
     if (r < 0)
         return r;
@@ -189,7 +194,7 @@ void registry_process_kill_child(struct registry_process *process)
 
     if (process->pid > 0 && process->is_child) {
         (void)registry_process_signal(process, SIGKILL);
-        if (poll(&poll_fd, 1, KILL_WAIT_MS) > 0)
+        if (poll(&poll_fd, 1, KILL_TIMEOUT_MS) > 0)
             (void)waitid(P_PID, (id_t)process->pid, NULL, WEXITED | WNOHANG);
     }
     registry_process_detach(process);

@@ -27,13 +27,13 @@ struct registry_process {
      * Process start time (field 22 of /proc/PID/stat). Together with the PID it identifies the
      * process until reboot.
      */
-    uint64_t start_ticks;
+    uint64_t start_time_ticks;
 };
 
-struct registry_process_exit {
+struct registry_process_exit_status {
     bool is_status_known; /* False if the kernel did not provide the exit status. */
     bool was_signaled;
-    int code; /* Signal number or exit status. */
+    int status_or_signal; /* Signal number or exit status. */
 };
 
 #define REGISTRY_PROCESS_NONE ((struct registry_process){.pidfd = -1})
@@ -42,11 +42,12 @@ struct registry_process_exit {
  * Forks a child that runs `work` and exits with its return value. Returns 0, or a negative errno if
  * the child could not be started.
  */
-int registry_process_start(int (*work)(void *argument), void *argument,
+int registry_process_start(int (*child_main)(void *argument), void *argument,
                            struct registry_process *ret_process, struct err *err);
 
 /* Opens an existing process. Returns -ESRCH if it is gone or its PID has been reused. */
-int registry_process_open(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process);
+int registry_process_open(pid_t pid, uint64_t start_time_ticks,
+                          struct registry_process *ret_process);
 
 /*
  * Like registry_process_open(), for whichever process has this PID now; also reads its start time.
@@ -65,7 +66,8 @@ void registry_process_signal_group(const struct registry_process *process, int s
  * Gets the exit status and closes the pidfd. Returns -EAGAIN if the process is still running or its
  * parent has not reaped it; then retry or call registry_process_detach().
  */
-int registry_process_reap(struct registry_process *process, struct registry_process_exit *ret_exit);
+int registry_process_reap(struct registry_process *process,
+                          struct registry_process_exit_status *ret_exit);
 
 /* Kills and reaps a child. Gives up after one second if the child is stuck in the kernel. */
 void registry_process_kill_child(struct registry_process *process);

@@ -390,7 +390,8 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .is_paused = operator_is_paused(&bundles->world->overrides, bundles->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
         .should_run_registry = registry->should_run,
-        .running_bundle_digest = registry->status.pid != 0 ? registry->status.digest : "",
+        .running_bundle_digest =
+            registry->status.pid != 0 ? registry->status.running_config_digest : "",
         .auto_publish_delay_ns = bundles->auto_publish_delay_ns,
         .restart_delay_ns =
             settings->mode == RUN_MODE_ACTIVE_ACTIVE
@@ -447,8 +448,8 @@ static void restart_registry(struct agreement *agreement, struct monotime now)
     agreement->state.last_restart_version = *active_version;
     registry->restart_serial++;
     journal_add(agreement->bundles->world, now, &entry, "it runs %.12s, generation %llu is %.12s",
-                registry->status.digest, (unsigned long long)active_version->generation,
-                active_version->digest);
+                registry->status.running_config_digest,
+                (unsigned long long)active_version->generation, active_version->digest);
 }
 
 static void propose_bundle(struct agreement *agreement, struct monotime now)
@@ -734,7 +735,7 @@ void bundles_free(struct bundles *bundles)
 /* Passing bundles to and from regha-launcher. */
 
 void bundles_handle_local_snapshot(struct world_registry *registry,
-                                   const struct registry_bundle *snapshot, int fd)
+                                   const struct registry_bundle_info *snapshot, int fd)
 {
     struct agreement *agreement = registry->agreement;
     const size_t length_bytes = snapshot->bundle_bytes;
@@ -758,7 +759,7 @@ int bundles_send_to_launcher(const struct world_registry *registry, struct chann
     const struct agreement *agreement = registry->agreement;
     const struct blob *blob =
         agreement ? agreement_find_bundle(agreement, agreement->state.active_version.digest) : NULL;
-    struct registry_bundle message = {.bundle_bytes = 0};
+    struct registry_bundle_info message = {.bundle_bytes = 0};
 
     if (!blob)
         return 0;

@@ -64,7 +64,7 @@ void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struc
  * keeps ownership of `fd`.
  */
 void bundles_handle_local_snapshot(struct world_registry *registry,
-                                   const struct registry_bundle *snapshot, int fd);
+                                   const struct registry_bundle_info *snapshot, int fd);
 
 struct bundles_changes {
     /*

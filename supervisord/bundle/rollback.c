@@ -23,7 +23,8 @@ static bool is_error_reply(const struct probe_state *probe)
 static bool is_crash_looping(const struct registry_status *status)
 {
     return (status->state == REGISTRY_BACKOFF || status->state == REGISTRY_FAILED) &&
-           (status->cause == REGISTRY_EXIT_ON_ITS_OWN || status->cause == REGISTRY_EXIT_SIGNALLED);
+           (status->exit_cause == REGISTRY_EXIT_ON_ITS_OWN ||
+            status->exit_cause == REGISTRY_EXIT_SIGNALLED);
 }
 
 /*

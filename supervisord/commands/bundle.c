@@ -48,7 +48,7 @@ static struct world_registry *get_registry_after_file_read(struct command_call *
     struct world_registry *registry = find_registry_from_argument(call);
 
     *ret_result = registry ? COMMAND_PENDING : WORLD_RESULT_FAILED;
-    if (!registry || registry->status.config_read_serial < call->file_read_serial)
+    if (!registry || registry->status.config_read_request_id < call->file_read_serial)
         return NULL;
     if (registry->status.config_read_error[0] == '\0')
         return registry;
@@ -122,7 +122,7 @@ static int request_second_config_file_read(struct command_call *call,
 
     if (!registry)
         return WORLD_RESULT_FAILED;
-    return registry->status.config_read_serial < call->file_read_serial
+    return registry->status.config_read_request_id < call->file_read_serial
                ? COMMAND_PENDING
                : request_config_file_read(call, on_files_read);
 }

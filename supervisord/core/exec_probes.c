@@ -27,7 +27,7 @@ static bool build_exec_request(const struct probe_params *params, uint32_t run_s
     memcpy(ret_exec_request->argv, program, program_bytes);
     memcpy(ret_exec_request->argv + program_bytes, params->arguments, params->arguments_bytes);
     ret_exec_request->argv_bytes = (uint16_t)(program_bytes + params->arguments_bytes);
-    ret_exec_request->serial = run_serial;
+    ret_exec_request->attempt_id = run_serial;
     ret_exec_request->timeout_ns = params->timeout_ns;
     return true;
 }
@@ -71,15 +71,16 @@ int exec_probes_resend_pending(struct core *core)
 void exec_probes_handle_status(struct core *core, const struct registry_exec_probe_status *status,
                                struct monotime now)
 {
-    static const enum probe_exec_termination kind_by_outcome[REGISTRY_EXEC_OUTCOME_COUNT] = {
-        [REGISTRY_EXEC_OUTCOME_EXITED] = PROBE_EXEC_EXITED,
-        [REGISTRY_EXEC_OUTCOME_SIGNAL] = PROBE_EXEC_KILLED_BY_SIGNAL,
-        [REGISTRY_EXEC_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
-        [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,
+    static const enum probe_exec_termination kind_by_outcome[REGISTRY_EXEC_PROBE_OUTCOME_COUNT] = {
+        [REGISTRY_EXEC_PROBE_OUTCOME_EXITED] = PROBE_EXEC_EXITED,
+        [REGISTRY_EXEC_PROBE_OUTCOME_SIGNAL] = PROBE_EXEC_KILLED_BY_SIGNAL,
+        [REGISTRY_EXEC_PROBE_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
+        [REGISTRY_EXEC_PROBE_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,
     };
     struct probe_exec_result result = {.termination = kind_by_outcome[status->outcome],
                                        .status_or_signal = status->code};
 
     snprintf(result.output, sizeof(result.output), "%.95s", status->output);
-    probe_set_deliver_exec_result(core->world.probes, status->name, status->serial, &result, now);
+    probe_set_deliver_exec_result(core->world.probes, status->name, status->attempt_id, &result,
+                                  now);
 }

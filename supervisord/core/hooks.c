@@ -75,7 +75,7 @@ static void fill_router_fields(const struct world *world, const struct world_rou
                                      sizeof(goal->addresses));
     goal->vrid = params->vrid;
     goal->priority = params->priority;
-    snprintf(goal->node, sizeof(goal->node), "%s", local_node_name(world->settings));
+    snprintf(goal->node_name, sizeof(goal->node_name), "%s", local_node_name(world->settings));
     goal->timeout_ns = world->settings->hooks.timeout_ns;
 }
 
@@ -117,12 +117,12 @@ static bool build_registry_hook_goal(const struct world *world,
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (router)
         fill_router_fields(world, router, ret_goal);
-    ret_goal->is_registry = true;
+    ret_goal->is_registry_hook = true;
     set_hook_state(ret_goal, &registry->hooks.state);
     append_hook_programs(ret_goal, settings->hook_paths, settings->hook_paths_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", settings->params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
-             registry_message_cause_name(registry->status.cause));
+             registry_message_exit_cause_name(registry->status.exit_cause));
     return ret_goal->programs_bytes > 0;
 }
 
@@ -196,7 +196,7 @@ static struct registry_hook_status *find_hook_status(struct world *world,
     struct world_router *router = world_find_router(world, status->name, AF_UNSPEC);
     struct world_registry *registry = world_find_registry(world, status->name);
 
-    if (status->is_registry)
+    if (status->is_registry_hook)
         return registry ? &registry->hook_status : NULL;
     return router ? &router->hook_status : NULL;
 }
@@ -205,11 +205,11 @@ void hooks_handle_launcher_status(struct core *core, const struct registry_hook_
                                   struct monotime now)
 {
     const struct journal_entry entry = {
-        status->is_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
+        status->is_registry_hook ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
         status->name, "", registry_message_hook_state_name(status->state)};
     struct registry_hook_status *stored_status = find_hook_status(&core->world, status);
 
-    if (stored_status && status->failures > stored_status->failures)
+    if (stored_status && status->failure_count > stored_status->failure_count)
         journal_add(&core->world, now, &entry, "a hook failed: %s", status->last_error);
     if (stored_status)
         *stored_status = *status;

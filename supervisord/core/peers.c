@@ -458,8 +458,8 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
                  world->registries[i]->bundle.digest);
         return;
     }
-    if (status->pid != 0 && status->digest[0] != '\0' &&
-        strcmp(status->digest, status->local_config_digest) != 0) {
+    if (status->pid != 0 && status->running_config_digest[0] != '\0' &&
+        strcmp(status->running_config_digest, status->local_config_digest) != 0) {
         snprintf(description, size_bytes, "its files changed since it was started");
         return;
     }

@@ -116,14 +116,14 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         struct registry_goal goal = {
             .params = registry->settings.params,
             .should_run = registry->should_run,
-            .restart_serial =
-                send_all ? registry->last_goal.restart_serial : registry->restart_serial,
+            .restart_generation =
+                send_all ? registry->last_goal.restart_generation : registry->restart_serial,
             .readonly = registry->should_be_readonly,
-            .no_upload_purging = registry->is_upload_purging_disabled,
-            .no_descriptor_cache = registry->settings.is_cache_disabled,
+            .disable_upload_purging = registry->is_upload_purging_disabled,
+            .disable_descriptor_cache = registry->settings.is_cache_disabled,
         };
 
-        is_restart_postponed |= goal.restart_serial != registry->restart_serial;
+        is_restart_postponed |= goal.restart_generation != registry->restart_serial;
         memcpy(goal.bundle_digest, registry->bundle.digest, sizeof(goal.bundle_digest));
         if (send_all || !registry->is_goal_sent ||
             strcmp(goal.bundle_digest, registry->last_goal.bundle_digest) != 0)
@@ -484,8 +484,8 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .is_active = is_active,
         .is_running = registry->has_launcher_status && registry->should_run &&
                       registry->status.state == REGISTRY_RUNNING,
-        .is_purging_disabled = registry->status.no_upload_purging,
-        .restarts_gracefully = registry->settings.params.supports_handover,
+        .is_purging_disabled = registry->status.disable_upload_purging,
+        .restarts_gracefully = registry->settings.params.supports_overlapping_restart,
         .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
         .router_state_since = monotime_max(last_restart, router_state_since),
@@ -517,7 +517,7 @@ static void restart_if_cache_setting_differs(struct core *core, struct world_reg
 
     if (!registry->has_launcher_status || !registry->should_run ||
         !registry->settings.is_config_parsed || status->state != REGISTRY_RUNNING ||
-        status->no_descriptor_cache == registry->settings.is_cache_disabled ||
+        status->disable_descriptor_cache == registry->settings.is_cache_disabled ||
         status->pid == registry->cache_restart_pid ||
         operator_is_paused(&core->world.overrides, core->world.wall_ns))
         return;

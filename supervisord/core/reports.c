@@ -316,8 +316,9 @@ static enum log_level log_level_for_registry_state(enum registry_state state)
 static bool has_registry_exited_unexpectedly(const struct registry_status *previous_status,
                                              const struct registry_status *status)
 {
-    return status->cause != REGISTRY_EXIT_STOP_REQUESTED &&
-           status->exit_counts[status->cause] != previous_status->exit_counts[status->cause];
+    return status->exit_cause != REGISTRY_EXIT_STOP_REQUESTED &&
+           status->exit_counts[status->exit_cause] !=
+               previous_status->exit_counts[status->exit_cause];
 }
 
 /*
@@ -378,7 +379,7 @@ static void handle_registry_status(struct core *core, const struct registry_stat
 }
 
 static void handle_registry_config_files(struct core *core,
-                                         const struct registry_bundle *config_files, int fd,
+                                         const struct registry_bundle_info *config_files, int fd,
                                          struct monotime now)
 {
     struct world_registry *registry = world_find_registry(&core->world, config_files->name);

@@ -35,7 +35,7 @@ void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state sta
 void hook_state_update_registry(struct hook_state *hook_state, enum registry_state state,
                                 int64_t started_ns)
 {
-    const unsigned new_state = REGISTRY_HOOK_FIRST_REGISTRY_STATE + (unsigned)state;
+    const unsigned new_state = REGISTRY_HOOK_REGISTRY_STATE_OFFSET + (unsigned)state;
     const bool is_new_process = started_ns != 0 && started_ns != hook_state->since_ns;
 
     if (new_state != hook_state->state || is_new_process)

@@ -135,7 +135,7 @@ static int parse_config_with_environment(const struct registry_params *params,
         registry_release_detect_major_version(params->argv)};
     struct err environment_err;
     const int environment_result = registry_environment_file_load_and_merge(
-        REGISTRY_PARAMS_ENVIRONMENT(params), lines, &environment, &environment_err);
+        REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params), lines, &environment, &environment_err);
     const bool is_invalid = environment_result == -EINVAL || environment_result == -EFBIG;
     const int r = is_invalid ? err_set(err, EINVAL, "%s", environment_err.text)
                              : registry_yaml_resolve(&source, info, storage, err);

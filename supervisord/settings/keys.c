@@ -186,7 +186,7 @@ static const struct config_key restart_keys[] = {
     {"window", KEY_DURATION(registry_restart_policy, window_ns),
      KEY_RANGE(NS_PER_S, 24 * NS_PER_HOUR), KEY_DEFAULT("60s"),
      KEY_HELP("the time they are counted in; then it has failed and the node gives way")},
-    {"first", KEY_DURATION(registry_restart_policy, first_delay_ns),
+    {"first", KEY_DURATION(registry_restart_policy, initial_delay_ns),
      KEY_RANGE(NS_PER_MS, NS_PER_MINUTE), KEY_DEFAULT("100ms"),
      KEY_HELP("wait before the second restart, then twice as long; the first one is at once")},
     {"max", KEY_DURATION(registry_restart_policy, max_delay_ns),
@@ -278,7 +278,7 @@ static const struct config_key registry_keys[] = {
     {"drain_timeout", KEY_DURATION(settings_registry, params.drain_timeout_ns),
      KEY_RANGE(NS_PER_S, NS_PER_HOUR), KEY_DEFAULT_HELP("its http.draintimeout and 5s, else 30s"),
      KEY_HELP("how long requests may go on when it is stopped")},
-    {"handover", KEY_BOOL(settings_registry, params.supports_handover),
+    {"handover", KEY_BOOL(settings_registry, params.supports_overlapping_restart),
      KEY_DEFAULT_HELP("whether its http.draintimeout is set, and command is not"),
      KEY_HELP(
          "whether a restart starts the next one as soon as the port is free, while it drains")},

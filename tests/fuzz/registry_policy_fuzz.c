@@ -32,8 +32,8 @@ static void check_policy(const char *text, size_t size)
 
     if (result == REGISTRY_ALLOWLIST_FOUND) {
         check_plain_chars(policy.user, sizeof(policy.user));
-        check_plain_chars(policy.binary, sizeof(policy.binary));
-        assert(policy.binary[0] == '/');
+        check_plain_chars(policy.binary_path, sizeof(policy.binary_path));
+        assert(policy.binary_path[0] == '/');
         assert(memmem(text, size, "registry", strlen("registry")) != NULL);
     } else if (result != REGISTRY_ALLOWLIST_NO_SUCH_NAME &&
                result != REGISTRY_ALLOWLIST_FILE_TOO_LARGE) {

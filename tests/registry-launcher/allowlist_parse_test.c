@@ -42,8 +42,9 @@ static const struct row rows[] = {
     {"a name that is too long", LONG_32 " a /b\n", REGISTRY_ALLOWLIST_BAD_LINE, 1, NULL, NULL},
     {"a user that is too long", "registry u" LONG_32 " /b\n", REGISTRY_ALLOWLIST_BAD_LINE, 1, NULL,
      NULL},
-    {"a binary that is not absolute", "registry a b\n", REGISTRY_ALLOWLIST_BAD_PATH, 1, NULL, NULL},
-    {"twice", "registry a /b\nregistry root /bin/sh\n", REGISTRY_ALLOWLIST_DUPLICATE, 2, NULL,
+    {"a binary that is not absolute", "registry a b\n", REGISTRY_ALLOWLIST_PATH_NOT_ABSOLUTE, 1,
+     NULL, NULL},
+    {"twice", "registry a /b\nregistry root /bin/sh\n", REGISTRY_ALLOWLIST_DUPLICATE_ENTRY, 2, NULL,
      NULL},
     {"a carriage return", "registry a /b\r\n", REGISTRY_ALLOWLIST_BAD_LINE, 1, NULL, NULL},
     {"a byte outside of ASCII", "registry a /\xc3\xa4\n", REGISTRY_ALLOWLIST_BAD_LINE, 1, NULL,
@@ -66,7 +67,7 @@ static void finds_entry_or_reports_bad_line(void **state)
         assert_int_equal(line, row->line);
         assert_string_equal(policy.user, row->user != NULL ? row->user : "untouched");
         if (row->binary != NULL)
-            assert_string_equal(policy.binary, row->binary);
+            assert_string_equal(policy.binary_path, row->binary);
     }
 }
 
@@ -112,7 +113,7 @@ static const struct {
     {"the beginning of a path", "@hook", "/bin/on", REGISTRY_ALLOWLIST_NO_SUCH_NAME, NULL},
     {"a registry's program is no hook", "@hook", "/bin/registry", REGISTRY_ALLOWLIST_NO_SUCH_NAME,
      NULL},
-    {"twice, by two users", "@exec", "/bin/twice", REGISTRY_ALLOWLIST_DUPLICATE, NULL},
+    {"twice, by two users", "@exec", "/bin/twice", REGISTRY_ALLOWLIST_DUPLICATE_ENTRY, NULL},
 };
 
 static void matches_hook_and_exec_entries(void **state)

@@ -25,7 +25,7 @@
 
 struct fixture {
     struct loop *loop;
-    struct registry_helper helper;
+    struct registry_helper_process helper;
     char dir[40];
     /* Error message of the last job; empty on success. */
     char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
@@ -60,12 +60,13 @@ static struct sample make_sample(const char *config)
     return sample;
 }
 
-static void handle_done(void *owner, struct registry_helper_reply *answer, struct monotime now)
+static void handle_done(void *owner, struct registry_helper_process_reply *answer,
+                        struct monotime now)
 {
     struct fixture *fixture = owner;
 
     (void)now;
-    registry_bundle_dir_parse_reply(answer, fixture->message);
+    registry_bundle_dir_parse_write_reply(answer, fixture->message);
 }
 
 static void handle_idle(void *owner, struct monotime now)
@@ -84,9 +85,9 @@ static int set_up(void **state)
     assert_non_null(mkdtemp(fixture->dir));
     assert_int_equal(chmod(fixture->dir, 0711), 0);
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
-    registry_helper_init(&fixture->helper, fixture->loop, "test", fixture);
+    registry_helper_process_init(&fixture->helper, fixture->loop, "test", fixture);
     fixture->helper.on_done = handle_done;
-    fixture->helper.on_idle = handle_idle;
+    fixture->helper.on_child_reaped = handle_idle;
     *state = fixture;
     return 0;
 }
@@ -103,7 +104,7 @@ static int tear_down(void **state)
 {
     struct fixture *fixture = *state;
 
-    registry_helper_fini(&fixture->helper);
+    registry_helper_process_fini(&fixture->helper);
     loop_free(fixture->loop);
     (void)nftw(fixture->dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
     free(fixture);
@@ -121,7 +122,7 @@ static const char *install(struct fixture *fixture, const struct sample *sample,
                                                       .name = NAME,
                                                       .user = "nobody",
                                                       .digest = digest,
-                                                      .keep_digests = {kept, ""},
+                                                      .digests_to_keep = {kept, ""},
                                                       .bytes =
                                                           length_bytes > 0 ? sample->bytes : NULL,
                                                       .length_bytes = length_bytes};
@@ -149,7 +150,7 @@ static void bundle_is_private_to_its_user(void **state)
     struct fixture *fixture = *state;
     const struct sample sample = make_sample("version: 0.1");
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES], config[REGISTRY_BUNDLE_DIR_PATH_BYTES + 16];
-    struct registry_bundle_dir_command program;
+    struct registry_bundle_dir_command_line program;
     struct stat st;
     struct err err;
 
@@ -158,13 +159,13 @@ static void bundle_is_private_to_its_user(void **state)
     assert_true((st.st_mode & 07777) == 0700 && st.st_uid != 0);
     assert_true(file_exists(fixture, sample.digest, "registry.yml", &st));
     assert_true((st.st_mode & 07777) == 0400 && st.st_uid != 0);
-    assert_int_equal(registry_bundle_dir_path(fixture->dir, NAME, sample.digest, path), 0);
-    assert_int_equal(registry_bundle_dir_command(path, sample.digest, &program, &err), 0);
+    assert_int_equal(registry_bundle_dir_build_path(fixture->dir, NAME, sample.digest, path), 0);
+    assert_int_equal(registry_bundle_dir_command_line(path, sample.digest, &program, &err), 0);
     snprintf(config, sizeof(config), "%s/registry.yml", path);
     assert_int_equal(program.argc, 2);
     assert_string_equal(program.argv[1], config);
     assert_string_equal(program.environment.variables[0], "REGISTRY_A=b");
-    registry_bundle_dir_command_free(&program);
+    registry_bundle_dir_free_command_line(&program);
 }
 
 static void rejects_data_with_wrong_digest(void **state)
@@ -229,19 +230,19 @@ static void removes_unused_bundles(void **state)
 
 static void validates_helper_reply(void **state)
 {
-    const struct registry_helper_reply truncated = {NULL, "x", 1, -1},
-                                       failed = {"it was killed", NULL, 0, -1};
+    const struct registry_helper_process_reply truncated = {NULL, "x", 1, -1},
+                                               failed = {"it was killed", NULL, 0, -1};
     char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES], path[REGISTRY_BUNDLE_DIR_PATH_BYTES],
         overlong_dir[200];
 
     (void)state;
-    registry_bundle_dir_parse_reply(&truncated, message);
+    registry_bundle_dir_parse_write_reply(&truncated, message);
     assert_non_null(strstr(message, "answers nonsense"));
-    registry_bundle_dir_parse_reply(&failed, message);
+    registry_bundle_dir_parse_write_reply(&failed, message);
     assert_string_equal(message, "the bundle cannot be written: it was killed");
     memset(overlong_dir, 'l', sizeof(overlong_dir) - 1);
     overlong_dir[sizeof(overlong_dir) - 1] = '\0';
-    assert_true(registry_bundle_dir_path(overlong_dir, NAME, "d", path) < 0);
+    assert_true(registry_bundle_dir_build_path(overlong_dir, NAME, "d", path) < 0);
 }
 
 #define FIXTURE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

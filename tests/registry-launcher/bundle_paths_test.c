@@ -57,8 +57,8 @@ static void test_rewrites_only_captured_paths(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct registry_bundle_paths resolve = {&bundle, INSTALL_DIR,
-                                                      rows[i].expand_placeholder};
+        const struct registry_bundle_rewrite_params resolve = {&bundle, INSTALL_DIR,
+                                                               rows[i].expand_placeholder};
         const size_t expected_length = strlen(rows[i].resolved);
         const int64_t length = registry_bundle_paths_rewrite(
             &resolve, rows[i].text, strlen(rows[i].text), resolved, sizeof(resolved));

@@ -20,10 +20,10 @@ static unsigned send_goal(struct registry_fsm *fsm, bool should_run, uint32_t se
                           bool can_hand_over)
 {
     const struct registry_fsm_event event = {
-        .kind = REGISTRY_FSM_EVENT_GOAL,
+        .kind = REGISTRY_FSM_EVENT_DESIRED_STATE,
         .goal = {.should_run = should_run,
-                 .restart_serial = serial,
-                 .can_overlap_processes = can_hand_over,
+                 .restart_generation = serial,
+                 .can_start_while_draining = can_hand_over,
                  .drain_timeout_ns = DRAIN_NS,
                  .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}},
     };
@@ -110,7 +110,7 @@ static void kills_draining_process_at_deadline(void **state)
     send_goal(&fsm, true, 2, true);
     send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
     send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, fsm.deadline);
-    assert_int_equal(registry_fsm_deadline(&fsm).ns, now.ns + DRAIN_NS);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns, now.ns + DRAIN_NS);
     assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, monotime_add(now, DRAIN_NS - 1)),
                      0);
     assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, monotime_add(now, DRAIN_NS)),
@@ -119,7 +119,7 @@ static void kills_draining_process_at_deadline(void **state)
                      REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS);
     assert_int_equal(fsm.state, REGISTRY_RUNNING);
     send_event(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED);
-    assert_int_equal(registry_fsm_deadline(&fsm).ns, MONOTIME_NEVER.ns);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns, MONOTIME_NEVER.ns);
 }
 
 static void start_during_stop_keeps_draining(void **state)
@@ -188,9 +188,9 @@ static void adopts_draining_process(void **state)
     (void)state;
     registry_fsm_init(&fsm);
     registry_fsm_handle_event(&fsm, &found, now);
-    send_event(&fsm, REGISTRY_FSM_EVENT_ADOPTED);
+    send_event(&fsm, REGISTRY_FSM_EVENT_PROCESS_ADOPTED);
     assert_int_equal(fsm.state, REGISTRY_RUNNING);
-    assert_int_equal(registry_fsm_deadline(&fsm).ns, 1001 * SECOND);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns, 1001 * SECOND);
     assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, found.deadline),
                      REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS);
 }

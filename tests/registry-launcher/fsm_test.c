@@ -41,11 +41,11 @@ struct row {
 
 #define GOAL(run_, serial_, changed_, first_)                                                      \
     {                                                                                              \
-        .kind = REGISTRY_FSM_EVENT_GOAL, .goal = {                                                 \
+        .kind = REGISTRY_FSM_EVENT_DESIRED_STATE, .goal = {                                        \
             .should_run = run_,                                                                    \
-            .restart_serial = serial_,                                                             \
+            .restart_generation = serial_,                                                         \
             .config_changed = changed_,                                                            \
-            .is_first_goal = first_,                                                               \
+            .is_first_since_connect = first_,                                                      \
             .drain_timeout_ns = DRAIN_NS,                                                          \
             .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}                            \
         }                                                                                          \
@@ -71,15 +71,15 @@ static const struct row rows[] = {
     {"not wanted: nothing", STOPPED, STOP, REGISTRY_STOPPED, 0, NEVER},
     {"changed, not wanted: its identity is read", STOPPED, CHANGED_OFF, REGISTRY_STOPPED,
      REGISTRY_FSM_ACTION_READ_CONFIG, NEVER},
-    {"found running: runs on", STOPPED, EVENT(ADOPTED), REGISTRY_RUNNING, 0, NEVER},
+    {"found running: runs on", STOPPED, EVENT(PROCESS_ADOPTED), REGISTRY_RUNNING, 0, NEVER},
 
     {"spawned: must survive", SPAWNING, EVENT(SPAWNED), REGISTRY_STARTING, 0,
-     REGISTRY_FSM_MIN_UPTIME_NS},
+     REGISTRY_FSM_UPTIME_UNTIL_RUNNING_NS},
     {"cannot start: slowly again", SPAWNING, ENDED(CANNOT_START, EXEC_FAILED), REGISTRY_FAILED, 0,
-     REGISTRY_FSM_REFUSED_RETRY_NS},
+     REGISTRY_FSM_SLOW_START_RETRY_NS},
     {"refused: slowly again", SPAWNING, ENDED(CANNOT_START, START_REFUSED), REGISTRY_FAILED, 0,
-     REGISTRY_FSM_REFUSED_RETRY_NS},
-    {"port taken: slowly again", SPAWNING, ENDED(CANNOT_START, PORT_TAKEN), REGISTRY_FAILED, 0,
+     REGISTRY_FSM_SLOW_START_RETRY_NS},
+    {"port taken: slowly again", SPAWNING, ENDED(CANNOT_START, PORT_IN_USE), REGISTRY_FAILED, 0,
      REGISTRY_FSM_START_RETRY_NS},
     {"systemd does not answer: soon again", SPAWNING, ENDED(CANNOT_START, CAUSE_UNKNOWN),
      REGISTRY_FAILED, 0, REGISTRY_FSM_START_RETRY_NS},
@@ -94,8 +94,8 @@ static const struct row rows[] = {
     {"survived: runs", STARTING, EVENT(TIMER), REGISTRY_RUNNING, 0, NEVER},
     {"first crash: restart at once", STARTING, ENDED(EXITED, ON_ITS_OWN), REGISTRY_STARTING,
      START_ACTIONS, REGISTRY_FSM_SPAWN_TIMEOUT_NS},
-    {"exit because of the port: slowly again", STARTING, ENDED(EXITED, PORT_TAKEN), REGISTRY_FAILED,
-     0, REGISTRY_FSM_START_RETRY_NS},
+    {"exit because of the port: slowly again", STARTING, ENDED(EXITED, PORT_IN_USE),
+     REGISTRY_FAILED, 0, REGISTRY_FSM_START_RETRY_NS},
     {"a late report of a failed start is none", STARTING, ENDED(CANNOT_START, START_REFUSED),
      REGISTRY_STARTING, 0, 0},
 
@@ -140,10 +140,10 @@ static const struct row rows[] = {
 
     {"failed: the next attempt is no life yet", FAILED, EVENT(TIMER), REGISTRY_FAILED,
      START_ACTIONS, REGISTRY_FSM_SPAWN_TIMEOUT_NS},
-    {"failed again: slowly again", FAILED_RETRYING, ENDED(CANNOT_START, PORT_TAKEN),
+    {"failed again: slowly again", FAILED_RETRYING, ENDED(CANNOT_START, PORT_IN_USE),
      REGISTRY_FAILED, 0, REGISTRY_FSM_START_RETRY_NS},
     {"spawned out of failed: must survive", FAILED_RETRYING, EVENT(SPAWNED), REGISTRY_STARTING, 0,
-     REGISTRY_FSM_MIN_UPTIME_NS},
+     REGISTRY_FSM_UPTIME_UNTIL_RUNNING_NS},
     {"not wanted in an attempt out of failed: stop", FAILED_RETRYING, STOP, REGISTRY_STOPPING,
      REGISTRY_FSM_ACTION_SEND_SIGTERM, DRAIN_NS},
 };
@@ -165,7 +165,7 @@ static void init_situation(struct registry_fsm *fsm, enum situation situation)
 {
     const struct registry_fsm_event run = RUN, stop = STOP, spawned = EVENT(SPAWNED),
                                     timer = EVENT(TIMER),
-                                    port_taken = ENDED(CANNOT_START, PORT_TAKEN);
+                                    port_taken = ENDED(CANNOT_START, PORT_IN_USE);
 
     registry_fsm_init(fsm);
     send_event(fsm, (struct registry_fsm_event)STOP, now);
@@ -177,7 +177,7 @@ static void init_situation(struct registry_fsm *fsm, enum situation situation)
     if (situation == STARTING || situation == RUNNING || situation == STOPPING)
         send_event(fsm, spawned, now);
     if (situation == RUNNING || situation == STOPPING)
-        send_event(fsm, timer, monotime_add(now, REGISTRY_FSM_MIN_UPTIME_NS));
+        send_event(fsm, timer, monotime_add(now, REGISTRY_FSM_UPTIME_UNTIL_RUNNING_NS));
     if (situation == STOPPING)
         send_event(fsm, stop, now);
     if (situation == BACKOFF || situation == BUDGET_SPENT)
@@ -245,7 +245,7 @@ static void start_during_stop_waits_for_exit(void **state)
     send_event(&fsm, run, now);
     assert_int_equal(registry_fsm_handle_event(&fsm, &exited, now), START_ACTIONS);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_int_equal(fsm.cause, REGISTRY_EXIT_STOP_REQUESTED);
+    assert_int_equal(fsm.exit_cause, REGISTRY_EXIT_STOP_REQUESTED);
 
     init_situation(&fsm, RUNNING);
     send_event(&fsm, restart, now);
@@ -264,9 +264,9 @@ static void start_request_shortens_drain(void **state)
     init_situation(&fsm, RUNNING);
     send_event(&fsm, stop, now);
     send_event(&fsm, run, now);
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_NS);
+    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS);
     send_event(&fsm, run, monotime_add(now, SECOND));
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_NS);
+    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS);
 
     init_situation(&fsm, RUNNING);
     send_event(&fsm, restart, now);
@@ -289,7 +289,7 @@ static void reports_kill_after_drain_timeout(void **state)
     init_situation(&fsm, STOPPING);
     send_event(&fsm, (struct registry_fsm_event)EVENT(TIMER), now);
     registry_fsm_handle_event(&fsm, &exited, now);
-    assert_int_equal(fsm.cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER);
+    assert_int_equal(fsm.exit_cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER);
 }
 
 /*
@@ -323,7 +323,7 @@ static void backs_off_until_budget_is_spent(void **state)
 static void busy_port_does_not_spend_budget(void **state)
 {
     static const struct registry_fsm_event timer = EVENT(TIMER),
-                                           port_taken = ENDED(CANNOT_START, PORT_TAKEN);
+                                           port_taken = ENDED(CANNOT_START, PORT_IN_USE);
     struct registry_fsm fsm;
 
     (void)state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/goal_check.h"
+#include "registry-launcher/validation.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,10 +33,10 @@ static void accepts_valid_goal(void **state)
     struct registry_goal goal = valid_goal();
 
     (void)state;
-    assert_null(registry_goal_check_registry(&goal));
+    assert_null(registry_validation_check_registry_goal(&goal));
     goal.params.environment_bytes = 0;
     goal.params.files_bytes = 0;
-    assert_null(registry_goal_check_registry(&goal));
+    assert_null(registry_validation_check_registry_goal(&goal));
 }
 
 static void validates_registry_names(void **state)
@@ -46,8 +46,8 @@ static void validates_registry_names(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        assert_false(registry_goal_check_is_valid_name(bad[i]));
-    assert_true(registry_goal_check_is_valid_name("Registry_1.b-c"));
+        assert_false(registry_validation_is_valid_name(bad[i]));
+    assert_true(registry_validation_is_valid_name("Registry_1.b-c"));
 }
 
 /* Each error must be detected on its own. */
@@ -58,51 +58,51 @@ static void rejects_each_invalid_field(void **state)
     (void)state;
     goal = valid_goal();
     goal.params.name[0] = '/';
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     goal.params.config_path[0] = 'x';
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     goal.params.argv_bytes--; /* The last argument is not NUL-terminated. */
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     goal.params.argv_bytes = 0;
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     goal.params.argv_bytes = REGISTRY_STRING_LIST_BYTES + 1;
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     SET_LIST(&goal.params, argv, "docker-registry\0");
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     SET_LIST(&goal.params, environment, "NOVALUE\0");
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     SET_LIST(&goal.params, environment, "A=b\0=c\0");
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     SET_LIST(&goal.params, environment, "A=b\0\0");
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     SET_LIST(&goal.params, files, "/a\0b\0");
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
     goal.params.drain_timeout_ns = 3601 * NS_PER_S;
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 
     goal = valid_goal();
-    goal.params.restart_policy.first_delay_ns = 1;
-    assert_non_null(registry_goal_check_registry(&goal));
+    goal.params.restart_policy.initial_delay_ns = 1;
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 }
 
 static void limits_argument_count(void **state)
@@ -113,10 +113,10 @@ static void limits_argument_count(void **state)
     for (size_t i = 0; i < REGISTRY_STRING_LIST_ITEMS_MAX; i++)
         memcpy(goal.params.argv + 2 * i, "/", 2);
     goal.params.argv_bytes = 2 * REGISTRY_STRING_LIST_ITEMS_MAX;
-    assert_null(registry_goal_check_registry(&goal));
+    assert_null(registry_validation_check_registry_goal(&goal));
     memcpy(goal.params.argv + goal.params.argv_bytes, "/", 2);
     goal.params.argv_bytes = (uint16_t)(goal.params.argv_bytes + 2);
-    assert_non_null(registry_goal_check_registry(&goal));
+    assert_non_null(registry_validation_check_registry_goal(&goal));
 }
 
 static void splits_argument_list(void **state)
@@ -126,7 +126,7 @@ static void splits_argument_list(void **state)
 
     (void)state;
     assert_int_equal(
-        registry_goal_check_split_list(goal.params.argv, goal.params.argv_bytes, texts), 3);
+        registry_validation_split_string_list(goal.params.argv, goal.params.argv_bytes, texts), 3);
     assert_string_equal(texts[1], "serve");
     assert_null(texts[3]);
 }
@@ -134,11 +134,11 @@ static void splits_argument_list(void **state)
 static void recognizes_container_runtimes(void **state)
 {
     (void)state;
-    assert_true(registry_goal_check_is_container_engine("/usr/bin/podman"));
-    assert_true(registry_goal_check_is_container_engine("/usr/bin/docker"));
-    assert_false(registry_goal_check_is_container_engine("/usr/bin/docker-registry"));
-    assert_false(registry_goal_check_is_container_engine("/opt/podman/registry"));
-    assert_false(registry_goal_check_is_container_engine("/usr/bin/pod"));
+    assert_true(registry_validation_is_container_engine("/usr/bin/podman"));
+    assert_true(registry_validation_is_container_engine("/usr/bin/docker"));
+    assert_false(registry_validation_is_container_engine("/usr/bin/docker-registry"));
+    assert_false(registry_validation_is_container_engine("/opt/podman/registry"));
+    assert_false(registry_validation_is_container_engine("/usr/bin/pod"));
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The tests are skipped without root, which is needed to change user. */
-#include "registry-launcher/spawn/helper.h"
+#include "registry-launcher/spawn/helper_process.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -18,8 +18,8 @@
 
 struct fixture {
     struct loop *loop;
-    struct registry_helper helper;
-    char text[REGISTRY_HELPER_REPLY_BYTES];
+    struct registry_helper_process helper;
+    char text[REGISTRY_HELPER_PROCESS_REPLY_BYTES];
     char failure[256];
     int reply_count, idle_count;
     bool had_fd;
@@ -27,7 +27,8 @@ struct fixture {
     struct monotime started;
 };
 
-static void handle_done(void *owner, struct registry_helper_reply *reply, struct monotime now)
+static void handle_done(void *owner, struct registry_helper_process_reply *reply,
+                        struct monotime now)
 {
     struct fixture *fixture = owner;
 
@@ -55,22 +56,22 @@ typedef void work_fn(const void *argument, int socket);
 static void run_job_with_limit(struct fixture *fixture, const char *user, work_fn *work,
                                int64_t limit_ns)
 {
-    const struct registry_helper_job job = {user, work, "argument", NULL};
+    const struct registry_helper_process_job job = {user, work, "argument", NULL};
     struct err err;
 
     if (geteuid() != 0)
         skip();
     *fixture = (struct fixture){.started = monotime_now()};
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
-    registry_helper_init(&fixture->helper, fixture->loop, "test", fixture);
+    registry_helper_process_init(&fixture->helper, fixture->loop, "test", fixture);
     fixture->helper.on_done = handle_done;
-    fixture->helper.on_idle = handle_idle;
+    fixture->helper.on_child_reaped = handle_idle;
     assert_int_equal(
-        registry_helper_start(&fixture->helper, &job, limit_ns, fixture->started, &err), 0);
-    assert_true(registry_helper_is_busy(&fixture->helper));
+        registry_helper_process_start(&fixture->helper, &job, limit_ns, fixture->started, &err), 0);
+    assert_true(registry_helper_process_is_busy(&fixture->helper));
     loop_run(fixture->loop);
-    assert_false(registry_helper_is_busy(&fixture->helper));
-    registry_helper_fini(&fixture->helper);
+    assert_false(registry_helper_process_is_busy(&fixture->helper));
+    registry_helper_process_fini(&fixture->helper);
     loop_free(fixture->loop);
     assert_int_equal(fixture->reply_count, 1);
     assert_int_equal(fixture->idle_count, 1);
@@ -88,7 +89,7 @@ static void send_uid(const void *argument, int socket)
     const int length = snprintf(text, sizeof(text), "%s uid %u", (const char *)argument, getuid());
     const int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-    registry_helper_send_reply(socket, text, (size_t)length, fd);
+    registry_helper_process_send_reply(socket, text, (size_t)length, fd);
 }
 
 static void hang(const void *argument, int socket)
@@ -108,10 +109,10 @@ static void crash(const void *argument, int socket)
 
 static void send_oversized_reply(const void *argument, int socket)
 {
-    static const char text[4 * REGISTRY_HELPER_REPLY_BYTES] = {'x'};
+    static const char text[4 * REGISTRY_HELPER_PROCESS_REPLY_BYTES] = {'x'};
 
     (void)argument;
-    registry_helper_send_reply(socket, text, sizeof(text), -1);
+    registry_helper_process_send_reply(socket, text, sizeof(text), -1);
 }
 
 /*
@@ -126,7 +127,8 @@ static void count_descriptors(const void *argument, int socket)
     (void)argument;
     for (int fd = 0; fd < 1024; fd++)
         count += fcntl(fd, F_GETFD) >= 0 && fd > STDERR_FILENO;
-    registry_helper_send_reply(socket, text, (size_t)snprintf(text, sizeof(text), "%d", count), -1);
+    registry_helper_process_send_reply(socket, text,
+                                       (size_t)snprintf(text, sizeof(text), "%d", count), -1);
 }
 
 static void replies_as_requested_user(void **state)
@@ -177,7 +179,7 @@ static void truncates_oversized_reply(void **state)
 
     (void)state;
     run_job(&fixture, "nobody", send_oversized_reply);
-    assert_true(strlen(fixture.text) < REGISTRY_HELPER_REPLY_BYTES);
+    assert_true(strlen(fixture.text) < REGISTRY_HELPER_PROCESS_REPLY_BYTES);
 }
 
 static void inherits_only_its_socket(void **state)

@@ -47,7 +47,7 @@ static void check_row(size_t row)
         else
             registry_hook_queue_push(&queue,
                                      (struct registry_hook_state_change){(uint8_t)*event, *event});
-        if (registry_hook_queue_next(&queue, PROGRAMS, &program))
+        if (registry_hook_queue_next_program(&queue, PROGRAMS, &program))
             used += (size_t)snprintf(started + used, sizeof(started) - used, "%c%zu",
                                      queue.current_change.state, program);
     }
@@ -74,9 +74,9 @@ static void skips_already_delivered_change(void **state)
     (void)state;
     registry_hook_queue_init(&queue, delivered);
     registry_hook_queue_push(&queue, delivered);
-    assert_false(registry_hook_queue_next(&queue, PROGRAMS, &program));
+    assert_false(registry_hook_queue_next_program(&queue, PROGRAMS, &program));
     registry_hook_queue_push(&queue, later);
-    assert_true(registry_hook_queue_next(&queue, PROGRAMS, &program));
+    assert_true(registry_hook_queue_next_program(&queue, PROGRAMS, &program));
 }
 
 static void is_idle_without_programs(void **state)
@@ -87,7 +87,7 @@ static void is_idle_without_programs(void **state)
     (void)state;
     registry_hook_queue_init(&queue, (struct registry_hook_state_change){0});
     registry_hook_queue_push(&queue, (struct registry_hook_state_change){1, 1});
-    assert_false(registry_hook_queue_next(&queue, 0, &program));
+    assert_false(registry_hook_queue_next_program(&queue, 0, &program));
     assert_true(registry_hook_queue_is_idle(&queue));
 }
 

@@ -37,7 +37,7 @@ static void goal_survives_round_trip(void **state)
     goal.params.restart_policy =
         (struct registry_restart_policy){5, 60 * NS_PER_S, 100 * NS_PER_MS, NS_PER_S};
     goal.should_run = true;
-    goal.restart_serial = 7;
+    goal.restart_generation = 7;
 
     const int length = wire_encode(&registry_message_goal_layout, &goal, bytes, sizeof(bytes));
     assert_true(length > 0);
@@ -67,11 +67,11 @@ static void status_survives_round_trip(void **state)
     status.start_count = 3;
     for (uint32_t cause = 0; cause < REGISTRY_EXIT_CAUSE_COUNT; cause++)
         status.exit_counts[cause] = cause + 1;
-    status.cause = REGISTRY_EXIT_ON_ITS_OWN;
-    status.code = -1;
-    status.config_read_serial = 9;
+    status.exit_cause = REGISTRY_EXIT_ON_ITS_OWN;
+    status.exit_code = -1;
+    status.config_read_request_id = 9;
     memset(status.detail, 'd', sizeof(status.detail) - 1);
-    memset(status.digest, '1', sizeof(status.digest) - 1);
+    memset(status.running_config_digest, '1', sizeof(status.running_config_digest) - 1);
     memset(status.local_config_digest, '2', sizeof(status.local_config_digest) - 1);
     memset(status.config_read_error, 'e', sizeof(status.config_read_error) - 1);
 
@@ -85,7 +85,7 @@ static void status_survives_round_trip(void **state)
 
 static void rejects_oversized_bundle(void **state)
 {
-    struct registry_bundle capture = {.name = "registry", .path = "/etc/registry.yml"};
+    struct registry_bundle_info capture = {.name = "registry", .path = "/etc/registry.yml"};
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
@@ -105,9 +105,10 @@ static void state_and_cause_names_are_unique(void **state)
             assert_string_not_equal(registry_message_state_name(a), registry_message_state_name(b));
     for (unsigned a = 0; a < REGISTRY_EXIT_CAUSE_COUNT; a++)
         for (unsigned b = 0; b < a; b++)
-            assert_string_not_equal(registry_message_cause_name(a), registry_message_cause_name(b));
+            assert_string_not_equal(registry_message_exit_cause_name(a),
+                                    registry_message_exit_cause_name(b));
     assert_string_equal(registry_message_state_name(REGISTRY_RUNNING), "running");
-    assert_string_equal(registry_message_cause_name(REGISTRY_EXIT_PORT_TAKEN), "port-taken");
+    assert_string_equal(registry_message_exit_cause_name(REGISTRY_EXIT_PORT_IN_USE), "port-taken");
 }
 
 int main(void)

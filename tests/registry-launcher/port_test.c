@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/port/port.h"
+#include "registry-launcher/port/checker.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -68,12 +68,12 @@ static void check_port_detection(void)
 
     for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[i]);
-        assert_true(registry_port_is_address_in_use(&listen));
+        assert_true(registry_port_checker_is_address_busy(&listen));
     }
     close(fd);
     for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[i]);
-        assert_false(registry_port_is_address_in_use(&listen));
+        assert_false(registry_port_checker_is_address_busy(&listen));
     }
     close(reserved);
 }

@@ -3,7 +3,7 @@
  * Two processes of one registry must never share a cgroup, because stopping one kills its whole
  * cgroup.
  */
-#include "registry-launcher/backend/process_pair.h"
+#include "registry-launcher/backend/process_tracker.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -31,15 +31,15 @@ static void successor_gets_separate_cgroup(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         for (int current = 0; current < 2; current++) {
-            struct registry_process_pair pair;
+            struct registry_process_tracker pair;
 
-            registry_process_pair_init(&pair, NULL, NULL, NULL, NULL);
-            pair.current = &pair.backends[current];
+            registry_process_tracker_init(&pair, NULL, NULL, NULL, NULL);
+            pair.current_process = &pair.backends[current];
             snprintf(pair.backends[current].cgroup, REGISTRY_CGROUP_PATH_BYTES, "%s",
                      rows[i].own_cgroup);
             snprintf(pair.backends[1 - current].cgroup, REGISTRY_CGROUP_PATH_BYTES, "%s",
                      rows[i].other_cgroup);
-            assert_string_equal(registry_process_pair_cgroup_suffix(&pair), rows[i].suffix);
+            assert_string_equal(registry_process_tracker_next_cgroup_suffix(&pair), rows[i].suffix);
         }
 }
 
@@ -49,13 +49,13 @@ static void successor_gets_separate_cgroup(void **unused)
  */
 static void cgroups_stay_separate_after_adoption(void **unused)
 {
-    struct registry_process_pair pair;
+    struct registry_process_tracker pair;
 
     (void)unused;
-    registry_process_pair_init(&pair, NULL, NULL, NULL, NULL);
-    snprintf(pair.current->cgroup, REGISTRY_CGROUP_PATH_BYTES, "/c/r+2");
-    registry_process_pair_begin_drain(&pair);
-    assert_string_equal(registry_process_pair_cgroup_suffix(&pair), "");
+    registry_process_tracker_init(&pair, NULL, NULL, NULL, NULL);
+    snprintf(pair.current_process->cgroup, REGISTRY_CGROUP_PATH_BYTES, "/c/r+2");
+    registry_process_tracker_begin_drain(&pair);
+    assert_string_equal(registry_process_tracker_next_cgroup_suffix(&pair), "");
 }
 
 int main(void)

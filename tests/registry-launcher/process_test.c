@@ -48,10 +48,10 @@ static struct registry_process start_process(int (*work)(void *argument), void *
     return process;
 }
 
-static struct registry_process_exit wait_for_exit(struct registry_process *process)
+static struct registry_process_exit_status wait_for_exit(struct registry_process *process)
 {
     struct pollfd pfd = {.fd = process->pidfd, .events = POLLIN};
-    struct registry_process_exit exit_info;
+    struct registry_process_exit_status exit_info;
 
     assert_int_equal(poll(&pfd, 1, 10000), 1);
     assert_int_equal(registry_process_reap(process, &exit_info), 0);
@@ -63,26 +63,26 @@ static void reports_exit_status(void **state)
 {
     int status = 42;
     struct registry_process process = start_process(exit_with, &status);
-    const struct registry_process_exit exit_info = wait_for_exit(&process);
+    const struct registry_process_exit_status exit_info = wait_for_exit(&process);
 
     (void)state;
     assert_true(exit_info.is_status_known);
     assert_false(exit_info.was_signaled);
-    assert_int_equal(exit_info.code, 42);
+    assert_int_equal(exit_info.status_or_signal, 42);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* No child is left to reap. */
 }
 
 static void reports_fatal_signal(void **state)
 {
     struct registry_process process = start_process(wait_for_signal, NULL);
-    struct registry_process_exit exit_info;
+    struct registry_process_exit_status exit_info;
 
     (void)state;
     assert_int_equal(registry_process_reap(&process, &exit_info), -EAGAIN);
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
     exit_info = wait_for_exit(&process);
     assert_true(exit_info.was_signaled);
-    assert_int_equal(exit_info.code, SIGKILL);
+    assert_int_equal(exit_info.status_or_signal, SIGKILL);
     assert_int_equal(registry_process_signal(&process, SIGKILL), -ESRCH);
 }
 
@@ -94,7 +94,7 @@ static void finds_process_by_pid_and_start_time(void **state)
 {
     struct registry_process process = start_process(wait_for_signal, NULL), found;
     const pid_t pid = process.pid;
-    const uint64_t ticks = process.start_ticks;
+    const uint64_t ticks = process.start_time_ticks;
 
     (void)state;
     assert_true(ticks > 0);
@@ -120,10 +120,10 @@ static void finds_process_by_pid_and_start_time(void **state)
 static void reports_exit_of_adopted_process(void **state)
 {
     struct registry_process process = start_process(wait_for_signal, NULL), found;
-    struct registry_process_exit exit_info = {.is_status_known = false};
+    struct registry_process_exit_status exit_info = {.is_status_known = false};
 
     (void)state;
-    assert_int_equal(registry_process_open(process.pid, process.start_ticks, &found), 0);
+    assert_int_equal(registry_process_open(process.pid, process.start_time_ticks, &found), 0);
     assert_int_equal(registry_process_reap(&found, &exit_info), -EAGAIN);
     assert_int_equal(registry_process_signal(&found, SIGTERM), 0);
     struct pollfd pfd = {.fd = found.pidfd, .events = POLLIN};
@@ -137,7 +137,7 @@ static void reports_exit_of_adopted_process(void **state)
     (void)wait_for_exit(&process);
     assert_int_equal(registry_process_reap(&found, &exit_info), 0);
     assert_true(exit_info.is_status_known && exit_info.was_signaled);
-    assert_int_equal(exit_info.code, SIGTERM);
+    assert_int_equal(exit_info.status_or_signal, SIGTERM);
 }
 
 /* The process group is killed even if its leader has already exited. */

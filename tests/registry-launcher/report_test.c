@@ -52,7 +52,7 @@ static const struct row rows[] = {
      "",
      REGISTRY_BACKOFF,
      "is gone, and nobody could say how it ended"},
-    {{REGISTRY_EXIT_PORT_TAKEN, 0, "port 5000 is taken by x", false},
+    {{REGISTRY_EXIT_PORT_IN_USE, 0, "port 5000 is taken by x", false},
      "/x is a FIFO",
      REGISTRY_BACKOFF,
      "port 5000 is taken by x"},

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The test is skipped without root, which is needed to change user. */
-#include "registry-launcher/spawn/runner.h"
+#include "registry-launcher/spawn/program_runner.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -16,12 +16,12 @@
 struct fixture {
     struct loop *loop;
     struct loop_timer poll_timer;
-    struct registry_runner runner;
+    struct registry_program_runner runner;
     bool output_released; /* The runner stopped watching the output while the program still ran. */
     int exit_count;
 };
 
-static void handle_done(void *owner, const struct registry_runner_exit *end, struct monotime now)
+static void handle_done(void *owner, const struct registry_program_result *end, struct monotime now)
 {
     struct fixture *fixture = owner;
 
@@ -52,7 +52,7 @@ static void stops_watching_closed_output(void **state)
     static const char *const argv[] = {"/bin/sh", "-c",
                                        "echo words; exec >&- 2>&-; exec sleep 1000", NULL};
     static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
-    const struct registry_runner_job job = {
+    const struct registry_program_runner_job job = {
         .user = "nobody", .argv = argv, .environment = environment, .timeout_ns = TIMEOUT_NS};
     struct fixture fixture = {.exit_count = 0};
     struct err err;
@@ -61,18 +61,18 @@ static void stops_watching_closed_output(void **state)
     if (geteuid() != 0)
         skip();
     assert_int_equal(loop_new(NS_PER_S, &fixture.loop, &err), 0);
-    registry_runner_init(&fixture.runner, fixture.loop, "test", &fixture);
+    registry_program_runner_init(&fixture.runner, fixture.loop, "test", &fixture);
     fixture.runner.on_done = handle_done;
     loop_timer_init(&fixture.poll_timer, "look", handle_poll, &fixture);
-    assert_int_equal(registry_runner_start(&fixture.runner, &job, monotime_now(), &err), 0);
+    assert_int_equal(registry_program_runner_start(&fixture.runner, &job, monotime_now(), &err), 0);
     handle_poll(&fixture.poll_timer, monotime_now());
     loop_run(fixture.loop);
     assert_true(fixture.output_released);
     assert_int_equal(fixture.exit_count, 0);
-    assert_true(registry_runner_is_busy(&fixture.runner));
+    assert_true(registry_program_runner_is_busy(&fixture.runner));
     assert_string_equal(fixture.runner.output, "words\n");
     loop_timer_cancel(fixture.loop, &fixture.poll_timer);
-    registry_runner_fini(&fixture.runner);
+    registry_program_runner_fini(&fixture.runner);
     loop_free(fixture.loop);
 }
 

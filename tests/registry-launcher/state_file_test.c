@@ -42,21 +42,21 @@ static struct registry_goal sample_goal(void)
                                              .environment_bytes = sizeof("SECRET=x"),
                                              .backend = REGISTRY_BACKEND_EXEC},
                                   .should_run = true,
-                                  .restart_serial = 3};
+                                  .restart_generation = 3};
 }
 
 static struct registry_state_file sample_state(void)
 {
     struct registry_state_file state = {
         .pid = 4711,
-        .start_ticks = 12345678,
+        .start_time_ticks = 12345678,
         .started_ns = 99,
         .backend = REGISTRY_BACKEND_EXEC,
         .cgroup = "/sys/fs/cgroup/x",
         .uses_alternate_unit = true,
     };
 
-    memset(state.digest, 'd', sizeof(state.digest) - 1);
+    memset(state.config_digest, 'd', sizeof(state.config_digest) - 1);
     return state;
 }
 
@@ -84,7 +84,7 @@ static void state_survives_round_trip(void **unused)
     const struct registry_state_file state = write_sample();
     struct registry_state_file loaded;
     struct registry_goal goal;
-    char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES];
+    char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES];
     struct stat st;
 
     (void)unused;
@@ -93,15 +93,15 @@ static void state_survives_round_trip(void **unused)
     assert_int_equal(registry_state_file_list(dir, names), 1);
     assert_string_equal(names[0], "registry");
     assert_int_equal(read_back("registry", &loaded, &goal), 0);
-    assert_true(loaded.has_goal);
+    assert_true(loaded.has_desired_state);
     assert_string_equal(goal.params.environment, "SECRET=x");
-    assert_int_equal(goal.restart_serial, 3);
+    assert_int_equal(goal.restart_generation, 3);
     assert_true(goal.should_run);
     assert_int_equal(loaded.pid, state.pid);
-    assert_int_equal(loaded.start_ticks, state.start_ticks);
+    assert_int_equal(loaded.start_time_ticks, state.start_time_ticks);
     assert_int_equal(loaded.started_ns, state.started_ns);
     assert_int_equal(loaded.backend, state.backend);
-    assert_string_equal(loaded.digest, state.digest);
+    assert_string_equal(loaded.config_digest, state.config_digest);
     assert_string_equal(loaded.cgroup, state.cgroup);
     assert_true(loaded.uses_alternate_unit);
     registry_state_file_remove(dir, "registry");
@@ -129,7 +129,7 @@ static void write_record(const uint8_t *bytes, size_t length_bytes)
 static void expect_no_goal(const struct registry_state_file *state,
                            const struct registry_goal *goal)
 {
-    assert_false(state->has_goal);
+    assert_false(state->has_desired_state);
     assert_string_equal(goal->params.name, "registry");
     assert_true(goal->should_run);
     assert_true(goal->params.drain_timeout_ns > 0);
@@ -186,17 +186,17 @@ static void expect_found(const char *bytes, size_t length_bytes, bool second_uni
     assert_int_equal(read_back("registry", &loaded, &goal), 0);
     expect_no_goal(&loaded, &goal);
     assert_int_equal(loaded.pid, 4711);
-    assert_int_equal(loaded.start_ticks, 12345678);
+    assert_int_equal(loaded.start_time_ticks, 12345678);
     assert_int_equal(loaded.started_ns, 99);
     assert_int_equal(loaded.backend, REGISTRY_BACKEND_SYSTEMD);
     assert_true(loaded.readonly);
-    assert_false(loaded.no_upload_purging);
-    assert_string_equal(loaded.digest, "d");
+    assert_false(loaded.disable_upload_purging);
+    assert_string_equal(loaded.config_digest, "d");
     assert_string_equal(loaded.cgroup, "/c");
-    assert_int_equal(loaded.draining.pid, 1);
-    assert_int_equal(loaded.draining.start_ticks, 2);
-    assert_int_equal(loaded.draining.deadline_ns, 3);
-    assert_string_equal(loaded.draining.cgroup, "/l");
+    assert_int_equal(loaded.draining_process.pid, 1);
+    assert_int_equal(loaded.draining_process.start_time_ticks, 2);
+    assert_int_equal(loaded.draining_process.deadline_ns, 3);
+    assert_string_equal(loaded.draining_process.cgroup, "/l");
     assert_int_equal(loaded.uses_alternate_unit, second_unit);
 }
 

@@ -76,19 +76,19 @@ static void set_goal_field(struct registry_goal *goal, const char *key, const ch
     else if (strcmp(key, "window_ms") == 0)
         params->restart_policy.window_ns = number * NS_PER_MS;
     else if (strcmp(key, "first_ms") == 0)
-        params->restart_policy.first_delay_ns = number * NS_PER_MS;
+        params->restart_policy.initial_delay_ns = number * NS_PER_MS;
     else if (strcmp(key, "max_ms") == 0)
         params->restart_policy.max_delay_ns = number * NS_PER_MS;
     else if (strcmp(key, "handover") == 0)
-        params->supports_handover = number != 0;
+        params->supports_overlapping_restart = number != 0;
     else if (strcmp(key, "run") == 0)
         goal->should_run = number != 0;
     else if (strcmp(key, "serial") == 0)
-        goal->restart_serial = (uint32_t)number;
+        goal->restart_generation = (uint32_t)number;
     else if (strcmp(key, "readonly") == 0)
         goal->readonly = number != 0;
     else if (strcmp(key, "no_purging") == 0)
-        goal->no_upload_purging = number != 0;
+        goal->disable_upload_purging = number != 0;
     else if (strcmp(key, "bundle") == 0)
         set_text(goal->bundle_digest, sizeof(goal->bundle_digest), value);
     else if (strcmp(key, "environment_file") == 0)
@@ -128,7 +128,7 @@ static void send_hook(struct program *program, const char *args)
 {
     struct registry_hook_goal goal = {.vrid = 51,
                                       .priority = 150,
-                                      .node = "n1",
+                                      .node_name = "n1",
                                       .interface = "lab0",
                                       .reason = "link",
                                       .addresses = "10.0.0.100 10.0.0.101"};
@@ -138,7 +138,7 @@ static void send_hook(struct program *program, const char *args)
 
     sscanf(args, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
     goal.state = (uint8_t)state;
-    goal.is_registry = state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE;
+    goal.is_registry_hook = state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET;
     goal.state_changed_ns = since;
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.programs, &goal.programs_bytes, programs);
@@ -148,20 +148,20 @@ static void send_hook(struct program *program, const char *args)
 /* Handles "read NAME SERIAL". */
 static void send_read(struct program *program, const char *args)
 {
-    struct registry_read_config_request goal = {.serial = 0};
+    struct registry_read_config_request goal = {.request_id = 0};
 
-    sscanf(args, "%31s %u", goal.name, &goal.serial);
+    sscanf(args, "%31s %u", goal.name, &goal.request_id);
     send_message(program, &registry_message_read_config_layout, &goal);
 }
 
 /* Handles "exec NAME SERIAL TIMEOUT_MS ARGV|ARGV". */
 static void send_exec(struct program *program, const char *args)
 {
-    struct registry_exec_probe_goal goal = {.serial = 0};
+    struct registry_exec_probe_goal goal = {.attempt_id = 0};
     char argv[REGISTRY_STRING_LIST_BYTES] = "";
     long long timeout_ms = 0;
 
-    sscanf(args, "%31s %u %lld %1000[^\n]", goal.name, &goal.serial, &timeout_ms, argv);
+    sscanf(args, "%31s %u %lld %1000[^\n]", goal.name, &goal.attempt_id, &timeout_ms, argv);
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.argv, &goal.argv_bytes, argv);
     send_message(program, &registry_message_exec_probe_goal_layout, &goal);
@@ -213,20 +213,22 @@ static void print_status(const struct registry_status *status)
            "\tcertificate_end_s=%lld",
            status->name, registry_message_state_name(status->state), (long long)status->pid,
            status->should_run, status->backend, status->start_count,
-           registry_message_cause_name(status->cause), status->code, status->digest,
-           status->local_config_digest, status->config_read_error, status->detail,
-           (long long)status->started_ns, status->readonly, status->no_upload_purging,
-           (long long)status->draining_pid, status->bundle_write_error, status->config_read_serial,
+           registry_message_exit_cause_name(status->exit_cause), status->exit_code,
+           status->running_config_digest, status->local_config_digest, status->config_read_error,
+           status->detail, (long long)status->started_ns, status->readonly,
+           status->disable_upload_purging, (long long)status->draining_pid,
+           status->bundle_write_error, status->config_read_request_id,
            (long long)status->certificate_expiry_s);
     for (unsigned cause = 0; cause < REGISTRY_EXIT_CAUSE_COUNT; cause++)
-        printf("\texits_%s=%u", registry_message_cause_name(cause), status->exit_counts[cause]);
+        printf("\texits_%s=%u", registry_message_exit_cause_name(cause),
+               status->exit_counts[cause]);
     printf("\n");
 }
 
 /* Prints the whole captured configuration in hex, so that a test can compare it with the file. */
 static void print_capture(struct channel_message *state)
 {
-    const struct registry_bundle *capture = state->value;
+    const struct registry_bundle_info *capture = state->value;
     uint8_t *bytes = calloc(1, capture->bundle_bytes + 1);
     const ssize_t got = bytes == NULL ? -1 : pread(state->fd, bytes, capture->bundle_bytes, 0);
     const bool writable = pwrite(state->fd, "x", 1, 0) == 1;
@@ -247,14 +249,14 @@ static void print_hook(const struct registry_hook_status *status)
     printf("hook\tname=%s\tstate=%s\tsince=%lld\trunning=%d\truns=%u\tfailures=%u"
            "\tcoalesced=%u\twords=%s\n",
            status->name, registry_message_hook_state_name(status->state),
-           (long long)status->state_changed_ns, status->running, status->run_count,
-           status->failures, status->skipped_change_count, status->last_error);
+           (long long)status->state_changed_ns, status->is_running, status->run_count,
+           status->failure_count, status->skipped_state_change_count, status->last_error);
 }
 
 static void print_exec(const struct registry_exec_probe_status *status)
 {
-    printf("exec\tname=%s\tserial=%u\tend=%u\tcode=%d\twords=%s\n", status->name, status->serial,
-           status->outcome, status->code, status->output);
+    printf("exec\tname=%s\tserial=%u\tend=%u\tcode=%d\twords=%s\n", status->name,
+           status->attempt_id, status->outcome, status->code, status->output);
 }
 
 static void handle_received(void *owner, struct channel_message *state, struct monotime now)

@@ -252,10 +252,10 @@ static void init_registry(struct world_fixture *fixture)
     registry->status.started_ns = AGO(191.9).ns;
     registry->status.start_count = 2;
     registry->status.exit_counts[REGISTRY_EXIT_SIGNALLED] = 1;
-    registry->status.cause = REGISTRY_EXIT_SIGNALLED;
-    registry->status.code = 9;
+    registry->status.exit_cause = REGISTRY_EXIT_SIGNALLED;
+    registry->status.exit_code = 9;
     SET_TEXT(registry->status.detail, "ended by signal 9 (Killed)");
-    SET_TEXT(registry->status.digest, DIGEST);
+    SET_TEXT(registry->status.running_config_digest, DIGEST);
     SET_TEXT(registry->status.local_config_digest, DIGEST);
     histogram_add(&registry->time_to_ready, 44 * NS_PER_MS);
     fixture->world.registry_count = 1;

@@ -20,7 +20,7 @@ struct error_count_snapshot {
 
 FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop_reason)
 FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_reason)
-FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_cause_name, registry_exit_cause)
+FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_exit_cause_name, registry_exit_cause)
 FIELD_DEFINE_ENUM_NAME_FN(heartbeat_drop_reason_name, vrrp_message_heartbeat_drop_name,
                           vrrp_heartbeat_drop)
 

@@ -32,7 +32,7 @@ void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *o
 FIELD_DEFINE_NUMBER_GETTER(is_running, world_registry,
                            object->has_launcher_status && object->status.pid != 0)
 FIELD_DEFINE_ENUM_NAME_FN(state_name, registry_message_state_name, registry_state)
-FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_cause_name, registry_exit_cause)
+FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_exit_cause_name, registry_exit_cause)
 
 static const char *mode_name(int mode)
 {
@@ -50,7 +50,7 @@ static const char *hook_state_name(int state)
 }
 
 FIELD_DEFINE_NUMBER_GETTER(is_upload_purging_enabled, world_registry,
-                           !object->status.no_upload_purging)
+                           !object->status.disable_upload_purging)
 
 /*
  * Writes the regha_bundle_info metric. Its digest label identifies the configuration that the
@@ -60,8 +60,8 @@ static void write_bundle_info_sample(const struct metric *metric, struct metric_
                                      const struct field_context *ctx)
 {
     const struct world_registry *registry = ctx->object;
-    const char *digest =
-        registry->status.pid ? registry->status.digest : registry->status.local_config_digest;
+    const char *digest = registry->status.pid ? registry->status.running_config_digest
+                                              : registry->status.local_config_digest;
     char generation[24];
 
     if (digest[0] == '\0')
@@ -132,7 +132,8 @@ static const struct field registry_fields[] = {
     {"backend", "BACKEND", FIELD_ENUM_MEMBER(world_registry, status.backend, backend_name),
      .valid_if = IF_STATUS_REPORTED,
      .help = "exec if regha-launcher starts it, systemd if it is a unit."},
-    {"digest", "RUNS", REGISTRY_MEMBER(DIGEST, status.digest), .valid_if = IF_STATUS_REPORTED,
+    {"digest", "RUNS", REGISTRY_MEMBER(DIGEST, status.running_config_digest),
+     .valid_if = IF_STATUS_REPORTED,
      FIELD_INFO_METRIC("regha_bundle_info", "digest, generation",
                        .write_samples = write_bundle_info_sample),
      .help = "Digest of the configuration that the registry runs or would start with."},
@@ -167,13 +168,13 @@ static const struct field registry_fields[] = {
     {"hook_state", NULL, FIELD_ENUM_MEMBER(world_registry, hook_status.state, hook_state_name),
      .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
      .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, REGISTRY_MEMBER(FLAG, hook_status.running),
+    {"hook_running", NULL, REGISTRY_MEMBER(FLAG, hook_status.is_running),
      .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
      .help = "Whether a program of on_transition is running."},
     {REGISTRY_MEMBER(NUMBER, hook_status.run_count),
      FIELD_COUNTER("regha_registry_hook_runs_total", .export_if = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that were started."},
-    {"hook_failures", NULL, REGISTRY_MEMBER(NUMBER, hook_status.failures),
+    {"hook_failures", NULL, REGISTRY_MEMBER(NUMBER, hook_status.failure_count),
      .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
      FIELD_COUNTER("regha_registry_hook_failures_total", .export_if = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that failed, hung or did not start."},

@@ -208,7 +208,7 @@ static void check_gc(struct health_report *report, const struct world_registry *
 static const char *pull_through_cache_hint(const struct world_registry *registry)
 {
     return registry->settings.is_pull_through_cache &&
-                   registry->status.cause == REGISTRY_EXIT_ON_ITS_OWN
+                   registry->status.exit_cause == REGISTRY_EXIT_ON_ITS_OWN
                ? "; a pull-through cache starts only while its proxy.remoteurl answers"
                : "";
 }
@@ -313,8 +313,9 @@ static void check_standby_registry(struct health_report *report,
     if (status->state == REGISTRY_FAILED)
         health_report_add(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
                           status->detail, pull_through_cache_hint(registry));
-    else if (status->state == REGISTRY_STOPPED && (status->cause == REGISTRY_EXIT_PORT_TAKEN ||
-                                                   status->cause == REGISTRY_EXIT_START_REFUSED))
+    else if (status->state == REGISTRY_STOPPED &&
+             (status->exit_cause == REGISTRY_EXIT_PORT_IN_USE ||
+              status->exit_cause == REGISTRY_EXIT_START_REFUSED))
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "registry %s does not run here, and could not be started: %s", name,
                           status->detail);

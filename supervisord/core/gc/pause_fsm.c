@@ -161,12 +161,12 @@ static void step_stopping_state(struct gc_pause_fsm *fsm, struct world_registry 
         return;
     }
     if (fsm->launcher_query_serial == 0 ||
-        status->config_read_serial < fsm->launcher_query_serial ||
+        status->config_read_request_id < fsm->launcher_query_serial ||
         !is_registry_unable_to_write(fsm, registry))
         return;
     if (!fsm->pause_request.readonly &&
         count_registry_exits(status) != fsm->exit_count_before_pause &&
-        (status->cause != REGISTRY_EXIT_STOP_REQUESTED || status->code != 0)) {
+        (status->exit_cause != REGISTRY_EXIT_STOP_REQUESTED || status->exit_code != 0)) {
         resume_registry(fsm, "the registry did not end in good order, so a write may be under way",
                         now);
         return;

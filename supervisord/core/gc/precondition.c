@@ -158,7 +158,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
     if (!local_request.bundle_digest[0] ||
         strcmp(local_request.bundle_digest, request->bundle_digest) != 0)
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
-    if (registry->status.pid == 0 && registry->status.cause == REGISTRY_EXIT_PORT_TAKEN)
+    if (registry->status.pid == 0 && registry->status.exit_cause == REGISTRY_EXIT_PORT_IN_USE)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
     if (!request->readonly && !registry->settings.has_drain_timeout)
         return err_set(

@@ -94,7 +94,7 @@ static bool should_be_fallback_only(const struct world_lb_port *lb_port, struct 
            ((lb_port->router->role_verdict.may_become_active && !lb_port->router->is_eligible) ||
             !has_same_readonly_mode_as_active(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
-             strcmp(registry->bundle.digest, registry->status.digest) != 0));
+             strcmp(registry->bundle.digest, registry->status.running_config_digest) != 0));
 }
 
 static uint32_t hash_virtual_addresses(const struct vrrp_params *params)

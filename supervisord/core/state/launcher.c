@@ -24,13 +24,13 @@ int launcher_send_request_with_fd(struct core *core, const struct wire_layout *l
 int launcher_request_file_reread(struct core *core, struct world_registry *registry,
                                  uint32_t *ret_serial, struct err *err)
 {
-    struct registry_read_config_request goal = {.serial = 0};
+    struct registry_read_config_request goal = {.request_id = 0};
 
     /* Continue from the launcher's serial number, which may be higher if reghad has restarted. */
-    if (registry->config_reread_serial < registry->status.config_read_serial)
-        registry->config_reread_serial = registry->status.config_read_serial;
+    if (registry->config_reread_serial < registry->status.config_read_request_id)
+        registry->config_reread_serial = registry->status.config_read_request_id;
     memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));
-    *ret_serial = goal.serial = ++registry->config_reread_serial;
+    *ret_serial = goal.request_id = ++registry->config_reread_serial;
     return launcher_send_request(core, &registry_message_read_config_layout, &goal) < 0
                ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
                : 0;

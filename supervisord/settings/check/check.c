@@ -718,10 +718,10 @@ static void check_registry(struct settings_check_state *check, size_t i)
     if (strcmp(registry->user, "root") == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
     if (params->restart_policy.max_delay_ns > 0 &&
-        params->restart_policy.first_delay_ns > params->restart_policy.max_delay_ns)
+        params->restart_policy.initial_delay_ns > params->restart_policy.max_delay_ns)
         settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX,
                                    &params->restart_policy.max_delay_ns,
-                                   &params->restart_policy.first_delay_ns);
+                                   &params->restart_policy.initial_delay_ns);
 }
 
 static void check_breaker(struct settings_check_state *check)

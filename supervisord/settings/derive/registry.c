@@ -177,11 +177,11 @@ static void set_default_overlapping_restart(struct derive_context *derive,
 {
     struct registry_params *params = &registry->params;
 
-    if (derive_is_field_set(derive, &params->supports_handover))
+    if (derive_is_field_set(derive, &params->supports_overlapping_restart))
         return;
-    params->supports_handover = info && info->drain_timeout_ns > 0 && is_default_command;
+    params->supports_overlapping_restart = info && info->drain_timeout_ns > 0 && is_default_command;
     derive_record_origin(derive, registry, "handover",
-                         params->supports_handover ? "its http.draintimeout" : NULL);
+                         params->supports_overlapping_restart ? "its http.draintimeout" : NULL);
 }
 
 /*

@@ -189,11 +189,11 @@ static void simulate_first_registry(struct fixture *fixture, struct monotime now
     fixture->nodes[0].world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
     registry->has_launcher_status = registry->should_run = true;
     status->state = is_broken ? REGISTRY_BACKOFF : REGISTRY_RUNNING;
-    status->cause = REGISTRY_EXIT_ON_ITS_OWN;
+    status->exit_cause = REGISTRY_EXIT_ON_ITS_OWN;
     status->pid = is_broken ? 0 : 7;
     status->started_ns = now.ns;
     status->start_count += is_broken;
-    memcpy(status->digest, digest, sizeof(status->digest));
+    memcpy(status->running_config_digest, digest, sizeof(status->running_config_digest));
     snprintf(status->detail, sizeof(status->detail), "exited with status 1");
 }
 
@@ -238,7 +238,7 @@ static void capture(struct fixture *fixture, int node_index, const char *text)
     assert_true(bundle_add(&bundle, &config) && bundle_add(&bundle, &argument));
     const int64_t length = bundle_encode(&bundle, bytes, sizeof(bytes));
     assert_true(length > 0);
-    const struct registry_bundle capture = {.bundle_bytes = (uint32_t)length};
+    const struct registry_bundle_info capture = {.bundle_bytes = (uint32_t)length};
     const int fd = sealed_memfd_new(bytes, (size_t)length);
     assert_true(fd >= 0);
     bundles_handle_local_snapshot(&fixture->nodes[node_index].world_registry, &capture, fd);
@@ -401,7 +401,8 @@ static void run_current(struct fixture *fixture, int64_t pid)
 
     registry->should_run = true;
     registry->status.pid = pid;
-    memcpy(registry->status.digest, registry->bundle.digest, sizeof(registry->status.digest));
+    memcpy(registry->status.running_config_digest, registry->bundle.digest,
+           sizeof(registry->status.running_config_digest));
 }
 
 static void publish_previous(struct fixture *fixture, uint64_t previous, uint64_t generation)

@@ -345,15 +345,15 @@ static void test_bundle_commands_reread_files_first(void **state)
     expect("bundle diff", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.diffs, 0);
-    status->config_read_serial = 1;
+    status->config_read_request_id = 1;
     /* A second read, because the configuration may now refer to other files. */
     expect(NULL, COMMAND_PENDING, "");
-    status->config_read_serial = 2;
+    status->config_read_request_id = 2;
     expect(NULL, WORLD_RESULT_DONE, "~ configuration: 7 bytes, were 5\n");
     expect("bundle publish registry", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
-    status->config_read_serial = 4; /* Another client has requested a read meanwhile. */
+    status->config_read_request_id = 4; /* Another client has requested a read meanwhile. */
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
     expect(NULL, COMMAND_PENDING, "");
@@ -361,7 +361,7 @@ static void test_bundle_commands_reread_files_first(void **state)
     fixture->registries[0].bundle.publish_attempt.is_running = false;
     fixture->registries[0].bundle.publish_attempt.succeeded = true;
     expect(NULL, WORLD_RESULT_DONE, "generation 7 is current\n");
-    status->config_read_serial = 9;
+    status->config_read_request_id = 9;
     expect("bundle publish", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     expect(NULL, WORLD_RESULT_DONE, "nothing to publish: generation 7 is current, and the same\n");
@@ -378,7 +378,7 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
         NULL, WORLD_RESULT_TIMEOUT,
         "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
     expect("bundle publish", COMMAND_PENDING, "");
-    status->config_read_serial = 9;
+    status->config_read_request_id = 9;
     snprintf(status->config_read_error, sizeof(status->config_read_error),
              "config.yml: no such file");
     expect(NULL, COMMAND_PENDING, "");

@@ -199,13 +199,13 @@ static void test_reports_registry_that_could_not_start(void **state)
     registry->should_run = false;
     registry->status.state = REGISTRY_STOPPED;
     expect_issue(0, NULL);
-    registry->status.cause = REGISTRY_EXIT_PORT_TAKEN;
+    registry->status.exit_cause = REGISTRY_EXIT_PORT_IN_USE;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "port 5000 is taken by docker-registry (pid 7, docker-registry.service)");
     expect_issue(1, "registry registry does not run here, and could not be started: port 5000 is "
                     "taken by docker-registry (pid 7, docker-registry.service); look at: reghactl "
                     "show registries; journalctl -t regha-registry-registry");
-    registry->status.cause = REGISTRY_EXIT_START_REFUSED;
+    registry->status.exit_cause = REGISTRY_EXIT_START_REFUSED;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "regha-launcher may not start units");
     expect_issue(1, "registry registry does not run here, and could not be started: "
@@ -227,7 +227,7 @@ static void test_cache_exit_hints_at_upstream(void **state)
         {true, true, REGISTRY_BACKOFF, REGISTRY_EXIT_ON_ITS_OWN, true},
         {true, true, REGISTRY_FAILED, REGISTRY_EXIT_ON_ITS_OWN, true},
         {true, false, REGISTRY_FAILED, REGISTRY_EXIT_ON_ITS_OWN, true},
-        {true, true, REGISTRY_FAILED, REGISTRY_EXIT_PORT_TAKEN, false},
+        {true, true, REGISTRY_FAILED, REGISTRY_EXIT_PORT_IN_USE, false},
         {false, true, REGISTRY_FAILED, REGISTRY_EXIT_ON_ITS_OWN, false},
     };
     struct world_registry *registry = &fixture.registries[0];
@@ -238,7 +238,7 @@ static void test_cache_exit_hints_at_upstream(void **state)
         registry->settings.is_pull_through_cache = rows[i].is_cache;
         registry->should_run = rows[i].wanted;
         registry->status.state = rows[i].state;
-        registry->status.cause = rows[i].cause;
+        registry->status.exit_cause = rows[i].cause;
         snprintf(registry->status.detail, sizeof(registry->status.detail), "exited with status 2");
         expect_issue(
             rows[i].wanted ? 2 : 1,

@@ -129,11 +129,11 @@ static void pause_and_stop_registry(void)
     assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
     registry->last_goal.should_run = false;
     registry->status.state = REGISTRY_STOPPED;
-    registry->status.pid = registry->status.code = 0;
-    registry->status.cause = REGISTRY_EXIT_STOP_REQUESTED;
+    registry->status.pid = registry->status.exit_code = 0;
+    registry->status.exit_cause = REGISTRY_EXIT_STOP_REQUESTED;
     registry->status.exit_counts[REGISTRY_EXIT_STOP_REQUESTED]++;
     assert_string_equal(advance_time(0), PENDING); /* That status may be stale. */
-    registry->status.config_read_serial = UINT32_MAX;
+    registry->status.config_read_request_id = UINT32_MAX;
 }
 
 static const char *send_keep_order(void)
@@ -175,7 +175,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(registry->settings.has_drain_timeout, false, "draintimeout");
     EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
     registry->status.pid = 0;
-    EXPECT_PAUSE_REFUSED(registry->status.cause, REGISTRY_EXIT_PORT_TAKEN, "another program");
+    EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_PORT_IN_USE, "another program");
     world->registries = both;
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     send_order(GC_REQUEST_RESUME);
@@ -249,7 +249,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
 {
     (void)state;
     order.readonly = true;
-    registry->status.config_read_serial = UINT32_MAX;
+    registry->status.config_read_request_id = UINT32_MAX;
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
@@ -270,8 +270,8 @@ static void pause_fails_if_registry_was_killed(void **state)
 {
     (void)state;
     pause_and_stop_registry();
-    EXPECT_WITH_VALUE(registry->status.cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER, advance_time(0),
-                      "good order");
+    EXPECT_WITH_VALUE(registry->status.exit_cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER,
+                      advance_time(0), "good order");
 }
 
 static void pause_survives_reghad_restart(void **state)

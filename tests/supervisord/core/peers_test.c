@@ -208,7 +208,7 @@ static void files_changed_since_start_are_drift(void **unused)
     peers_check_config_drift(&n1->core, now);
     peers_check_config_drift(&n1->core, later);
     assert_false(n1->registry.has_config_drift); /* Just spawned, so its digest is not known yet. */
-    set_digest(n1->registry.status.digest, 'a');
+    set_digest(n1->registry.status.running_config_digest, 'a');
     n1->registry.status.pid = 0;
     peers_check_config_drift(&n1->core, now);
     peers_check_config_drift(&n1->core, later);

@@ -64,7 +64,7 @@ static void handle_wanted(void *owner, struct channel_peer *peer,
     for (size_t i = 0; i < goals->count && fixture->goal_count < GOALS_MAX; i++) {
         const struct registry_goal *goal = goals->messages[i].value;
         fixture->readonly[fixture->goal_count] = goal->readonly;
-        fixture->serials[fixture->goal_count] = goal->restart_serial;
+        fixture->serials[fixture->goal_count] = goal->restart_generation;
         fixture->runs[fixture->goal_count++] = goal->should_run;
     }
     loop_stop(fixture->loop, 0);

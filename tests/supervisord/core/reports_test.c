@@ -301,7 +301,7 @@ static void registry_events_name_their_cause(void **test_state)
         status.state = (uint8_t)rows[i].state;
         status.exit_counts[rows[i].cause] += status.pid != 0 && status.pid != rows[i].pid;
         status.pid = rows[i].pid;
-        status.cause = (uint8_t)rows[i].cause;
+        status.exit_cause = (uint8_t)rows[i].cause;
         snprintf(status.detail, sizeof(status.detail), "%s", rows[i].detail);
         report_from_launcher(fixture, &registry_message_status_layout, &status);
         assert_string_equal(last_event(fixture)->text, rows[i].want);
@@ -326,7 +326,7 @@ static void probe_event_includes_previous_health(void **test_state)
 static void invalid_registry_config_triggers_evaluation(void **test_state)
 {
     struct fixture *fixture = *test_state;
-    const struct registry_bundle capture = {.name = "registry", .bundle_bytes = 0};
+    const struct registry_bundle_info capture = {.name = "registry", .bundle_bytes = 0};
 
     report_from_launcher(fixture, &registry_message_bundle_layout, &capture);
     assert_true(fixture->registry.config_error[0] != '\0');

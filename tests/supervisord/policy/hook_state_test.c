@@ -74,7 +74,7 @@ static void hook_state_follows_registry_transitions(void **state)
         const unsigned before = hook_state.state;
 
         hook_state_update_registry(&hook_state, step->state, step->started_ns);
-        assert_int_equal(hook_state.state, REGISTRY_HOOK_FIRST_REGISTRY_STATE + step->reported);
+        assert_int_equal(hook_state.state, REGISTRY_HOOK_REGISTRY_STATE_OFFSET + step->reported);
         assert_int_equal(hook_state.since_ns, step->since_ns);
         if (step->changes)
             assert_int_equal(hook_state.previous_state, before);

@@ -94,7 +94,8 @@ static void test_registry_defaults_of_minimal_config(void **state)
     /* The draintimeout of 20 s plus 5 s. */
     assert_int_equal(registry->params.drain_timeout_ns, 25 * NS_PER_S);
     assert_true(
-        registry->params.supports_handover); /* The registry drains and uses the default command. */
+        registry->params
+            .supports_overlapping_restart); /* The registry drains and uses the default command. */
     assert_true(registry->is_config_parsed && registry->has_generated_secret);
     settings_free(settings);
 }
@@ -144,7 +145,8 @@ static void test_custom_command_disables_handover_default(void **state)
                  "registries = ( { config = \"/etc/docker/registry/config.yml\"; %s } );",
                  rows[i].extra_keys);
         struct settings *settings = parse_settings(text, &fixture);
-        assert_int_equal(settings->registries[0].params.supports_handover, rows[i].handover);
+        assert_int_equal(settings->registries[0].params.supports_overlapping_restart,
+                         rows[i].handover);
         settings_free(settings);
     }
 }

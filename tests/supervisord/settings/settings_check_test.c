@@ -67,7 +67,7 @@ static void init_valid_settings(struct fixture *fixture)
                                    .config_path = "/config.yml",
                                    .argv = "/bin/registry",
                                    .argv_bytes = sizeof("/bin/registry"),
-                                   .restart_policy = {.first_delay_ns = 1, .max_delay_ns = 1}},
+                                   .restart_policy = {.initial_delay_ns = 1, .max_delay_ns = 1}},
                         .router_name = "b",
                         .readiness_probe = "read",
                         .user = "registry"}},
@@ -711,7 +711,7 @@ static void image_reference_with_digest(struct fixture *fixture)
 
 static void restart_delay_above_max(struct fixture *fixture)
 {
-    fixture->registries[0].params.restart_policy.first_delay_ns = 2;
+    fixture->registries[0].params.restart_policy.initial_delay_ns = 2;
 }
 
 static void relative_command_path(struct fixture *fixture)

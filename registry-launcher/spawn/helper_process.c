@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/spawn/helper.h"
+#include "registry-launcher/spawn/helper_process.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -19,7 +19,7 @@
 
 struct message {
     char kind;
-    char bytes[REGISTRY_HELPER_REPLY_BYTES];
+    char bytes[REGISTRY_HELPER_PROCESS_REPLY_BYTES];
 };
 
 union cmsg_buffer {
@@ -28,18 +28,18 @@ union cmsg_buffer {
 };
 
 struct child_args {
-    const struct registry_helper_job *job;
+    const struct registry_helper_process_job *job;
     int socket;
 };
 
 static void send_message(int socket, char kind, const void *bytes, size_t length_bytes, int fd)
 {
     union cmsg_buffer cmsg_buffer = {.bytes = {0}};
-    struct iovec parts[] = {{&kind, 1}, {.iov_len = length_bytes}};
-    struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
+    struct iovec iov[] = {{&kind, 1}, {.iov_len = length_bytes}};
+    struct msghdr message = {.msg_iov = iov, .msg_iovlen = 2};
 
     /* Casts away const; sendmsg() does not modify the buffer. */
-    memcpy(&parts[1].iov_base, &bytes, sizeof(bytes));
+    memcpy(&iov[1].iov_base, &bytes, sizeof(bytes));
     if (fd >= 0) {
         message.msg_control = cmsg_buffer.bytes;
         message.msg_controllen = sizeof(cmsg_buffer.bytes);
@@ -53,7 +53,7 @@ static void send_message(int socket, char kind, const void *bytes, size_t length
     (void)sendmsg(socket, &message, MSG_NOSIGNAL);
 }
 
-void registry_helper_send_reply(int socket, const void *bytes, size_t length_bytes, int fd)
+void registry_helper_process_send_reply(int socket, const void *bytes, size_t length_bytes, int fd)
 {
     send_message(socket, MESSAGE_KIND_REPLY, bytes, length_bytes, fd);
 }
@@ -67,9 +67,9 @@ static int child_main(void *argument)
     if (dup2(child_args->socket, CHILD_SOCKET_FD) < 0)
         return 1;
     registry_child_close_fds_from(CHILD_SOCKET_FD + 1);
-    const int r = registry_child_reset(&err);
-    if (r == 0 && child_args->job->prepare != NULL)
-        child_args->job->prepare(child_args->job->argument);
+    const int r = registry_child_reset_inherited_state(&err);
+    if (r == 0 && child_args->job->before_user_switch != NULL)
+        child_args->job->before_user_switch(child_args->job->argument);
     if (r < 0 || registry_child_switch_user(child_args->job->user, &err) < 0) {
         send_message(CHILD_SOCKET_FD, MESSAGE_KIND_FAILURE, err.text, strlen(err.text), -1);
         return 1;
@@ -78,23 +78,23 @@ static int child_main(void *argument)
     return 0;
 }
 
-static void reply(struct registry_helper *helper, struct registry_helper_reply *result,
-                  struct monotime now)
+static void reply(struct registry_helper_process *helper,
+                  struct registry_helper_process_reply *result, struct monotime now)
 {
     loop_io_stop(helper->loop, &helper->reply_io);
     loop_timer_cancel(helper->loop, &helper->timeout_timer);
     close(helper->reply_io.fd);
     helper->reply_io.fd = -1;
-    helper->has_replied = true;
+    helper->is_result_delivered = true;
     helper->on_done(helper->owner, result, now);
     if (result->fd >= 0)
         close(result->fd);
 }
 
-static void deliver_failure(struct registry_helper *helper, const char *failure,
+static void deliver_failure(struct registry_helper_process *helper, const char *error_message,
                             struct monotime now)
 {
-    struct registry_helper_reply result = {.error_message = failure, .fd = -1};
+    struct registry_helper_process_reply result = {.error_message = error_message, .fd = -1};
 
     reply(helper, &result, now);
 }
@@ -111,9 +111,9 @@ static int extract_received_fd(struct msghdr *message)
     return fd;
 }
 
-static void handle_reply(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_child_reply(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct registry_helper *helper = io->owner;
+    struct registry_helper_process *helper = io->owner;
     struct message message;
     union cmsg_buffer cmsg_buffer;
     /* Receive one byte less than the buffer holds, to leave space for a terminating NUL. */
@@ -133,7 +133,7 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
         return;
     }
     message.bytes[length - 1] = '\0';
-    struct registry_helper_reply result = {
+    struct registry_helper_process_reply result = {
         .error_message = message.kind == MESSAGE_KIND_REPLY ? NULL : message.bytes,
         .bytes = message.bytes,
         .length_bytes = (size_t)length - 1,
@@ -142,15 +142,15 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
     reply(helper, &result, now);
 }
 
-static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_child_exit(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct registry_helper *helper = io->owner;
-    struct registry_process_exit exit_info;
+    struct registry_helper_process *helper = io->owner;
+    struct registry_process_exit_status exit_info;
 
     (void)events;
     /* The child may have replied just before it exited, so read the reply first. */
-    if (!helper->has_replied)
-        handle_reply(&helper->reply_io, LOOP_READ, now);
+    if (!helper->is_result_delivered)
+        handle_child_reply(&helper->reply_io, LOOP_READ, now);
     /* Reaping closes the pidfd, so remove it from the loop first. */
     loop_io_stop(helper->loop, io);
     if (registry_process_reap(&helper->process, &exit_info) == -EAGAIN) {
@@ -159,41 +159,42 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     }
     registry_process_detach(&helper->process);
     io->fd = -1;
-    if (helper->on_idle != NULL)
-        helper->on_idle(helper->owner, now);
+    if (helper->on_child_reaped != NULL)
+        helper->on_child_reaped(helper->owner, now);
 }
 
-static void handle_deadline(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
-    struct registry_helper *helper = timer->owner;
+    struct registry_helper_process *helper = timer->owner;
 
     registry_process_signal_group(&helper->process, SIGKILL);
     (void)registry_process_signal(&helper->process, SIGKILL);
     deliver_failure(helper, "no answer in time", now);
 }
 
-void registry_helper_init(struct registry_helper *helper, struct loop *loop, const char *name,
-                          void *owner)
+void registry_helper_process_init(struct registry_helper_process *helper, struct loop *loop,
+                                  const char *name, void *owner)
 {
-    *helper = (struct registry_helper){
+    *helper = (struct registry_helper_process){
         .loop = loop,
         .name = name,
         .owner = owner,
-        .has_replied = true,
+        .is_result_delivered = true,
         .process = REGISTRY_PROCESS_NONE,
-        .reply_io = {.name = name, .fd = -1, .handler = handle_reply, .owner = helper},
-        .exit_io = {.name = name, .fd = -1, .handler = handle_exit, .owner = helper},
+        .reply_io = {.name = name, .fd = -1, .handler = handle_child_reply, .owner = helper},
+        .exit_io = {.name = name, .fd = -1, .handler = handle_child_exit, .owner = helper},
     };
-    loop_timer_init(&helper->timeout_timer, name, handle_deadline, helper);
+    loop_timer_init(&helper->timeout_timer, name, handle_timeout, helper);
 }
 
-bool registry_helper_is_busy(const struct registry_helper *helper)
+bool registry_helper_process_is_busy(const struct registry_helper_process *helper)
 {
     return helper->process.pid != 0;
 }
 
-int registry_helper_start(struct registry_helper *helper, const struct registry_helper_job *job,
-                          int64_t timeout_ns, struct monotime now, struct err *err)
+int registry_helper_process_start(struct registry_helper_process *helper,
+                                  const struct registry_helper_process_job *job, int64_t timeout_ns,
+                                  struct monotime now, struct err *err)
 {
     int sockets[2];
 
@@ -208,7 +209,7 @@ int registry_helper_start(struct registry_helper *helper, const struct registry_
     int r = registry_process_start(child_main, &child_args, &helper->process, err);
     if (r < 0)
         return r;
-    helper->has_replied = false;
+    helper->is_result_delivered = false;
     helper->reply_io.fd = cleanup_take_fd(&parent_socket);
     helper->exit_io.fd = helper->process.pidfd;
     r = loop_io_start(helper->loop, &helper->reply_io, LOOP_READ);
@@ -217,7 +218,7 @@ int registry_helper_start(struct registry_helper *helper, const struct registry_
     if (r == 0)
         r = loop_timer_set(helper->loop, &helper->timeout_timer, monotime_add(now, timeout_ns));
     if (r < 0) {
-        registry_helper_stop(helper);
+        registry_helper_process_cancel(helper);
         loop_io_stop(helper->loop, &helper->exit_io);
         registry_process_kill_child(&helper->process);
         return err_set(err, -r, "cannot watch a process");
@@ -225,7 +226,7 @@ int registry_helper_start(struct registry_helper *helper, const struct registry_
     return 0;
 }
 
-void registry_helper_stop(struct registry_helper *helper)
+void registry_helper_process_cancel(struct registry_helper_process *helper)
 {
     if (helper->process.pid == 0)
         return;
@@ -235,13 +236,13 @@ void registry_helper_stop(struct registry_helper *helper)
     if (helper->reply_io.fd >= 0)
         close(helper->reply_io.fd);
     helper->reply_io.fd = -1;
-    helper->has_replied = true;
+    helper->is_result_delivered = true;
     /* Keep watching the pidfd, because the killed child must still be reaped. */
 }
 
-void registry_helper_fini(struct registry_helper *helper)
+void registry_helper_process_fini(struct registry_helper_process *helper)
 {
-    registry_helper_stop(helper);
+    registry_helper_process_cancel(helper);
     loop_io_stop(helper->loop, &helper->exit_io);
     registry_process_detach(&helper->process);
 }

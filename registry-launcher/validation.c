@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/goal_check.h"
+#include "registry-launcher/validation.h"
 
 #include <string.h>
 
@@ -10,8 +10,8 @@
 /*
  * Upper limit for the drain timeout. A larger value was most likely given in the wrong time unit.
  */
-#define DRAIN_MAX_NS   (3600 * NS_PER_S)
-#define TIMEOUT_MAX_NS (3600 * NS_PER_S)
+#define DRAIN_TIMEOUT_MAX_NS   (3600 * NS_PER_S)
+#define COMMAND_TIMEOUT_MAX_NS (3600 * NS_PER_S)
 
 static bool is_letter_or_digit(char byte)
 {
@@ -19,7 +19,7 @@ static bool is_letter_or_digit(char byte)
            (byte >= '0' && byte <= '9');
 }
 
-bool registry_goal_check_is_valid_name(const char *name)
+bool registry_validation_is_valid_name(const char *name)
 {
     if (!is_letter_or_digit(name[0]))
         return false;
@@ -29,7 +29,8 @@ bool registry_goal_check_is_valid_name(const char *name)
     return true;
 }
 
-size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
+size_t
+registry_validation_split_string_list(const char *list, size_t list_bytes,
                                       const char *strings[REGISTRY_STRING_LIST_ITEMS_MAX + 1])
 {
     size_t count = 0;
@@ -41,7 +42,7 @@ size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
     return count;
 }
 
-bool registry_goal_check_is_container_engine(const char *program)
+bool registry_validation_is_container_engine(const char *program)
 {
     static const char *const names[] = {"podman", "docker", "nerdctl"};
     const char *name = program;
@@ -55,7 +56,7 @@ bool registry_goal_check_is_container_engine(const char *program)
     return false;
 }
 
-bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, size_t max_count)
+bool registry_validation_is_string_list(const char *list, size_t list_bytes, size_t max_count)
 {
     size_t count = 0;
 
@@ -73,7 +74,7 @@ bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, siz
 
 static bool is_valid_environment(const char *list, size_t list_bytes)
 {
-    if (!registry_goal_check_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
+    if (!registry_validation_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
         return false;
     for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
         if (!registry_environment_is_valid_variable(list + i))
@@ -92,9 +93,9 @@ static bool is_digest(const char *text)
     return length == REGISTRY_DIGEST_BYTES - 1;
 }
 
-bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count)
+bool registry_validation_is_path_list(const char *list, size_t list_bytes, size_t max_count)
 {
-    if (!registry_goal_check_is_string_list(list, list_bytes, max_count))
+    if (!registry_validation_is_string_list(list, list_bytes, max_count))
         return false;
     for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
         if (list[i] != '/')
@@ -102,22 +103,22 @@ bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_
     return true;
 }
 
-static bool is_valid_restart_policy(const struct registry_restart_policy *restart)
+static bool is_valid_restart_policy(const struct registry_restart_policy *restart_policy)
 {
-    return restart->window_ns >= 0 && restart->first_delay_ns >= 0 &&
-           restart->max_delay_ns >= restart->first_delay_ns;
+    return restart_policy->window_ns >= 0 && restart_policy->initial_delay_ns >= 0 &&
+           restart_policy->max_delay_ns >= restart_policy->initial_delay_ns;
 }
 
-const char *registry_goal_check_registry(const struct registry_goal *goal)
+const char *registry_validation_check_registry_goal(const struct registry_goal *goal)
 {
     const struct registry_params *params = &goal->params;
 
-    if (!registry_goal_check_is_valid_name(params->name))
+    if (!registry_validation_is_valid_name(params->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (params->config_path[0] != '/')
         return "the path of its configuration is not absolute";
     if (params->argv_bytes == 0 ||
-        !registry_goal_check_is_string_list(params->argv, params->argv_bytes,
+        !registry_validation_is_string_list(params->argv, params->argv_bytes,
                                             REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its command is no list of texts";
     if (params->argv[0] != '/')
@@ -126,12 +127,12 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
         return "its environment is no list of NAME=value, or steers the dynamic loader";
     if (params->environment_file[0] != '\0' && params->environment_file[0] != '/')
         return "the path of its environment is not absolute";
-    if (!registry_goal_check_is_path_list(params->files, params->files_bytes,
+    if (!registry_validation_is_path_list(params->files, params->files_bytes,
                                           REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its files are no list of absolute paths";
     if (goal->bundle_digest[0] != '\0' && !is_digest(goal->bundle_digest))
         return "its bundle is no digest";
-    if (params->drain_timeout_ns < 0 || params->drain_timeout_ns > DRAIN_MAX_NS)
+    if (params->drain_timeout_ns < 0 || params->drain_timeout_ns > DRAIN_TIMEOUT_MAX_NS)
         return "its drain time is not within an hour";
     if (!is_valid_restart_policy(&params->restart_policy))
         return "its restart times make no sense";
@@ -155,28 +156,28 @@ static bool is_printable(const char *text)
  */
 static bool is_valid_hook_state(const struct registry_hook_goal *goal, unsigned state)
 {
-    const bool applies_to_both_kinds =
+    const bool is_valid_for_any_hook =
         state == REGISTRY_HOOK_STATE_NONE || state == REGISTRY_HOOK_STATE_STOP;
 
-    return applies_to_both_kinds ||
-           goal->is_registry == (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE);
+    return is_valid_for_any_hook ||
+           goal->is_registry_hook == (state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET);
 }
 
 static bool is_valid_timeout(int64_t timeout_ns)
 {
-    return timeout_ns > 0 && timeout_ns <= TIMEOUT_MAX_NS;
+    return timeout_ns > 0 && timeout_ns <= COMMAND_TIMEOUT_MAX_NS;
 }
 
-const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
+const char *registry_validation_check_hook_goal(const struct registry_hook_goal *goal)
 {
-    if (!registry_goal_check_is_valid_name(goal->name))
+    if (!registry_validation_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (!is_valid_hook_state(goal, goal->state) || !is_valid_hook_state(goal, goal->previous_state))
         return "its states are of something else";
-    if (!is_printable(goal->node) || !is_printable(goal->interface) ||
+    if (!is_printable(goal->node_name) || !is_printable(goal->interface) ||
         !is_printable(goal->reason) || !is_printable(goal->addresses))
         return "its texts hold control bytes";
-    if (!registry_goal_check_is_path_list(goal->programs, goal->programs_bytes,
+    if (!registry_validation_is_path_list(goal->programs, goal->programs_bytes,
                                           REGISTRY_HOOK_PROGRAMS_MAX))
         return "its programs are no list of absolute paths";
     if (!is_valid_timeout(goal->timeout_ns))
@@ -184,11 +185,11 @@ const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
     return NULL;
 }
 
-const char *registry_goal_check_exec_probe(const struct registry_exec_probe_goal *goal)
+const char *registry_validation_check_exec_probe_goal(const struct registry_exec_probe_goal *goal)
 {
-    if (!registry_goal_check_is_valid_name(goal->name))
+    if (!registry_validation_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (goal->argv[0] != '/' || !registry_goal_check_is_string_list(goal->argv, goal->argv_bytes,
+    if (goal->argv[0] != '/' || !registry_validation_is_string_list(goal->argv, goal->argv_bytes,
                                                                     REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its command is no list that begins with an absolute path";
     if (!is_valid_timeout(goal->timeout_ns))

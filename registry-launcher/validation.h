@@ -7,8 +7,8 @@
  * The names in them become file and unit names, and the other members become program arguments and
  * environments. A "list" is a sequence of NUL-terminated strings in one buffer.
  */
-#ifndef REGISTRY_LAUNCHER_GOAL_CHECK_H
-#define REGISTRY_LAUNCHER_GOAL_CHECK_H
+#ifndef REGISTRY_LAUNCHER_VALIDATION_H
+#define REGISTRY_LAUNCHER_VALIDATION_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,21 +20,22 @@
  * Each function validates one kind of desired-state message. It returns NULL if the message is
  * valid, otherwise an error text.
  */
-const char *registry_goal_check_registry(const struct registry_goal *goal);
-const char *registry_goal_check_hook(const struct registry_hook_goal *goal);
-const char *registry_goal_check_exec_probe(const struct registry_exec_probe_goal *goal);
+const char *registry_validation_check_registry_goal(const struct registry_goal *goal);
+const char *registry_validation_check_hook_goal(const struct registry_hook_goal *goal);
+const char *registry_validation_check_exec_probe_goal(const struct registry_exec_probe_goal *goal);
 
 /*
  * Returns true if `name` is safe as a file and unit name: letters, digits, '.', '_' and '-',
  * starting with a letter or digit.
  */
-bool registry_goal_check_is_valid_name(const char *name);
+bool registry_validation_is_valid_name(const char *name);
 
 /*
  * Fills `strings` with pointers to the entries of `list`, followed by NULL. Returns the number of
  * entries.
  */
-size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
+size_t
+registry_validation_split_string_list(const char *list, size_t list_bytes,
                                       const char *strings[REGISTRY_STRING_LIST_ITEMS_MAX + 1]);
 
 /*
@@ -42,15 +43,15 @@ size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
  * killed, its container keeps listening on the port until the next "run --replace" removes it. A
  * busy port must therefore not block the start.
  */
-bool registry_goal_check_is_container_engine(const char *program);
+bool registry_validation_is_container_engine(const char *program);
 
 /*
  * Returns true if `list` has at most `max_count` non-empty strings, each terminated within the
  * buffer.
  */
-bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, size_t max_count);
+bool registry_validation_is_string_list(const char *list, size_t list_bytes, size_t max_count);
 
 /* Like registry_goal_check_is_string_list(), and every string must be an absolute path. */
-bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count);
+bool registry_validation_is_path_list(const char *list, size_t list_bytes, size_t max_count);
 
 #endif

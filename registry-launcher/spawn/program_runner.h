@@ -11,49 +11,50 @@
  * The child is killed when the launcher dies, because nothing else would enforce its timeout.
  * Processes that it leaves behind keep running, but their output is no longer read.
  */
-#ifndef REGISTRY_LAUNCHER_SPAWN_RUNNER_H
-#define REGISTRY_LAUNCHER_SPAWN_RUNNER_H
+#ifndef REGISTRY_LAUNCHER_SPAWN_PROGRAM_RUNNER_H
+#define REGISTRY_LAUNCHER_SPAWN_PROGRAM_RUNNER_H
 
 #include "base/loop.h"
 #include "registry-launcher/spawn/process.h"
 
-#define REGISTRY_RUNNER_OUTPUT_BYTES 2048
+#define REGISTRY_PROGRAM_OUTPUT_BYTES_MAX 2048
 
 /* PATH for hooks and probe commands. */
-#define REGISTRY_RUNNER_PATH_VARIABLE                                                              \
+#define REGISTRY_PROGRAM_PATH_ENV_VARIABLE                                                         \
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* Exit status if the program cannot be executed, as in a shell. The output contains the reason. */
-#define REGISTRY_RUNNER_EXEC_FAILED 127
+#define REGISTRY_PROGRAM_EXIT_EXEC_FAILED 127
 
-struct registry_runner_exit {
+struct registry_program_result {
     bool is_status_known; /* False if the kernel did not provide the exit status. */
     bool timed_out;
     bool was_signaled;
-    int code; /* Exit status or signal number. */
+    int status_or_signal; /* Exit status or signal number. */
     /*
      * The first part of the program's output; control characters other than newline become spaces.
      */
     const char *output;
-    size_t dropped_bytes;
+    size_t dropped_output_bytes;
 };
 
-struct registry_runner {
+struct registry_program_runner {
     struct loop *loop;
     const char *name;
     void *owner;
-    void (*on_done)(void *owner, const struct registry_runner_exit *exit_info, struct monotime now);
+    void (*on_done)(void *owner, const struct registry_program_result *exit_info,
+                    struct monotime now);
     struct registry_process process;
     struct loop_io output_io;
     struct loop_io exit_io;
     struct loop_timer timeout_timer;
     bool timed_out;
-    size_t used_bytes, dropped_bytes;
-    char output[REGISTRY_RUNNER_OUTPUT_BYTES + 1];
+    size_t output_bytes, dropped_output_bytes;
+    char output[REGISTRY_PROGRAM_OUTPUT_BYTES_MAX + 1];
 };
 
 /* `argv` and `environment` are NULL-terminated and need to be valid only during the call. */
-struct registry_runner_job {
+struct registry_program_runner_job {
     const char *user;
     const char *const *argv;
     const char *const *environment;
@@ -61,26 +62,27 @@ struct registry_runner_job {
     /*
      * Optional replacement for the exec step, called after switching user. Returns only on failure.
      */
-    void (*execute)(const void *argument);
+    void (*custom_exec)(const void *argument);
     const void *argument;
 };
 
-void registry_runner_init(struct registry_runner *runner, struct loop *loop, const char *name,
-                          void *owner);
+void registry_program_runner_init(struct registry_program_runner *runner, struct loop *loop,
+                                  const char *name, void *owner);
 
-bool registry_runner_is_busy(const struct registry_runner *runner);
+bool registry_program_runner_is_busy(const struct registry_program_runner *runner);
 
 /*
  * Starts the program of `job`; no other program may be running. Returns 0 or a negative errno; on
  * error, on_done() is not called.
  */
-int registry_runner_start(struct registry_runner *runner, const struct registry_runner_job *job,
-                          struct monotime now, struct err *err);
+int registry_program_runner_start(struct registry_program_runner *runner,
+                                  const struct registry_program_runner_job *job,
+                                  struct monotime now, struct err *err);
 
 /* Kills the running program and its process group early. on_done() is called after the exit. */
-void registry_runner_kill(struct registry_runner *runner);
+void registry_program_runner_kill(struct registry_program_runner *runner);
 
 /* Kills the running program without calling on_done(). */
-void registry_runner_fini(struct registry_runner *runner);
+void registry_program_runner_fini(struct registry_program_runner *runner);
 
 #endif

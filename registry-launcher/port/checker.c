@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/port/port.h"
+#include "registry-launcher/port/checker.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -24,9 +24,9 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/net/address.h"
-#include "registry-launcher/goal_check.h"
 #include "registry-launcher/port/listen.h"
 #include "registry-launcher/spawn/allowlist.h"
+#include "registry-launcher/validation.h"
 
 /*
  * Finds the socket, user, unit and process that listen on a port.
@@ -38,44 +38,44 @@
 #define SOCK_DIAG_REPLY_BYTES 32768
 #define UNIT_NAME_BYTES       128
 #define PROCESS_NAME_BYTES    32
-#define RECV_TIMEOUT_S        1
+#define SOCK_DIAG_TIMEOUT_S   1
 
 struct port_owner {
-    bool is_found;
+    bool is_socket_found;
     uint32_t socket_inode;
     uid_t uid;
     uint64_t cgroup_id; /* cgroup ID, which is the inode of its directory; 0 if unknown. */
     char cgroup_dir[PATH_MAX];
     char systemd_unit[UNIT_NAME_BYTES];
     pid_t pid; /* Process that listens on the port; 0 if unknown. */
-    char name[PROCESS_NAME_BYTES];
+    char process_name[PROCESS_NAME_BYTES];
 };
 
 static const uint8_t wildcard_address[ADDRESS_IPV6_BYTES];
 
 static bool conflicts_with_listen_address(const struct inet_diag_msg *socket,
-                                          const struct registry_listen_address *listen)
+                                          const struct registry_listen_address *listen_address)
 {
     struct address address;
     const size_t address_size =
         socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
 
-    if (ntohs(socket->id.idiag_sport) != listen->port)
+    if (ntohs(socket->id.idiag_sport) != listen_address->port)
         return false;
     if (memcmp(socket->id.idiag_src, wildcard_address, address_size) == 0 ||
-        address_parse(listen->host, &address) < 0 ||
+        address_parse(listen_address->host, &address) < 0 ||
         memcmp(address.bytes, wildcard_address, address_size) == 0)
         return true;
     return address.family == socket->idiag_family &&
            memcmp(address.bytes, socket->id.idiag_src, address_size) == 0;
 }
 
-static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
+static void record_socket_owner(struct port_owner *owner, struct nlmsghdr *header)
 {
     const struct inet_diag_msg *socket = NLMSG_DATA(header);
     const size_t attributes_offset = NLMSG_ALIGN(NLMSG_LENGTH(sizeof(*socket)));
 
-    owner->is_found = true;
+    owner->is_socket_found = true;
     owner->socket_inode = socket->idiag_inode;
     owner->uid = socket->idiag_uid;
     for (size_t i = attributes_offset; i + sizeof(struct rtattr) <= header->nlmsg_len;) {
@@ -94,7 +94,7 @@ static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
 
 /* Parses one datagram of the sock_diag socket dump. Returns false after the last datagram. */
 static bool parse_sock_diag_reply(struct port_owner *owner,
-                                  const struct registry_listen_address *listen,
+                                  const struct registry_listen_address *listen_address,
                                   struct nlmsghdr *header, ssize_t length)
 {
     for (unsigned remaining_bytes = (unsigned)length; NLMSG_OK(header, remaining_bytes);
@@ -103,16 +103,18 @@ static bool parse_sock_diag_reply(struct port_owner *owner,
             return false;
         if (header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
             return false;
-        if (!owner->is_found && conflicts_with_listen_address(NLMSG_DATA(header), listen))
-            record_socket(owner, header);
+        if (!owner->is_socket_found &&
+            conflicts_with_listen_address(NLMSG_DATA(header), listen_address))
+            record_socket_owner(owner, header);
     }
     return true;
 }
 
 static void find_listening_socket(struct port_owner *owner,
-                                  const struct registry_listen_address *listen, uint8_t family)
+                                  const struct registry_listen_address *listen_address,
+                                  uint8_t family)
 {
-    const struct timeval timeout = {.tv_sec = RECV_TIMEOUT_S};
+    const struct timeval timeout = {.tv_sec = SOCK_DIAG_TIMEOUT_S};
     const struct {
         struct nlmsghdr header;
         struct inet_diag_req_v2 request;
@@ -134,15 +136,15 @@ static void find_listening_socket(struct port_owner *owner,
         return;
     for (;;) {
         const ssize_t length = recv(fd, &reply, sizeof(reply), 0);
-        if (length <= 0 || !parse_sock_diag_reply(owner, listen, &reply.header, length))
+        if (length <= 0 || !parse_sock_diag_reply(owner, listen_address, &reply.header, length))
             return;
     }
 }
 
 /* Finds the cgroup's directory by its inode, which equals the cgroup ID. */
-static void find_cgroup_dir(struct port_owner *owner, char *root)
+static void find_cgroup_dir(struct port_owner *owner, char *cgroup_root)
 {
-    char *const roots[] = {root, NULL};
+    char *const roots[] = {cgroup_root, NULL};
     FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_XDEV | FTS_NOCHDIR, NULL);
 
     if (tree == NULL)
@@ -171,13 +173,13 @@ static void copy_printable(char *destination, size_t size_bytes, const char *sou
  */
 static void find_systemd_unit(struct port_owner *owner)
 {
-    char hybrid_root[] = "/sys/fs/cgroup/unified", unified_root[] = "/sys/fs/cgroup";
+    char hybrid_cgroup_root[] = "/sys/fs/cgroup/unified", unified_cgroup_root[] = "/sys/fs/cgroup";
 
     if (owner->cgroup_id <= 1)
         return;
-    find_cgroup_dir(owner, hybrid_root);
+    find_cgroup_dir(owner, hybrid_cgroup_root);
     if (owner->cgroup_dir[0] == '\0')
-        find_cgroup_dir(owner, unified_root);
+        find_cgroup_dir(owner, unified_cgroup_root);
     const char *last_slash = strrchr(owner->cgroup_dir, '/');
     if (last_slash != NULL &&
         (strstr(last_slash, ".service") != NULL || strstr(last_slash, ".scope") != NULL))
@@ -202,23 +204,25 @@ static void find_pid_by_cgroup(struct port_owner *owner)
 
 static bool process_has_socket(const char *pid, uint32_t inode)
 {
-    char path[64], link[64], expected_link[64];
-    bool found = false;
+    char path[64], link_target[64], expected_link[64];
+    bool has_socket = false;
 
     snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
     snprintf(expected_link, sizeof(expected_link), "socket:[%u]", inode);
     DIR *dir = opendir(path);
     if (dir == NULL)
         return false;
-    for (const struct dirent *entry = readdir(dir); entry != NULL && !found; entry = readdir(dir)) {
-        const ssize_t length = readlinkat(dirfd(dir), entry->d_name, link, sizeof(link) - 1);
+    for (const struct dirent *entry = readdir(dir); entry != NULL && !has_socket;
+         entry = readdir(dir)) {
+        const ssize_t length =
+            readlinkat(dirfd(dir), entry->d_name, link_target, sizeof(link_target) - 1);
 
         if (length > 0)
-            link[length] = '\0';
-        found = length > 0 && strcmp(link, expected_link) == 0;
+            link_target[length] = '\0';
+        has_socket = length > 0 && strcmp(link_target, expected_link) == 0;
     }
     closedir(dir);
-    return found;
+    return has_socket;
 }
 
 static void find_pid_by_socket(struct port_owner *owner)
@@ -244,20 +248,20 @@ static void read_process_name(struct port_owner *owner)
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
         return;
-    copy_printable(owner->name, sizeof(owner->name), text);
+    copy_printable(owner->process_name, sizeof(owner->process_name), text);
 }
 
-static void describe_owner(const struct port_owner *owner, uint16_t port, char *description,
-                           size_t size_bytes)
+static void describe_port_owner(const struct port_owner *owner, uint16_t port, char *description,
+                                size_t size_bytes)
 {
-    const struct passwd *user = owner->is_found ? getpwuid(owner->uid) : NULL;
+    const struct passwd *user = owner->is_socket_found ? getpwuid(owner->uid) : NULL;
 
-    if (owner->name[0] != '\0' && owner->systemd_unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is taken by %s (pid %d, %s)", port, owner->name,
-                 owner->pid, owner->systemd_unit);
-    else if (owner->name[0] != '\0')
-        snprintf(description, size_bytes, "port %u is taken by %s (pid %d)", port, owner->name,
-                 owner->pid);
+    if (owner->process_name[0] != '\0' && owner->systemd_unit[0] != '\0')
+        snprintf(description, size_bytes, "port %u is taken by %s (pid %d, %s)", port,
+                 owner->process_name, owner->pid, owner->systemd_unit);
+    else if (owner->process_name[0] != '\0')
+        snprintf(description, size_bytes, "port %u is taken by %s (pid %d)", port,
+                 owner->process_name, owner->pid);
     else if (owner->systemd_unit[0] != '\0')
         snprintf(description, size_bytes, "port %u is taken by %s", port, owner->systemd_unit);
     else if (user != NULL)
@@ -271,22 +275,22 @@ static void describe_owner(const struct port_owner *owner, uint16_t port, char *
  * Writes "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", omitting the
  * parts that are unknown.
  */
-static void format_port_owner(const struct registry_listen_address *listen, char *ret_description,
-                              size_t size_bytes)
+static void find_and_describe_port_owner(const struct registry_listen_address *listen_address,
+                                         char *ret_description, size_t size_bytes)
 {
-    struct port_owner owner = {.is_found = false};
+    struct port_owner owner = {.is_socket_found = false};
 
-    find_listening_socket(&owner, listen, AF_INET);
-    if (!owner.is_found)
-        find_listening_socket(&owner, listen, AF_INET6);
-    if (owner.is_found) {
+    find_listening_socket(&owner, listen_address, AF_INET);
+    if (!owner.is_socket_found)
+        find_listening_socket(&owner, listen_address, AF_INET6);
+    if (owner.is_socket_found) {
         find_systemd_unit(&owner);
         find_pid_by_socket(&owner);
         if (owner.pid == 0)
             find_pid_by_cgroup(&owner);
         read_process_name(&owner);
     }
-    describe_owner(&owner, listen->port, ret_description, size_bytes);
+    describe_port_owner(&owner, listen_address->port, ret_description, size_bytes);
 }
 
 /* Checking whether the registry's ports are free. */
@@ -295,8 +299,8 @@ static void format_port_owner(const struct registry_listen_address *listen, char
  * Minimum interval between searches for the process that occupies a port. A search scans all of
  * /proc, and its result rarely changes.
  */
-#define OWNER_SEARCH_INTERVAL_NS (10 * NS_PER_S)
-#define OWNER_SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
+#define PORT_OWNER_SEARCH_INTERVAL_NS (10 * NS_PER_S)
+#define PORT_OWNER_SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
 
 #define LISTEN_ADDRESS_COUNT ARRAY_SIZE(((struct registry_port_checker *)0)->listen_addresses)
 
@@ -335,7 +339,7 @@ static int try_bind(const char *host, uint16_t port)
 {
     union socket_address address;
     const socklen_t length = to_socket_address(host, port, &address);
-    const int enable = 1;
+    const int reuse_address = 1;
 
     if (length == 0)
         return -EINVAL;
@@ -344,23 +348,24 @@ static int try_bind(const char *host, uint16_t port)
     /*
      * Use SO_REUSEADDR like the registry, so that connections in TIME_WAIT do not block the bind.
      */
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &enable, sizeof(enable)) < 0 ||
+    if (fd < 0 ||
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuse_address, sizeof(reuse_address)) < 0 ||
         bind(fd, &address.generic, length) < 0)
         return -errno;
     return 0;
 }
 
-bool registry_port_is_address_in_use(const struct registry_listen_address *listen)
+bool registry_port_checker_is_address_busy(const struct registry_listen_address *listen_address)
 {
     /*
      * For the wildcard address, bind to "::", which covers IPv4 too. Fall back to "0.0.0.0" if IPv6
      * is not available.
      */
-    const bool is_wildcard = listen->host[0] == '\0';
-    int r = try_bind(is_wildcard ? "::" : listen->host, listen->port);
+    const bool is_wildcard = listen_address->host[0] == '\0';
+    int r = try_bind(is_wildcard ? "::" : listen_address->host, listen_address->port);
 
     if (is_wildcard && (r == -EAFNOSUPPORT || r == -EADDRNOTAVAIL))
-        r = try_bind("0.0.0.0", listen->port);
+        r = try_bind("0.0.0.0", listen_address->port);
     return r == -EADDRINUSE;
 }
 
@@ -368,84 +373,89 @@ bool registry_port_is_address_in_use(const struct registry_listen_address *liste
  * Checks both the client and the debug port, because a draining registry closes its client port at
  * once but its debug port last.
  */
-bool registry_port_is_any_in_use(struct registry_port_checker *port)
+bool registry_port_checker_is_any_port_busy(struct registry_port_checker *checker)
 {
     for (size_t i = 0; i < LISTEN_ADDRESS_COUNT; i++) {
-        if (port->listen_addresses[i].port == 0 ||
-            !registry_port_is_address_in_use(&port->listen_addresses[i]))
+        if (checker->listen_addresses[i].port == 0 ||
+            !registry_port_checker_is_address_busy(&checker->listen_addresses[i]))
             continue;
-        port->busy_address = port->listen_addresses[i];
+        checker->busy_address = checker->listen_addresses[i];
         return true;
     }
     return false;
 }
 
 /* Runs in the helper process. */
-static void search_owner_in_child(const void *argument, int socket)
+static void find_port_owner_in_child(const void *argument, int socket)
 {
-    char description[REGISTRY_PORT_DESCRIPTION_BYTES];
+    char description[REGISTRY_PORT_OWNER_DESCRIPTION_BYTES];
 
-    format_port_owner(argument, description, sizeof(description));
-    registry_helper_send_reply(socket, description, strlen(description) + 1, -1);
+    find_and_describe_port_owner(argument, description, sizeof(description));
+    registry_helper_process_send_reply(socket, description, strlen(description) + 1, -1);
 }
 
-static void handle_search_reply(void *owner, struct registry_helper_reply *reply,
-                                struct monotime now)
+static void handle_port_owner_reply(void *owner, struct registry_helper_process_reply *reply,
+                                    struct monotime now)
 {
-    struct registry_port_checker *port = owner;
+    struct registry_port_checker *checker = owner;
 
     if (reply->error_message == NULL && reply->length_bytes > 1)
-        snprintf(port->owner_description, sizeof(port->owner_description), "%.*s",
+        snprintf(checker->owner_description, sizeof(checker->owner_description), "%.*s",
                  (int)reply->length_bytes, (const char *)reply->bytes);
     /* The search failed, so repeat it at the next attempt to start the registry. */
     else
-        port->next_search_time = now;
-    port->on_owner_found(port->owner, now);
+        checker->next_owner_search_at = now;
+    checker->on_port_owner_found(checker->owner, now);
 }
 
-void registry_port_init(struct registry_port_checker *port,
-                        const struct registry_launcher_context *context, const char *name,
-                        void *owner)
+void registry_port_checker_init(struct registry_port_checker *checker,
+                                const struct registry_launcher_context *context, const char *name,
+                                void *owner)
 {
-    *port = (struct registry_port_checker){.context = context, .name = name, .owner = owner};
-    registry_helper_init(&port->helper, context->loop, "registry-port", port);
-    port->helper.on_done = handle_search_reply;
+    *checker =
+        (struct registry_port_checker){.context = context, .registry_name = name, .owner = owner};
+    registry_helper_process_init(&checker->owner_search_helper, context->loop, "registry-port",
+                                 checker);
+    checker->owner_search_helper.on_done = handle_port_owner_reply;
 }
 
-void registry_port_set_addresses(struct registry_port_checker *port,
-                                 const struct registry_params *params)
+void registry_port_checker_set_addresses(struct registry_port_checker *checker,
+                                         const struct registry_params *params)
 {
     const char *const addresses[LISTEN_ADDRESS_COUNT] = {params->listen_address,
                                                          params->debug_address};
 
     for (size_t i = 0; i < LISTEN_ADDRESS_COUNT; i++)
-        if (registry_goal_check_is_container_engine(params->argv) ||
-            !registry_listen_parse(addresses[i], &port->listen_addresses[i]))
-            port->listen_addresses[i].port = 0;
+        if (registry_validation_is_container_engine(params->argv) ||
+            !registry_listen_parse(addresses[i], &checker->listen_addresses[i]))
+            checker->listen_addresses[i].port = 0;
 }
 
-const char *registry_port_describe_owner(struct registry_port_checker *port, struct monotime now)
+const char *registry_port_checker_describe_port_owner(struct registry_port_checker *checker,
+                                                      struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_helper_job job = {allowlist_entry.user, search_owner_in_child,
-                                            &port->busy_address, NULL};
+    const struct registry_helper_process_job job = {allowlist_entry.user, find_port_owner_in_child,
+                                                    &checker->busy_address, NULL};
     struct err err;
 
-    if (port->owner_description[0] == '\0')
-        snprintf(port->owner_description, sizeof(port->owner_description), "port %u is taken",
-                 port->busy_address.port);
-    if (!monotime_is_deadline_reached(port->next_search_time, now) ||
-        registry_helper_is_busy(&port->helper))
-        return port->owner_description;
-    port->next_search_time = monotime_add(now, OWNER_SEARCH_INTERVAL_NS);
-    if (registry_allowlist_lookup(port->context->allowlist_path, port->name, NULL, &allowlist_entry,
-                                  &err) == 0)
-        (void)registry_helper_start(&port->helper, &job, OWNER_SEARCH_TIMEOUT_NS, now, &err);
-    return port->owner_description;
+    if (checker->owner_description[0] == '\0')
+        snprintf(checker->owner_description, sizeof(checker->owner_description), "port %u is taken",
+                 checker->busy_address.port);
+    if (!monotime_is_deadline_reached(checker->next_owner_search_at, now) ||
+        registry_helper_process_is_busy(&checker->owner_search_helper))
+        return checker->owner_description;
+    checker->next_owner_search_at = monotime_add(now, PORT_OWNER_SEARCH_INTERVAL_NS);
+    if (registry_allowlist_lookup(checker->context->allowlist_path, checker->registry_name, NULL,
+                                  &allowlist_entry, &err) == 0)
+        (void)registry_helper_process_start(&checker->owner_search_helper, &job,
+                                            PORT_OWNER_SEARCH_TIMEOUT_NS, now, &err);
+    return checker->owner_description;
 }
 
-void registry_port_clear_owner(struct registry_port_checker *port, struct monotime now)
+void registry_port_checker_forget_port_owner(struct registry_port_checker *checker,
+                                             struct monotime now)
 {
-    port->owner_description[0] = '\0';
-    port->next_search_time = now;
+    checker->owner_description[0] = '\0';
+    checker->next_owner_search_at = now;
 }

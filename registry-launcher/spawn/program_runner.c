@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/spawn/runner.h"
+#include "registry-launcher/spawn/program_runner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,17 +13,17 @@
 #include "registry-launcher/spawn/child.h"
 
 struct child_args {
-    const struct registry_runner_job *job;
-    int output;
+    const struct registry_program_runner_job *job;
+    int output_fd;
 };
 
-static int redirect_stdio(int output, struct err *err)
+static int redirect_stdio(int output_fd, struct err *err)
 {
     CLEANUP(cleanup_close)
     int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-    if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
-        dup2(output, STDERR_FILENO) < 0)
+    if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 || dup2(output_fd, STDOUT_FILENO) < 0 ||
+        dup2(output_fd, STDERR_FILENO) < 0)
         return err_set_from_errno(err, "cannot set its streams");
     return 0;
 }
@@ -32,41 +32,42 @@ static int redirect_stdio(int output, struct err *err)
 static int child_main(void *argument)
 {
     const struct child_args *child_args = argument;
-    const struct registry_runner_job *job = child_args->job;
+    const struct registry_program_runner_job *job = child_args->job;
     struct err err;
 
-    if (redirect_stdio(child_args->output, &err) < 0)
-        return REGISTRY_RUNNER_EXEC_FAILED;
-    if (registry_child_reset(&err) < 0 || registry_child_switch_user(job->user, &err) < 0) {
+    if (redirect_stdio(child_args->output_fd, &err) < 0)
+        return REGISTRY_PROGRAM_EXIT_EXEC_FAILED;
+    if (registry_child_reset_inherited_state(&err) < 0 ||
+        registry_child_switch_user(job->user, &err) < 0) {
         dprintf(STDERR_FILENO, "%s\n", err.text);
-        return REGISTRY_RUNNER_EXEC_FAILED;
+        return REGISTRY_PROGRAM_EXIT_EXEC_FAILED;
     }
     /* Set this after switching user, which clears the parent-death signal. */
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-    if (job->execute != NULL) {
-        job->execute(job->argument);
-        return REGISTRY_RUNNER_EXEC_FAILED;
+    if (job->custom_exec != NULL) {
+        job->custom_exec(job->argument);
+        return REGISTRY_PROGRAM_EXIT_EXEC_FAILED;
     }
     const int r = registry_child_execute(job->argv, job->environment);
     dprintf(STDERR_FILENO, "cannot execute %s: %s\n", job->argv[0], strerror(-r));
-    return REGISTRY_RUNNER_EXEC_FAILED;
+    return REGISTRY_PROGRAM_EXIT_EXEC_FAILED;
 }
 
-static void append_output(struct registry_runner *runner, const char *bytes, size_t length)
+static void append_output(struct registry_program_runner *runner, const char *bytes, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
         const unsigned char byte = (unsigned char)bytes[i];
 
-        if (runner->used_bytes == REGISTRY_RUNNER_OUTPUT_BYTES)
-            runner->dropped_bytes++;
+        if (runner->output_bytes == REGISTRY_PROGRAM_OUTPUT_BYTES_MAX)
+            runner->dropped_output_bytes++;
         else
-            runner->output[runner->used_bytes++] =
+            runner->output[runner->output_bytes++] =
                 (byte < ' ' && byte != '\n') || byte == 0x7f ? ' ' : (char)byte;
     }
-    runner->output[runner->used_bytes] = '\0';
+    runner->output[runner->output_bytes] = '\0';
 }
 
-static void close_output(struct registry_runner *runner)
+static void close_output_pipe(struct registry_program_runner *runner)
 {
     loop_io_stop(runner->loop, &runner->output_io);
     if (runner->output_io.fd >= 0)
@@ -78,7 +79,7 @@ static void close_output(struct registry_runner *runner)
  * Reads one chunk per call, so that a program with endless output cannot stall the loop. Returns
  * false at EOF; the program may still be running.
  */
-static bool read_output(struct registry_runner *runner)
+static bool read_output(struct registry_program_runner *runner)
 {
     char bytes[4096];
     const ssize_t length = read(runner->output_io.fd, bytes, sizeof(bytes));
@@ -90,18 +91,18 @@ static bool read_output(struct registry_runner *runner)
 
 static void handle_output(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct registry_runner *runner = io->owner;
+    struct registry_program_runner *runner = io->owner;
 
     (void)events;
     (void)now;
     if (!read_output(runner))
-        close_output(runner);
+        close_output_pipe(runner);
 }
 
-static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_program_exit(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct registry_runner *runner = io->owner;
-    struct registry_process_exit exit_info = {.is_status_known = false};
+    struct registry_program_runner *runner = io->owner;
+    struct registry_process_exit_status exit_info = {.is_status_known = false};
 
     (void)events;
     loop_io_stop(runner->loop, io);
@@ -110,54 +111,55 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     io->fd = -1;
     if (runner->output_io.fd >= 0)
         (void)read_output(runner); /* Read the final output. */
-    close_output(runner);
+    close_output_pipe(runner);
     loop_timer_cancel(runner->loop, &runner->timeout_timer);
-    const struct registry_runner_exit result = {
+    const struct registry_program_result result = {
         .is_status_known = exit_info.is_status_known,
         .timed_out = runner->timed_out,
         .was_signaled = exit_info.was_signaled,
-        .code = exit_info.code,
+        .status_or_signal = exit_info.status_or_signal,
         .output = runner->output,
-        .dropped_bytes = runner->dropped_bytes,
+        .dropped_output_bytes = runner->dropped_output_bytes,
     };
     runner->on_done(runner->owner, &result, now);
 }
 
-void registry_runner_kill(struct registry_runner *runner)
+void registry_program_runner_kill(struct registry_program_runner *runner)
 {
-    if (!registry_runner_is_busy(runner))
+    if (!registry_program_runner_is_busy(runner))
         return;
     runner->timed_out = true;
     registry_process_signal_group(&runner->process, SIGKILL);
     (void)registry_process_signal(&runner->process, SIGKILL);
 }
 
-static void handle_deadline(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    registry_runner_kill(timer->owner);
+    registry_program_runner_kill(timer->owner);
 }
 
-void registry_runner_init(struct registry_runner *runner, struct loop *loop, const char *name,
-                          void *owner)
+void registry_program_runner_init(struct registry_program_runner *runner, struct loop *loop,
+                                  const char *name, void *owner)
 {
-    *runner = (struct registry_runner){
+    *runner = (struct registry_program_runner){
         .loop = loop,
         .name = name,
         .owner = owner,
         .process = REGISTRY_PROCESS_NONE,
         .output_io = {.name = name, .fd = -1, .handler = handle_output, .owner = runner},
-        .exit_io = {.name = name, .fd = -1, .handler = handle_exit, .owner = runner},
+        .exit_io = {.name = name, .fd = -1, .handler = handle_program_exit, .owner = runner},
     };
-    loop_timer_init(&runner->timeout_timer, name, handle_deadline, runner);
+    loop_timer_init(&runner->timeout_timer, name, handle_timeout, runner);
 }
 
-bool registry_runner_is_busy(const struct registry_runner *runner)
+bool registry_program_runner_is_busy(const struct registry_program_runner *runner)
 {
     return runner->process.pid != 0;
 }
 
-static int watch_process(struct registry_runner *runner, int64_t timeout_ns, struct monotime now)
+static int watch_process(struct registry_program_runner *runner, int64_t timeout_ns,
+                         struct monotime now)
 {
     int r = loop_io_start(runner->loop, &runner->output_io, LOOP_READ);
 
@@ -169,8 +171,9 @@ static int watch_process(struct registry_runner *runner, int64_t timeout_ns, str
     return r;
 }
 
-int registry_runner_start(struct registry_runner *runner, const struct registry_runner_job *job,
-                          struct monotime now, struct err *err)
+int registry_program_runner_start(struct registry_program_runner *runner,
+                                  const struct registry_program_runner_job *job,
+                                  struct monotime now, struct err *err)
 {
     int pipe_fds[2];
 
@@ -182,7 +185,7 @@ int registry_runner_start(struct registry_runner *runner, const struct registry_
 
     runner->output_io.fd = pipe_fds[0];
     runner->timed_out = false;
-    runner->used_bytes = runner->dropped_bytes = 0;
+    runner->output_bytes = runner->dropped_output_bytes = 0;
     runner->output[0] = '\0';
     int r = fcntl(pipe_fds[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : 0;
     if (r == 0)
@@ -191,14 +194,14 @@ int registry_runner_start(struct registry_runner *runner, const struct registry_
         r = watch_process(runner, job->timeout_ns, now);
     if (r == 0)
         return 0;
-    registry_runner_fini(runner);
+    registry_program_runner_fini(runner);
     return err_set(err, -r, "cannot run %.100s: %s", job->argv[0], strerror(-r));
 }
 
-void registry_runner_fini(struct registry_runner *runner)
+void registry_program_runner_fini(struct registry_program_runner *runner)
 {
     loop_timer_cancel(runner->loop, &runner->timeout_timer);
-    close_output(runner);
+    close_output_pipe(runner);
     loop_io_stop(runner->loop, &runner->exit_io);
     runner->exit_io.fd = -1;
     /*
