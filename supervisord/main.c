@@ -27,10 +27,10 @@
 #define DEFAULT_CONFIG_PATH "/etc/regha/regha.conf"
 #define EXIT_USAGE          2
 /* EX_CONFIG from sysexits.h: the configuration is invalid, so a restart would not help. */
-#define EXIT_CONFIG             78
-#define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
-#define MALLOC_THRESHOLD_BYTES  (128 * 1024)
-#define VERSION_STRING          "reghad " REGHA_VERSION
+#define EXIT_INVALID_CONFIG            78
+#define LOOP_STALL_THRESHOLD_NS        (20 * NS_PER_MS)
+#define MALLOC_RELEASE_THRESHOLD_BYTES (128 * 1024)
+#define VERSION_STRING                 "reghad " REGHA_VERSION
 
 static const char usage[] =
     "usage: reghad [-c FILE] [--log-level LEVEL]\n"
@@ -56,7 +56,7 @@ enum mode {
 };
 
 struct options {
-    const char *path;
+    const char *config_path;
     enum mode mode;
     bool dump_config;
     enum log_level log_level;
@@ -91,7 +91,7 @@ static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'c':
-        options->path = optarg;
+        options->config_path = optarg;
         return 0;
     case 't':
         options->mode = MODE_TEST_CONFIG;
@@ -164,9 +164,9 @@ struct daemon {
     struct loop *loop;
     struct core core;
     struct command_context command_context;
-    struct control_server *control;
-    struct http_server *http;
-    struct remote_executor *remote_commands;
+    struct control_server *control_server;
+    struct http_server *http_server;
+    struct remote_executor *remote_command_executor;
 };
 
 static void handle_signal(void *owner, int signal_number, struct monotime now)
@@ -196,9 +196,10 @@ static void open_metrics_listener(struct daemon *daemon)
 {
     const struct world *world = &daemon->core.world;
     struct err err;
-    const int r = daemon->http
-                      ? http_server_apply_settings(daemon->http, world->settings, &err)
-                      : http_server_open(daemon->loop, world, world->settings, &daemon->http, &err);
+    const int r =
+        daemon->http_server
+            ? http_server_apply_settings(daemon->http_server, world->settings, &err)
+            : http_server_open(daemon->loop, world, world->settings, &daemon->http_server, &err);
 
     if (r < 0)
         log_err("metrics are not served as configured", "reason=\"%s\"", err.text);
@@ -211,7 +212,7 @@ static void handle_settings_change(void *owner)
     const struct settings *settings = daemon->core.world.settings;
     struct err err;
 
-    if (control_apply_socket_path(daemon->control, settings->control.socket_path, &err) < 0)
+    if (control_apply_socket_path(daemon->control_server, settings->control.socket_path, &err) < 0)
         log_err("the control socket stays where it was", "reason=\"%s\"", err.text);
     open_metrics_listener(daemon);
 }
@@ -228,9 +229,9 @@ static int open_listeners(struct daemon *daemon, struct err *err)
         .context = &daemon->command_context,
         .path = daemon->core.world.settings->control.socket_path,
     };
-    r = remote_executor_new(&daemon->command_context, &daemon->remote_commands, err);
+    r = remote_executor_new(&daemon->command_context, &daemon->remote_command_executor, err);
     if (r == 0)
-        r = control_open(daemon->loop, &params, &daemon->control, err);
+        r = control_open(daemon->loop, &params, &daemon->control_server, err);
     if (r < 0)
         return r;
     daemon->core.on_settings_changed = handle_settings_change;
@@ -241,15 +242,15 @@ static int open_listeners(struct daemon *daemon, struct err *err)
 
 static int run_daemon(const struct options *options)
 {
-    const struct privileges_params confinement = {.user = PROCESS_REGHAD_USER,
-                                                  .group = PROCESS_SOCKET_GROUP};
+    const struct privileges_params privilege_params = {.user = PROCESS_REGHAD_USER,
+                                                       .group = PROCESS_SOCKET_GROUP};
     struct daemon *daemon = calloc(1, sizeof(*daemon));
     struct err err = {{0}};
     int status = EXIT_FAILURE;
 
     if (!daemon)
         return EXIT_FAILURE;
-    if (privileges_drop(&confinement, &err) < 0 ||
+    if (privileges_drop(&privilege_params, &err) < 0 ||
         loop_new(LOOP_STALL_THRESHOLD_NS, &daemon->loop, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
         free(daemon);
@@ -260,27 +261,27 @@ static int run_daemon(const struct options *options)
      * Metrics pages and configuration texts are large and short-lived, so return their memory to
      * the kernel at once.
      */
-    (void)mallopt(M_MMAP_THRESHOLD, MALLOC_THRESHOLD_BYTES);
-    (void)mallopt(M_TRIM_THRESHOLD, MALLOC_THRESHOLD_BYTES);
-    const int open_result = core_open(&daemon->core, daemon->loop, options->path, stderr);
+    (void)mallopt(M_MMAP_THRESHOLD, MALLOC_RELEASE_THRESHOLD_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, MALLOC_RELEASE_THRESHOLD_BYTES);
+    const int open_result = core_open(&daemon->core, daemon->loop, options->config_path, stderr);
     if (open_result < 0) {
-        log_err("cannot start with this configuration", "file=%s", options->path);
+        log_err("cannot start with this configuration", "file=%s", options->config_path);
         /*
          * -EINVAL means an invalid configuration, for which a restart would not help. Other errors
          * may be transient, so exit with a status that lets systemd restart reghad.
          */
-        status = open_result == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE;
+        status = open_result == -EINVAL ? EXIT_INVALID_CONFIG : EXIT_FAILURE;
     } else if (open_listeners(daemon, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
-        log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->path);
+        log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->config_path);
         systemd_notify_ready(&daemon->core.service_manager);
         status = loop_run(daemon->loop);
         log_info("stopped", "status=%d", status);
     }
-    http_server_close(daemon->http);
-    control_close(daemon->control);
-    remote_executor_free(daemon->remote_commands);
+    http_server_close(daemon->http_server);
+    control_close(daemon->control_server);
+    remote_executor_free(daemon->remote_command_executor);
     core_close(&daemon->core);
     fields_errors_free_snapshot(daemon->command_context.error_baseline);
     loop_free(daemon->loop);
@@ -290,7 +291,7 @@ static int run_daemon(const struct options *options)
 
 static int print_allowlist(const char *path)
 {
-    struct settings_host_ops host_lookups;
+    struct settings_host_ops host_callbacks;
     struct settings *settings;
     struct host *host;
     struct err err;
@@ -299,16 +300,16 @@ static int print_allowlist(const char *path)
         fprintf(stderr, "reghad: %s\n", err.text);
         return EXIT_FAILURE;
     }
-    host_lookups = host_get_callbacks(host);
+    host_callbacks = host_get_callbacks(host);
     /*
      * Do not read the registries' own configuration files here: an error in one of them must not
      * prevent the launcher's allowlist from being generated.
      */
-    host_lookups.get_registry_info = host_skip_registry_info;
-    const int r = settings_read(path, &host_lookups, stderr, stderr, &settings);
+    host_callbacks.get_registry_info = host_skip_registry_info;
+    const int r = settings_read(path, &host_callbacks, stderr, stderr, &settings);
     host_free(host);
     if (r < 0)
-        return EXIT_CONFIG;
+        return EXIT_INVALID_CONFIG;
     settings_write_allowlist(settings, stdout);
     settings_free(settings);
     return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -335,7 +336,7 @@ static int import_keepalived_files(struct options *options)
 
 int main(int argc, char **argv)
 {
-    struct options options = {.path = DEFAULT_CONFIG_PATH, .log_level = LOG_LEVEL_INFO};
+    struct options options = {.config_path = DEFAULT_CONFIG_PATH, .log_level = LOG_LEVEL_INFO};
     const int parse_result = parse_options(argc, argv, &options);
 
     if (parse_result != 0)
@@ -343,9 +344,9 @@ int main(int argc, char **argv)
     log_open("reghad", options.log_level);
     switch (options.mode) {
     case MODE_TEST_CONFIG:
-        return configtest_run(options.path, options.dump_config, stdout, stderr);
+        return configtest_run(options.config_path, options.dump_config, stdout, stderr);
     case MODE_PRINT_ALLOWLIST:
-        return print_allowlist(options.path);
+        return print_allowlist(options.config_path);
     case MODE_DESCRIBE_CONFIG_KEYS:
         settings_write_key_reference(stdout);
         return EXIT_SUCCESS;
