@@ -14,8 +14,8 @@
 
 #define PROPOSAL_TIMEOUT_NS (10 * NS_PER_S)
 
-void agreement_log(const struct agreement *agreement, enum log_level level, struct monotime now,
-                   const char *format, ...)
+void bundle_agreement_log(const struct agreement *agreement, enum log_level level,
+                          struct monotime now, const char *format, ...)
 {
     const struct journal_entry entry = {WORLD_EVENT_BUNDLE, level,
                                         agreement->registry->settings.params.name, "", ""};
@@ -25,10 +25,10 @@ void agreement_log(const struct agreement *agreement, enum log_level level, stru
     va_start(args, format);
     vsnprintf(message, sizeof(message), format, args);
     va_end(args);
-    journal_add(agreement->bundles->world, now, &entry, "%s", message);
+    journal_add(agreement->replication->world, now, &entry, "%s", message);
 }
 
-struct agreement *agreement_new(struct world_registry *registry)
+struct agreement *bundle_agreement_new(struct world_registry *registry)
 {
     struct agreement *agreement = calloc(1, sizeof(*agreement));
 
@@ -37,7 +37,7 @@ struct agreement *agreement_new(struct world_registry *registry)
     return agreement;
 }
 
-void agreement_free(struct agreement *agreement)
+void bundle_agreement_free(struct agreement *agreement)
 {
     if (!agreement)
         return;
@@ -48,15 +48,16 @@ void agreement_free(struct agreement *agreement)
     free(agreement);
 }
 
-struct agreement *agreement_find_by_registry(const struct bundles *bundles, const char *name)
+struct agreement *bundle_agreement_find_by_registry(const struct bundle_replication *replication,
+                                                    const char *name)
 {
-    const struct world_registry *registry = world_find_registry(bundles->world, name);
+    const struct world_registry *registry = world_find_registry(replication->world, name);
 
-    return registry && registry->agreement && registry->agreement->bundles ? registry->agreement
-                                                                           : NULL;
+    return registry && registry->agreement && registry->agreement->replication ? registry->agreement
+                                                                               : NULL;
 }
 
-struct blob *agreement_find_bundle(const struct agreement *agreement, const char *digest)
+struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, const char *digest)
 {
     struct blob *const blobs[] = {agreement->current_bundle, agreement->voted_bundle,
                                   agreement->local_bundle};
@@ -72,8 +73,8 @@ struct blob *agreement_find_bundle(const struct agreement *agreement, const char
 static void apply_saved_state(struct agreement *agreement,
                               const struct bundle_store_state *saved_state)
 {
-    struct bundle_consensus *order = &agreement->state.consensus;
-    struct bundle_consensus_report *saved_report = &order->reports[order->self_index];
+    struct bundle_consensus *consensus = &agreement->state.consensus;
+    struct bundle_consensus_report *saved_report = &consensus->reports[consensus->self_index];
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
     *saved_report = saved_state->own_report;
@@ -89,23 +90,23 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_report *saved_report =
         &state->consensus.reports[state->consensus.self_index];
-    char previous_message[sizeof(agreement->disk_error_message)];
+    char previous_message[sizeof(agreement->save_error_message)];
 
-    agreement->is_dirty = true;
-    agreement->disk_error = result;
+    agreement->needs_evaluation = true;
+    agreement->save_error = result;
     state->is_saving = false;
     state->has_save_failed = result < 0;
-    memcpy(previous_message, agreement->disk_error_message, sizeof(previous_message));
-    agreement->disk_error_message[0] = '\0';
+    memcpy(previous_message, agreement->save_error_message, sizeof(previous_message));
+    agreement->save_error_message[0] = '\0';
     if (result == 0) {
         apply_saved_state(agreement, &agreement->store.job.state);
         return;
     }
-    snprintf(agreement->disk_error_message, sizeof(previous_message), "%.60s cannot be written: %s",
+    snprintf(agreement->save_error_message, sizeof(previous_message), "%.60s cannot be written: %s",
              agreement->store.job.dir, strerror(-result));
     /* Log only once, because the save is retried. */
-    if (strcmp(previous_message, agreement->disk_error_message) != 0)
-        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_error_message);
+    if (strcmp(previous_message, agreement->save_error_message) != 0)
+        bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->save_error_message);
     /*
      * The save failed, so revert to the last vote that is on disk. An unsaved vote must not count,
      * because it would be forgotten in a crash.
@@ -119,7 +120,7 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     state->retry_at = monotime_add(now, BUNDLE_STEP_RETRY_DELAY_NS);
 }
 
-static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
+static void add_to_history(struct bundle_store_state *state, int64_t wall_clock_time_ns)
 {
     const struct bundle_consensus_version *current = &state->own_report.current;
 
@@ -132,14 +133,14 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
         return;
     memmove(&state->history[1], &state->history[0],
             (WORLD_BUNDLE_HISTORY_MAX - 1) * sizeof(state->history[0]));
-    state->history[0] =
-        (struct world_bundle_history_entry){.generation = current->generation, .wall_ns = wall_ns};
+    state->history[0] = (struct world_bundle_history_entry){.generation = current->generation,
+                                                            .wall_ns = wall_clock_time_ns};
     memcpy(state->history[0].digest, current->digest, DIGEST_TEXT_BYTES);
     if (state->history_count < WORLD_BUNDLE_HISTORY_MAX)
         state->history_count++;
 }
 
-void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
+void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_report *saved_report =
@@ -150,15 +151,15 @@ void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
     job->state.own_report = state->own_report;
     job->state.history_count = (uint8_t)bundle_status->history_count;
     memcpy(job->state.history, bundle_status->history, sizeof(bundle_status->history));
-    add_to_history(&job->state, agreement->bundles->world->wall_ns);
+    add_to_history(&job->state, agreement->replication->world->wall_ns);
     job->bundles[0] =
         bundle_consensus_is_same_version(&saved_report->last_vote, &state->own_report.last_vote)
             ? NULL
-            : agreement_find_bundle(agreement, state->own_report.last_vote.digest);
+            : bundle_agreement_find_by_digest(agreement, state->own_report.last_vote.digest);
     job->bundles[1] =
         bundle_consensus_is_same_version(&saved_report->current, &state->own_report.current)
             ? NULL
-            : agreement_find_bundle(agreement, state->own_report.current.digest);
+            : bundle_agreement_find_by_digest(agreement, state->own_report.current.digest);
     state->is_saving = true;
     const int r = bundle_store_start_write(&agreement->store, now);
     if (r < 0)
@@ -166,8 +167,9 @@ void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
 }
 
 /* Reads a stored bundle. A damaged one is ignored and later fetched again from another node. */
-static struct blob *read_bundle(struct agreement *agreement,
-                                const struct bundle_consensus_version *version, struct monotime now)
+static struct blob *read_stored_bundle(struct agreement *agreement,
+                                       const struct bundle_consensus_version *version,
+                                       struct monotime now)
 {
     struct err err;
 
@@ -176,26 +178,26 @@ static struct blob *read_bundle(struct agreement *agreement,
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
     if (!blob) {
         agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_ON_DISK]++;
-        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
+        bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     }
     return blob;
 }
 
-void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundles,
-                              struct monotime now)
+void bundle_agreement_load_from_disk(struct agreement *agreement,
+                                     struct bundle_replication *replication, struct monotime now)
 {
-    struct bundle_store_state *saved = &agreement->store.job.state;
-    struct bundle_consensus_report *saved_report = &saved->own_report;
+    struct bundle_store_state *saved_state = &agreement->store.job.state;
+    struct bundle_consensus_report *saved_report = &saved_state->own_report;
     struct err err;
 
-    agreement->bundles = bundles;
-    bundle_store_init(&agreement->store, bundles->loop, agreement);
+    agreement->replication = replication;
+    bundle_store_init(&agreement->store, replication->loop, agreement);
     agreement->store.on_done = handle_save_result;
-    snprintf(agreement->store.job.dir, sizeof(agreement->store.job.dir), "%s/%s", bundles->dir,
-             agreement->registry->settings.params.name);
-    const int r = bundle_store_read(agreement->store.job.dir, saved, &err);
+    snprintf(agreement->store.job.dir, sizeof(agreement->store.job.dir), "%s/%s",
+             replication->store_dir, agreement->registry->settings.params.name);
+    const int r = bundle_store_read_state(agreement->store.job.dir, saved_state, &err);
     if (r < 0 && r != -ENOENT)
-        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
+        bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     if (r < 0) {
         /*
          * Without a valid state file, this node's past votes are unknown. The backup of that file
@@ -207,11 +209,11 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
         saved_report->vote_record_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
     }
     if (strcmp(saved_report->last_vote.digest, saved_report->current.digest) != 0)
-        agreement->voted_bundle = read_bundle(agreement, &saved_report->last_vote, now);
-    agreement->current_bundle = read_bundle(agreement, &saved_report->current, now);
+        agreement->voted_bundle = read_stored_bundle(agreement, &saved_report->last_vote, now);
+    agreement->current_bundle = read_stored_bundle(agreement, &saved_report->current, now);
     if (!agreement->current_bundle)
         saved_report->current = (struct bundle_consensus_version){.generation = 0};
-    apply_saved_state(agreement, saved);
+    apply_saved_state(agreement, saved_state);
     agreement->state.own_report = *saved_report;
 }
 
@@ -222,76 +224,81 @@ void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundl
  * bundle, for example in a rollback. These files are then not published automatically until they
  * are edited.
  */
-static void record_superseded_files(struct agreement *agreement)
+static void record_outdated_files_digest(struct agreement *agreement)
 {
     struct bundle_consensus_report *own_report = &agreement->state.own_report;
 
     if (own_report->files_digest[0] == '\0')
         return;
-    if (agreement->must_record_superseded_files)
+    if (agreement->must_record_outdated_files_digest)
         memcpy(own_report->superseded_files_digest, own_report->files_digest,
                sizeof(own_report->files_digest));
-    agreement->must_record_superseded_files = false;
+    agreement->must_record_outdated_files_digest = false;
     if (strcmp(own_report->superseded_files_digest, own_report->files_digest) != 0 ||
         strcmp(own_report->current.digest, own_report->files_digest) == 0)
         memset(own_report->superseded_files_digest, 0, sizeof(own_report->superseded_files_digest));
 }
 
-void agreement_set_local_bundle(struct agreement *agreement, struct blob *files)
+void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle)
 {
-    struct bundle_consensus *order = &agreement->state.consensus;
+    struct bundle_consensus *consensus = &agreement->state.consensus;
 
-    blob_replace_ref(&agreement->local_bundle, files);
-    memcpy(agreement->state.own_report.files_digest, files->digest, sizeof(files->digest));
-    memcpy(order->reports[order->self_index].files_digest, files->digest, sizeof(files->digest));
-    record_superseded_files(agreement);
-    agreement->is_dirty = true;
+    blob_replace_ref(&agreement->local_bundle, local_bundle);
+    memcpy(agreement->state.own_report.files_digest, local_bundle->digest,
+           sizeof(local_bundle->digest));
+    memcpy(consensus->reports[consensus->self_index].files_digest, local_bundle->digest,
+           sizeof(local_bundle->digest));
+    record_outdated_files_digest(agreement);
+    agreement->needs_evaluation = true;
 }
 
-void agreement_vote_for_bundle(struct agreement *agreement,
-                               const struct bundle_consensus_version *version, struct blob *blob)
+void bundle_agreement_vote_for_version(struct agreement *agreement,
+                                       const struct bundle_consensus_version *version,
+                                       struct blob *blob)
 {
     agreement->state.own_report.last_vote = *version;
     blob_replace_ref(&agreement->voted_bundle, blob);
-    agreement->is_dirty = true;
+    agreement->needs_evaluation = true;
 }
 
-void agreement_commit_bundle(struct agreement *agreement,
-                             const struct bundle_consensus_version *version, struct blob *blob,
-                             struct monotime now)
+void bundle_agreement_commit_version(struct agreement *agreement,
+                                     const struct bundle_consensus_version *version,
+                                     struct blob *blob, struct monotime now)
 {
     struct bundle_consensus_report *own_report = &agreement->state.own_report;
 
     if (version->generation <= own_report->current.generation)
         return;
-    agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
-                  (unsigned long long)version->generation, version->digest);
+    bundle_agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
+                         (unsigned long long)version->generation, version->digest);
     own_report->trial = bundle_consensus_is_same_version(&agreement->state.ballot.version, version)
                             ? agreement->state.proposed_trial
                             : bundle_trial_guess_state(own_report, version);
     own_report->current = *version;
     blob_replace_ref(&agreement->current_bundle, blob);
     if (version->generation > own_report->last_vote.generation)
-        agreement_vote_for_bundle(agreement, version, blob);
-    agreement->must_record_superseded_files = true;
-    record_superseded_files(agreement);
-    agreement->is_dirty = true;
+        bundle_agreement_vote_for_version(agreement, version, blob);
+    agreement->must_record_outdated_files_digest = true;
+    record_outdated_files_digest(agreement);
+    agreement->needs_evaluation = true;
 }
 
-void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, struct monotime now)
+void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t generation_floor,
+                                    struct monotime now)
 {
-    agreement_log(agreement, LOG_LEVEL_INFO, now, "votes from now on, beyond generation %llu",
-                  (unsigned long long)vote_floor);
+    bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
+                         "votes from now on, beyond generation %llu",
+                         (unsigned long long)generation_floor);
     agreement->state.own_report.lacks_vote_record = false;
-    agreement->state.own_report.vote_generation_floor = vote_floor;
-    agreement->is_dirty = true;
+    agreement->state.own_report.vote_generation_floor = generation_floor;
+    agreement->needs_evaluation = true;
 }
 
 /* Proposing a new bundle version to the other nodes. */
 
-void agreement_begin_proposal(struct agreement *agreement,
-                              const struct bundle_consensus_version *version, struct blob *blob,
-                              uid_t uid, struct monotime now)
+void bundle_agreement_begin_proposal(struct agreement *agreement,
+                                     const struct bundle_consensus_version *version,
+                                     struct blob *blob, uid_t uid, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     struct world_bundle_publish_attempt *attempt = &agreement->registry->bundle.publish_attempt;
@@ -301,37 +308,39 @@ void agreement_begin_proposal(struct agreement *agreement,
     state->is_proposing = true;
     state->is_offer_sent = false;
     state->proposal_deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
-    agreement->proposer_uid = uid == AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
+    agreement->proposer_uid = uid == BUNDLE_AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
     agreement->last_refusal_reason[0] = '\0';
-    agreement->is_dirty = true;
+    agreement->needs_evaluation = true;
     attempt->number++;
     attempt->is_running = true;
     attempt->generation = generation;
-    if (uid != AGREEMENT_AUTO_PUBLISH_UID)
-        agreement_log(agreement, LOG_LEVEL_INFO, now, "uid %u publishes generation %llu: %.12s",
-                      (unsigned)uid, generation, version->digest);
+    if (uid != BUNDLE_AGREEMENT_AUTO_PUBLISH_UID)
+        bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
+                             "uid %u publishes generation %llu: %.12s", (unsigned)uid, generation,
+                             version->digest);
     else
-        agreement_log(agreement, LOG_LEVEL_INFO, now,
-                      "generation %llu is offered to all nodes: %.12s", generation,
-                      version->digest);
+        bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
+                             "generation %llu is offered to all nodes: %.12s", generation,
+                             version->digest);
     if (bundle_step_check_offer(state, version) == BUNDLE_CONSENSUS_VOTE_YES)
-        agreement_vote_for_bundle(agreement, version, blob);
+        bundle_agreement_vote_for_version(agreement, version, blob);
 }
 
-void agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
-                            struct monotime now)
+void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
+                                   struct monotime now)
 {
     struct world_bundle_publish_attempt *attempt = &agreement->registry->bundle.publish_attempt;
     /* Log only once, because the proposal is retried. */
-    const bool is_repeat = strcmp(attempt->message, message) == 0;
+    const bool is_repeated_message = strcmp(attempt->message, message) == 0;
 
     agreement->state.is_proposing = false;
     agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
-    agreement->is_dirty = true;
+    agreement->needs_evaluation = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;
     snprintf(attempt->message, sizeof(attempt->message), "%s", message);
-    if (!succeeded && !is_repeat)
-        agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu is not published: %s",
-                      (unsigned long long)attempt->generation, message);
+    if (!succeeded && !is_repeated_message)
+        bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now,
+                             "generation %llu is not published: %s",
+                             (unsigned long long)attempt->generation, message);
 }

@@ -18,23 +18,23 @@
 
 /* The state of polling one peer for its votes and its current configuration bundles. */
 struct peer_poll_state {
-    bool request_pending;
+    bool is_request_pending;
     bool last_poll_failed; /* The last poll request got no valid reply. */
     /*
      * The peer's configuration lists different cluster nodes than ours, so its votes are not
      * counted.
      */
     bool node_list_differs;
-    struct monotime last_seen; /* When the peer last replied to a poll; 0 means never. */
+    struct monotime last_reply_at; /* When the peer last replied to a poll; 0 means never. */
 };
 
 /* State of the configuration replication that is common to all registries. */
-struct bundles {
+struct bundle_replication {
     struct loop *loop;
     struct world *world;
-    struct request_transport *requests;
+    struct request_transport *request_transport;
     struct registry_cache *registry_cache;
-    const char *dir;
+    const char *store_dir;
     /*
      * A changed registry configuration is published automatically once all nodes have had identical
      * files for this long.
@@ -44,7 +44,7 @@ struct bundles {
      * Why this node cannot take part in replicating configurations, such as a missing cluster key;
      * NULL if it can.
      */
-    const char *blocked_reason;
+    const char *disabled_reason;
     /* Digest of the node names and addresses, in the order of the settings. */
     char unsorted_node_list_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node list sorted by name, which is the same on every node. */
@@ -55,9 +55,10 @@ struct bundles {
 };
 
 struct agreement {
-    struct bundles *bundles; /* NULL until agreement_load_from_disk() has loaded the saved state. */
+    struct bundle_replication
+        *replication; /* NULL until agreement_load_from_disk() has loaded the saved state. */
     struct world_registry *registry;
-    bool is_dirty; /* The state has changed since the last bundles_evaluate(). */
+    bool needs_evaluation; /* The state has changed since the last bundles_evaluate(). */
     struct bundle_step_state state;
     /*
      * Message for operators on why publishing or activating a configuration bundle is delayed; NULL
@@ -68,8 +69,8 @@ struct agreement {
     uint32_t registry_start_count;
     uint8_t registry_state;
     struct bundle_store store;
-    int disk_error;               /* Result of the last save: 0 or a negative errno. */
-    char disk_error_message[128]; /* Error message of the last save; empty if it succeeded. */
+    int save_error;               /* Result of the last save: 0 or a negative errno. */
+    char save_error_message[128]; /* Error message of the last save; empty if it succeeded. */
     /*
      * Three configuration bundles, each NULL if not available: the one built from the local files,
      * the one that this node last voted for, and the one that a majority accepted.
@@ -79,81 +80,86 @@ struct agreement {
      * The digest of the superseded local files is still to be recorded, because a new bundle became
      * current before those files had been read.
      */
-    bool must_record_superseded_files;
+    bool must_record_outdated_files_digest;
     /*
      * ID of the request in which a peer proposed the bundle version state.offer. The peer is
      * waiting for our vote.
      */
-    uint64_t offer_request_id;
+    uint64_t peer_proposal_request_id;
     /*
      * The bundle version in the last peer proposal that was logged. Prevents duplicate log lines.
      */
-    struct bundle_consensus_version logged_offer;
+    struct bundle_consensus_version last_logged_proposal;
     /* The vote or negative errno with which this node replied to logged_offer. */
-    int logged_offer_result;
+    int last_logged_vote;
     uid_t proposer_uid; /* User who requested our proposal. */
     char last_refusal_reason
         [160]; /* Why a peer last refused our proposal, prefixed with the peer's name. */
-    size_t last_fetch_node; /* Index of the node that was last queried for a bundle's content. */
+    size_t
+        last_fetch_node_index; /* Index of the node that was last queried for a bundle's content. */
 };
 
-#define AGREEMENT_AUTO_PUBLISH_UID                                                                 \
+#define BUNDLE_AGREEMENT_AUTO_PUBLISH_UID                                                          \
     ((uid_t)-1) /* User ID for a bundle that is published automatically instead of by an operator's command. */
 
 /* Returns NULL if out of memory. */
-struct agreement *agreement_new(struct world_registry *registry);
+struct agreement *bundle_agreement_new(struct world_registry *registry);
 /* Blocks until a pending save to disk has finished. */
-void agreement_free(struct agreement *agreement);
+void bundle_agreement_free(struct agreement *agreement);
 
 /* Loads the saved state from disk. */
-void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundles,
-                              struct monotime now);
+void bundle_agreement_load_from_disk(struct agreement *agreement,
+                                     struct bundle_replication *replication, struct monotime now);
 
 /* Starts saving this node's votes and its current configuration bundle to disk. */
-void agreement_save_to_disk(struct agreement *agreement, struct monotime now);
+void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime now);
 
 /*
  * Looks up the voting state of the registry `name`. Returns NULL if this node has no such registry.
  */
-struct agreement *agreement_find_by_registry(const struct bundles *bundles, const char *name);
+struct agreement *bundle_agreement_find_by_registry(const struct bundle_replication *replication,
+                                                    const char *name);
 
 /* Returns the bundle with this digest, or NULL if it is not in memory. */
-struct blob *agreement_find_bundle(const struct agreement *agreement, const char *digest);
+struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, const char *digest);
 
 /*
  * Stores `files`, the bundle that regha-launcher built from this node's local configuration files.
  */
-void agreement_set_local_bundle(struct agreement *agreement, struct blob *files);
+void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle);
 
 /*
  * agreement_vote_for_bundle() records this node's vote for a bundle version; check the version with
  * bundle_step_check_offer() first. agreement_commit_bundle() makes a version the current one after
  * a majority has voted for it.
  */
-void agreement_vote_for_bundle(struct agreement *agreement,
-                               const struct bundle_consensus_version *version, struct blob *blob);
-void agreement_commit_bundle(struct agreement *agreement,
-                             const struct bundle_consensus_version *version, struct blob *blob,
-                             struct monotime now);
+void bundle_agreement_vote_for_version(struct agreement *agreement,
+                                       const struct bundle_consensus_version *version,
+                                       struct blob *blob);
+void bundle_agreement_commit_version(struct agreement *agreement,
+                                     const struct bundle_consensus_version *version,
+                                     struct blob *blob, struct monotime now);
 
 /*
  * Resumes voting on configuration bundles after this node lost its saved votes. To avoid voting
  * twice on a generation, it votes only on generations above `vote_floor`.
  */
-void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, struct monotime now);
+void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t generation_floor,
+                                    struct monotime now);
 
 /*
  * Begin and end this node's proposal that the cluster adopt a new version of the configuration
  * bundle.
  */
-void agreement_begin_proposal(struct agreement *agreement,
-                              const struct bundle_consensus_version *version, struct blob *blob,
-                              uid_t uid, struct monotime now);
-void agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
-                            struct monotime now);
+void bundle_agreement_begin_proposal(struct agreement *agreement,
+                                     const struct bundle_consensus_version *version,
+                                     struct blob *blob, uid_t uid, struct monotime now);
+void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
+                                   struct monotime now);
 
-__attribute__((format(printf, 4, 5))) void agreement_log(const struct agreement *agreement,
-                                                         enum log_level level, struct monotime now,
-                                                         const char *format, ...);
+__attribute__((format(printf, 4, 5))) void bundle_agreement_log(const struct agreement *agreement,
+                                                                enum log_level level,
+                                                                struct monotime now,
+                                                                const char *format, ...);
 
 #endif

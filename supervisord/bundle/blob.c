@@ -27,10 +27,10 @@ void blob_unref(struct blob *blob)
 
 void blob_replace_ref(struct blob **slot, struct blob *blob)
 {
-    struct blob *previous = *slot;
+    struct blob *previous_blob = *slot;
 
     if (blob)
         blob->refcount++;
     *slot = blob;
-    blob_unref(previous);
+    blob_unref(previous_blob);
 }

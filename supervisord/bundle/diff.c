@@ -5,10 +5,10 @@
 
 #include "supervisord/world/redact.h"
 
-#define SHOWN_LINES_MAX    20
-#define COMPARED_BYTES_MAX 32768
+#define SHOWN_DIFF_LINES_MAX     20
+#define LINE_DIFF_FILE_BYTES_MAX 32768
 
-static const char *item_kind_name(enum bundle_item_kind kind)
+static const char *get_item_kind_name(enum bundle_item_kind kind)
 {
     switch (kind) {
     case BUNDLE_ITEM_CONFIG_FILE:
@@ -46,35 +46,35 @@ static const struct bundle_item *find_matching_item(const struct bundle *from, s
 {
     size_t occurrence_index = 0;
 
-    for (size_t other = 0; other < i; other++)
-        occurrence_index += is_same_name(&from->items[other], &from->items[i]);
-    for (size_t other = 0; other < to->count; other++)
-        if (is_same_name(&to->items[other], &from->items[i]) && occurrence_index-- == 0)
-            return &to->items[other];
+    for (size_t j = 0; j < i; j++)
+        occurrence_index += is_same_name(&from->items[j], &from->items[i]);
+    for (size_t j = 0; j < to->count; j++)
+        if (is_same_name(&to->items[j], &from->items[i]) && occurrence_index-- == 0)
+            return &to->items[j];
     return NULL;
 }
 
 /* Line-based comparison. */
 
-static size_t line_length(const char *line)
+static size_t get_line_length(const char *line)
 {
     return strcspn(line, "\n");
 }
 
-static const char *next_line(const char *line)
+static const char *find_next_line(const char *line)
 {
-    line += line_length(line);
+    line += get_line_length(line);
     return line + (*line == '\n');
 }
 
 /* Returns how often `line` occurs in `text`. */
 static size_t count_line_occurrences(const char *text, const char *line)
 {
-    const size_t length = line_length(line);
+    const size_t length = get_line_length(line);
     size_t count = 0;
 
-    for (; *text != '\0'; text = next_line(text))
-        count += line_length(text) == length && memcmp(text, line, length) == 0;
+    for (; *text != '\0'; text = find_next_line(text))
+        count += get_line_length(text) == length && memcmp(text, line, length) == 0;
     return count;
 }
 
@@ -83,7 +83,7 @@ static size_t count_line_occurrences(const char *text, const char *line)
  * key. The key decides whether the value may be shown. A capitalized key yields 0, because it is an
  * HTTP header, whose value may be a secret.
  */
-static size_t yaml_key_length(const char *line)
+static size_t get_yaml_key_length(const char *line)
 {
     const size_t indent = strspn(line, " -");
     const size_t name = strspn(line + indent, "abcdefghijklmnopqrstuvwxyz0123456789_");
@@ -91,39 +91,40 @@ static size_t yaml_key_length(const char *line)
     return name > 0 && line[indent + name] == ':' ? indent + name + 1 : 0;
 }
 
-static bool is_safe_to_show(const char *line, size_t length)
+static bool is_free_of_secrets(const char *line, size_t length)
 {
     return !redact_is_secret_name(line, length) && !memchr(line, '@', length) &&
            !memchr(line, '{', length);
 }
 
 /* Writes one line, hiding its value if that may be a secret. */
-static void write_redacted_line(char sign, size_t number, const char *line, FILE *out)
+static void write_redacted_line(char diff_marker, size_t line_number, const char *line, FILE *out)
 {
-    const size_t length = line_length(line), key_length = yaml_key_length(line);
-    const bool show_value =
-        length == key_length || (key_length > 0 && is_safe_to_show(line, length));
+    const size_t length = get_line_length(line), key_length = get_yaml_key_length(line);
+    const bool may_show_value =
+        length == key_length || (key_length > 0 && is_free_of_secrets(line, length));
 
-    fprintf(out, "  %c line %zu: %.*s%s%s\n", sign, number, (int)(show_value ? length : key_length),
-            line, show_value || key_length == 0 ? "" : " ",
-            show_value ? "" : REDACT_REPLACEMENT_TEXT);
+    fprintf(out, "  %c line %zu: %.*s%s%s\n", diff_marker, line_number,
+            (int)(may_show_value ? length : key_length), line,
+            may_show_value || key_length == 0 ? "" : " ",
+            may_show_value ? "" : REDACT_REPLACEMENT_TEXT);
 }
 
 /* Writes the lines that occur more often in `text` than in `other`, and returns their number. */
-static size_t write_lines_missing_in_other(char sign, const char *text, const char *other,
+static size_t write_lines_missing_in_other(char diff_marker, const char *text, const char *other,
                                            FILE *out)
 {
-    size_t number = 0, count = 0;
+    size_t line_number = 0, count = 0;
 
-    for (const char *line = text; *line != '\0'; line = next_line(line)) {
-        number++;
+    for (const char *line = text; *line != '\0'; line = find_next_line(line)) {
+        line_number++;
         if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
-        if (count++ < SHOWN_LINES_MAX)
-            write_redacted_line(sign, number, line, out);
+        if (count++ < SHOWN_DIFF_LINES_MAX)
+            write_redacted_line(diff_marker, line_number, line, out);
     }
-    if (count > SHOWN_LINES_MAX)
-        fprintf(out, "  %c %zu more\n", sign, count - SHOWN_LINES_MAX);
+    if (count > SHOWN_DIFF_LINES_MAX)
+        fprintf(out, "  %c %zu more\n", diff_marker, count - SHOWN_DIFF_LINES_MAX);
     return count;
 }
 
@@ -131,13 +132,14 @@ static size_t write_lines_missing_in_other(char sign, const char *text, const ch
  * Writes the differing lines. Large files are skipped, because the search is quadratic; a
  * configuration has only a few hundred lines.
  */
-static void write_differing_lines(const struct bundle_item *local,
-                                  const struct bundle_item *previous, FILE *out)
+static void write_differing_lines(const struct bundle_item *local_item,
+                                  const struct bundle_item *previous_item, FILE *out)
 {
-    if (local->data_bytes > COMPARED_BYTES_MAX || previous->data_bytes > COMPARED_BYTES_MAX)
+    if (local_item->data_bytes > LINE_DIFF_FILE_BYTES_MAX ||
+        previous_item->data_bytes > LINE_DIFF_FILE_BYTES_MAX)
         return;
-    if (write_lines_missing_in_other('-', previous->data, local->data, out) +
-            write_lines_missing_in_other('+', local->data, previous->data, out) ==
+    if (write_lines_missing_in_other('-', previous_item->data, local_item->data, out) +
+            write_lines_missing_in_other('+', local_item->data, previous_item->data, out) ==
         0)
         fprintf(out, "  the same lines in another order\n");
 }
@@ -157,7 +159,8 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
                 only_missing ? "-"
                 : other      ? "~"
                              : "+",
-                item_kind_name(item->kind), item->name[0] ? " " : "", item->name, item->data_bytes);
+                get_item_kind_name(item->kind), item->name[0] ? " " : "", item->name,
+                item->data_bytes);
         if (other)
             fprintf(out, ", were %zu", other->data_bytes);
         fprintf(out, "\n");
@@ -168,10 +171,11 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
     return count;
 }
 
-size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out)
+size_t bundle_diff_write(const struct bundle *local_bundle, const struct bundle *current_bundle,
+                         FILE *out)
 {
-    return write_differing_items(local, current, false, out) +
-           write_differing_items(current, local, true, out);
+    return write_differing_items(local_bundle, current_bundle, false, out) +
+           write_differing_items(current_bundle, local_bundle, true, out);
 }
 
 /*
@@ -182,36 +186,39 @@ static const struct bundle_item *find_differing_item(const struct bundle *from,
                                                      const struct bundle *to, bool only_missing,
                                                      size_t *count)
 {
-    const struct bundle_item *first = NULL;
+    const struct bundle_item *first_item = NULL;
 
     for (size_t i = 0; i < from->count; i++) {
         const struct bundle_item *other = find_matching_item(from, i, to);
 
         if (other && (only_missing || is_same_item(&from->items[i], other)))
             continue;
-        first = first ? first : &from->items[i];
+        first_item = first_item ? first_item : &from->items[i];
         ++*count;
     }
-    return first;
+    return first_item;
 }
 
-void bundle_diff_summarize(const struct bundle *local, const struct bundle *current,
-                           const char *config, char *summary, size_t size_bytes)
+void bundle_diff_summarize(const struct bundle *local_bundle, const struct bundle *current_bundle,
+                           const char *config_path, char *summary, size_t size_bytes)
 {
     size_t count = 0;
-    const struct bundle_item *first = find_differing_item(local, current, false, &count);
-    const struct bundle_item *missing_item = find_differing_item(current, local, true, &count);
-    const struct bundle_item *item = first ? first : missing_item;
-    char more_suffix[32] = "";
+    const struct bundle_item *first_item =
+        find_differing_item(local_bundle, current_bundle, false, &count);
+    const struct bundle_item *missing_item =
+        find_differing_item(current_bundle, local_bundle, true, &count);
+    const struct bundle_item *item = first_item ? first_item : missing_item;
+    char remaining_count_text[32] = "";
 
     if (count > 1)
-        snprintf(more_suffix, sizeof(more_suffix), " and %zu more", count - 1);
+        snprintf(remaining_count_text, sizeof(remaining_count_text), " and %zu more", count - 1);
     if (!item)
         summary[0] = '\0';
     else if (item->kind == BUNDLE_ITEM_CONFIG_FILE || bundle_is_file_kind(item->kind))
         snprintf(summary, size_bytes, "%.70s%s",
-                 item->kind == BUNDLE_ITEM_CONFIG_FILE ? config : item->name, more_suffix);
+                 item->kind == BUNDLE_ITEM_CONFIG_FILE ? config_path : item->name,
+                 remaining_count_text);
     else
-        snprintf(summary, size_bytes, "%s%s%.40s%s", item_kind_name(item->kind),
-                 item->name[0] != '\0' ? " " : "", item->name, more_suffix);
+        snprintf(summary, size_bytes, "%s%s%.40s%s", get_item_kind_name(item->kind),
+                 item->name[0] != '\0' ? " " : "", item->name, remaining_count_text);
 }

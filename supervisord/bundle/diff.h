@@ -15,13 +15,14 @@
 #include "base/bundle.h"
 
 /* Writes the differences and returns the number of differing items. */
-size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out);
+size_t bundle_diff_write(const struct bundle *local_bundle, const struct bundle *current_bundle,
+                         FILE *out);
 
 /*
  * Writes a short summary: the name of the first differing item and the number of other differing
  * items. `config` is the path that is shown for the configuration file.
  */
-void bundle_diff_summarize(const struct bundle *local, const struct bundle *current,
-                           const char *config, char *summary, size_t size_bytes);
+void bundle_diff_summarize(const struct bundle *local_bundle, const struct bundle *current_bundle,
+                           const char *config_path, char *summary, size_t size_bytes);
 
 #endif

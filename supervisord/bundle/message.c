@@ -4,58 +4,58 @@
 #include <errno.h>
 #include <string.h>
 
-static const struct wire_field registry_fields[] = {
-    WIRE_TEXT_FIELD(bundle_message_registry, name),
-    WIRE_BOOL_FIELD(bundle_message_registry, report.lacks_vote_record),
-    WIRE_INT_FIELD(bundle_message_registry, report.last_vote.generation),
-    WIRE_TEXT_FIELD(bundle_message_registry, report.last_vote.digest),
-    WIRE_INT_FIELD(bundle_message_registry, report.current.generation),
-    WIRE_TEXT_FIELD(bundle_message_registry, report.current.digest),
-    WIRE_TEXT_FIELD(bundle_message_registry, report.files_digest),
-    WIRE_TEXT_FIELD(bundle_message_registry, report.binary_digest),
-    WIRE_INT_FIELD(bundle_message_registry, report.highest_seen_generation),
-    WIRE_INT_FIELD(bundle_message_registry, report.vote_record_id),
-    WIRE_INT_FIELD(bundle_message_registry, requester_vote_record_id),
+static const struct wire_field registry_entry_fields[] = {
+    WIRE_TEXT_FIELD(bundle_state_message_entry, name),
+    WIRE_BOOL_FIELD(bundle_state_message_entry, report.lacks_vote_record),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.last_vote.generation),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.last_vote.digest),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.current.generation),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.current.digest),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.files_digest),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.binary_digest),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.highest_seen_generation),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.vote_record_id),
+    WIRE_INT_FIELD(bundle_state_message_entry, requester_vote_record_id),
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field verification_fields[] = {
-    WIRE_INT_FIELD(bundle_message_registry, report.trial.generation),
-    WIRE_INT_FIELD(bundle_message_registry, report.trial.state),
-    WIRE_INT_FIELD(bundle_message_registry, report.trial.other_version.generation),
-    WIRE_TEXT_FIELD(bundle_message_registry, report.trial.other_version.digest),
-    WIRE_TEXT_FIELD(bundle_message_registry, report.trial.reason),
+static const struct wire_field config_trial_fields[] = {
+    WIRE_INT_FIELD(bundle_state_message_entry, report.trial.generation),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.trial.state),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.trial.other_version.generation),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.trial.other_version.digest),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.trial.reason),
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field state_fields[] = {
-    WIRE_TEXT_FIELD(bundle_message_state, node_list_digest),
-    WIRE_ARRAY_FIELD(bundle_message_state, registries, count, registry_fields),
+static const struct wire_field state_message_fields[] = {
+    WIRE_TEXT_FIELD(bundle_state_message, node_list_digest),
+    WIRE_ARRAY_FIELD(bundle_state_message, registries, count, registry_entry_fields),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-static const struct wire_layout state_layout = {50, 2, sizeof(struct bundle_message_state),
-                                                state_fields, "state of bundles"};
+static const struct wire_layout state_message_layout = {50, 2, sizeof(struct bundle_state_message),
+                                                        state_message_fields, "state of bundles"};
 
-static const struct wire_field verification_list_fields[] = {
-    WIRE_ARRAY_FIELD(bundle_message_state, registries, count, verification_fields),
+static const struct wire_field config_trial_list_fields[] = {
+    WIRE_ARRAY_FIELD(bundle_state_message, registries, count, config_trial_fields),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-static const struct wire_layout verification_list_layout = {
-    53, 1, sizeof(struct bundle_message_state), verification_list_fields, "trials of bundles"};
+static const struct wire_layout config_trial_list_layout = {
+    53, 1, sizeof(struct bundle_state_message), config_trial_list_fields, "trials of bundles"};
 
-static const struct wire_field version_fields[] = {
-    WIRE_TEXT_FIELD(bundle_message_version, name),
-    WIRE_INT_FIELD(bundle_message_version, version.generation),
-    WIRE_TEXT_FIELD(bundle_message_version, version.digest),
-    WIRE_INT_FIELD(bundle_message_version, vote_record_id),
-    WIRE_TEXT_FIELD(bundle_message_version, node_list_digest),
+static const struct wire_field version_message_fields[] = {
+    WIRE_TEXT_FIELD(bundle_version_message, name),
+    WIRE_INT_FIELD(bundle_version_message, version.generation),
+    WIRE_TEXT_FIELD(bundle_version_message, version.digest),
+    WIRE_INT_FIELD(bundle_version_message, vote_record_id),
+    WIRE_TEXT_FIELD(bundle_version_message, node_list_digest),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-static const struct wire_layout version_layout = {51, 2, sizeof(struct bundle_message_version),
-                                                  version_fields, "version of a bundle"};
+static const struct wire_layout version_message_layout = {
+    51, 2, sizeof(struct bundle_version_message), version_message_fields, "version of a bundle"};
 
 static bool is_valid_version(const struct bundle_consensus_version *version)
 {
@@ -66,16 +66,16 @@ static bool is_valid_version(const struct bundle_consensus_version *version)
  * Validates a peer's result of verifying a new bundle. Control characters in its `reason` are
  * rejected, because that text is shown to operators.
  */
-static bool is_valid_verification(const struct bundle_consensus_trial *verification)
+static bool is_valid_config_trial(const struct bundle_consensus_trial *config_trial)
 {
-    for (const char *cursor = verification->reason; *cursor != '\0'; cursor++)
+    for (const char *cursor = config_trial->reason; *cursor != '\0'; cursor++)
         if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
             return false;
-    return is_valid_version(&verification->other_version);
+    return is_valid_version(&config_trial->other_version);
 }
 
 /* Returns the size of the first message, including its header; 0 if it is truncated. */
-static size_t first_message_bytes(const uint8_t *bytes, size_t length_bytes)
+static size_t get_first_message_size(const uint8_t *bytes, size_t length_bytes)
 {
     const size_t total_bytes = length_bytes < WIRE_HEADER_BYTES
                                    ? SIZE_MAX
@@ -84,43 +84,44 @@ static size_t first_message_bytes(const uint8_t *bytes, size_t length_bytes)
     return total_bytes <= length_bytes ? total_bytes : 0;
 }
 
-int bundle_message_encode_state(const struct bundle_message_state *state,
-                                uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES])
+int bundle_message_encode_state(const struct bundle_state_message *state,
+                                uint8_t bytes[BUNDLE_STATE_MESSAGE_BYTES_MAX])
 {
-    return wire_encode(&state_layout, state, bytes, BUNDLE_MESSAGE_STATE_BYTES);
+    return wire_encode(&state_message_layout, state, bytes, BUNDLE_STATE_MESSAGE_BYTES_MAX);
 }
 
-int bundle_message_encode_verifications(const struct bundle_message_state *state,
-                                        uint8_t bytes[BUNDLE_MESSAGE_VERIFICATIONS_BYTES])
+int bundle_message_encode_config_trials(const struct bundle_state_message *state,
+                                        uint8_t bytes[BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX])
 {
-    return wire_encode(&verification_list_layout, state, bytes, BUNDLE_MESSAGE_VERIFICATIONS_BYTES);
+    return wire_encode(&config_trial_list_layout, state, bytes,
+                       BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX);
 }
 
-static int decode_verifications(const uint8_t *bytes, size_t length_bytes,
-                                struct bundle_message_state *state)
+static int decode_config_trials(const uint8_t *bytes, size_t length_bytes,
+                                struct bundle_state_message *state)
 {
-    struct bundle_message_state verifications;
-    const int r = wire_decode(&verification_list_layout, bytes, length_bytes, &verifications,
-                              sizeof(verifications));
+    struct bundle_state_message config_trials;
+    const int r = wire_decode(&config_trial_list_layout, bytes, length_bytes, &config_trials,
+                              sizeof(config_trials));
 
-    if (r < 0 || verifications.count != state->count)
+    if (r < 0 || config_trials.count != state->count)
         return -EPROTO;
     for (size_t i = 0; i < state->count; i++) {
-        state->registries[i].report.trial = verifications.registries[i].report.trial;
-        if (!is_valid_verification(&state->registries[i].report.trial))
+        state->registries[i].report.trial = config_trials.registries[i].report.trial;
+        if (!is_valid_config_trial(&state->registries[i].report.trial))
             return -EPROTO;
     }
     return 0;
 }
 
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
-                                struct bundle_message_state *ret_state)
+                                struct bundle_state_message *ret_state)
 {
-    const size_t state_bytes = first_message_bytes(bytes, length_bytes);
-    int r = wire_decode(&state_layout, bytes, state_bytes, ret_state, sizeof(*ret_state));
+    const size_t state_bytes = get_first_message_size(bytes, length_bytes);
+    int r = wire_decode(&state_message_layout, bytes, state_bytes, ret_state, sizeof(*ret_state));
 
     if (r == 0 && state_bytes < length_bytes)
-        r = decode_verifications(bytes + state_bytes, length_bytes - state_bytes, ret_state);
+        r = decode_config_trials(bytes + state_bytes, length_bytes - state_bytes, ret_state);
 
     if (r == 0 && !digest_is_valid(ret_state->node_list_digest))
         return -EPROTO;
@@ -136,18 +137,18 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
     return r;
 }
 
-int bundle_message_encode_version(const struct bundle_message_version *version,
-                                  uint8_t bytes[BUNDLE_MESSAGE_VERSION_BYTES])
+int bundle_message_encode_version(const struct bundle_version_message *version,
+                                  uint8_t bytes[BUNDLE_VERSION_MESSAGE_BYTES_MAX])
 {
-    return wire_encode(&version_layout, version, bytes, BUNDLE_MESSAGE_VERSION_BYTES);
+    return wire_encode(&version_message_layout, version, bytes, BUNDLE_VERSION_MESSAGE_BYTES_MAX);
 }
 
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
-                                  struct bundle_message_version *ret_version)
+                                  struct bundle_version_message *ret_version)
 {
-    const size_t message_bytes = first_message_bytes(bytes, length_bytes);
-    const int r =
-        wire_decode(&version_layout, bytes, message_bytes, ret_version, sizeof(*ret_version));
+    const size_t message_bytes = get_first_message_size(bytes, length_bytes);
+    const int r = wire_decode(&version_message_layout, bytes, message_bytes, ret_version,
+                              sizeof(*ret_version));
     if (r < 0)
         return r;
     if (ret_version->version.generation == 0 || !is_valid_version(&ret_version->version) ||

@@ -18,39 +18,39 @@
 #include "base/ipc/wire.h"
 #include "supervisord/policy/bundle_consensus.h"
 
-#define BUNDLE_MESSAGE_NAME_BYTES          32
-#define BUNDLE_MESSAGE_REGISTRIES_MAX      16
-#define BUNDLE_MESSAGE_STATE_BYTES         8192
-#define BUNDLE_MESSAGE_VERIFICATIONS_BYTES 8192
+#define BUNDLE_MESSAGE_REGISTRY_NAME_BYTES    32
+#define BUNDLE_MESSAGE_REGISTRIES_MAX         16
+#define BUNDLE_STATE_MESSAGE_BYTES_MAX        8192
+#define BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX 8192
 /* Maximum size of a message that names one version of a configuration bundle. */
-#define BUNDLE_MESSAGE_VERSION_BYTES 256
+#define BUNDLE_VERSION_MESSAGE_BYTES_MAX 256
 
-struct bundle_message_registry {
-    char name[BUNDLE_MESSAGE_NAME_BYTES];
+struct bundle_state_message_entry {
+    char name[BUNDLE_MESSAGE_REGISTRY_NAME_BYTES];
     /* The sender's votes and current bundle for this registry. */
     struct bundle_consensus_report report;
     /* ID of the requesting node's on-disk vote record, as last seen by the sender; 0 if unknown. */
     uint64_t requester_vote_record_id;
 };
 
-struct bundle_message_state {
+struct bundle_state_message {
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
     uint8_t count;
-    struct bundle_message_registry registries[BUNDLE_MESSAGE_REGISTRIES_MAX];
+    struct bundle_state_message_entry registries[BUNDLE_MESSAGE_REGISTRIES_MAX];
 };
 
 /* The encoders return the encoded length or a negative errno. */
-int bundle_message_encode_state(const struct bundle_message_state *state,
-                                uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES]);
-int bundle_message_encode_verifications(const struct bundle_message_state *state,
-                                        uint8_t bytes[BUNDLE_MESSAGE_VERIFICATIONS_BYTES]);
+int bundle_message_encode_state(const struct bundle_state_message *state,
+                                uint8_t bytes[BUNDLE_STATE_MESSAGE_BYTES_MAX]);
+int bundle_message_encode_config_trials(const struct bundle_state_message *state,
+                                        uint8_t bytes[BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX]);
 
 /* Decodes a node's votes and current bundles, and the verification results if they follow. */
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
-                                struct bundle_message_state *ret_state);
+                                struct bundle_state_message *ret_state);
 
-struct bundle_message_version {
-    char name[BUNDLE_MESSAGE_NAME_BYTES];
+struct bundle_version_message {
+    char name[BUNDLE_MESSAGE_REGISTRY_NAME_BYTES];
     struct bundle_consensus_version version;
     /*
      * Random ID of the sender's on-disk vote record. A new ID shows that the sender has lost its
@@ -60,14 +60,14 @@ struct bundle_message_version {
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
 };
 
-int bundle_message_encode_version(const struct bundle_message_version *version,
-                                  uint8_t bytes[BUNDLE_MESSAGE_VERSION_BYTES]);
+int bundle_message_encode_version(const struct bundle_version_message *version,
+                                  uint8_t bytes[BUNDLE_VERSION_MESSAGE_BYTES_MAX]);
 
 /*
  * Returns the number of bytes consumed or a negative errno. In an offer, the bundle follows these
  * bytes.
  */
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
-                                  struct bundle_message_version *ret_version);
+                                  struct bundle_version_message *ret_version);
 
 #endif

@@ -7,49 +7,50 @@
 #include "base/bundle.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/diff.h"
-#include "supervisord/bundle/show.h"
+#include "supervisord/bundle/status.h"
 
 /*
  * Number of bundle generations that the command "bundle forget" skips, so that a node that lost its
  * saved votes cannot vote twice on one generation. The unreachable nodes cannot have proposed this
  * many in the meantime.
  */
-#define GENERATIONS_SKIPPED_ON_FORGET 1000
+#define GENERATIONS_SKIPPED_AFTER_LOST_VOTES 1000
 
-static int check_majority(const struct bundle_consensus *order, struct err *err)
+static int check_majority_reachable(const struct bundle_consensus *consensus, struct err *err)
 {
-    const size_t reachable_count = bundle_consensus_count_reachable(order),
-                 majority = bundle_consensus_majority_size(order->node_count);
+    const size_t reachable_count = bundle_consensus_count_reachable(consensus),
+                 majority_size = bundle_consensus_majority_size(consensus->node_count);
 
-    return reachable_count >= majority
+    return reachable_count >= majority_size
                ? 0
                : err_set(err, EPERM, "%zu of %zu nodes are heard, %zu must be: a majority decides",
-                         reachable_count, order->node_count, majority);
+                         reachable_count, consensus->node_count, majority_size);
 }
 
 static int check_can_publish(const struct agreement *agreement, struct err *err)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct bundle_consensus *order = &state->consensus;
+    const struct bundle_consensus *consensus = &state->consensus;
 
-    if (agreement->bundles->blocked_reason)
-        return err_set(err, EPERM, "%s", agreement->bundles->blocked_reason);
+    if (agreement->replication->disabled_reason)
+        return err_set(err, EPERM, "%s", agreement->replication->disabled_reason);
     if (state->has_save_failed)
-        return err_set(err, EPERM, "%s", agreement->disk_error_message);
+        return err_set(err, EPERM, "%s", agreement->save_error_message);
     if (state->own_report.lacks_vote_record)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
                        "must be, or see bundle forget",
-                       bundle_consensus_count_reachable(order), order->node_count);
+                       bundle_consensus_count_reachable(consensus), consensus->node_count);
     if (state->is_proposing)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->ballot.version.generation);
-    if (bundle_show_describe_lost_votes(agreement, err->text, sizeof(err->text)))
+    if (bundle_status_describe_lost_votes(agreement, err->text, sizeof(err->text)))
         return -EPERM;
-    const int r = check_majority(order, err);
-    if (r == 0 && bundle_consensus_undecided_version(order).generation > 0)
-        return err_set(err, EAGAIN, "generation %llu is being settled first, try again",
-                       (unsigned long long)bundle_consensus_undecided_version(order).generation);
+    const int r = check_majority_reachable(consensus, err);
+    if (r == 0 && bundle_consensus_undecided_version(consensus).generation > 0)
+        return err_set(
+            err, EAGAIN, "generation %llu is being settled first, try again",
+            (unsigned long long)bundle_consensus_undecided_version(consensus).generation);
     return r;
 }
 
@@ -79,9 +80,9 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
 {
     struct agreement *agreement = registry->agreement;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_consensus_version current =
+    const struct bundle_consensus_version current_version =
         bundle_consensus_current_version(&state->consensus);
-    const enum bundle_trial_cause cause =
+    const enum bundle_trial_cause config_trial_cause =
         generation > 0 ? BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK : BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH;
     struct bundle_consensus_version version = {bundle_consensus_next_generation(&state->consensus),
                                                ""};
@@ -100,60 +101,63 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
      * Publishing the current bundle again is normally refused. It is allowed while that bundle is
      * still being verified: the operator thereby accepts it and prevents an automatic rollback.
      */
-    const bool is_current =
-        strcmp(version.digest, current.digest) == 0 &&
-        !bundle_consensus_has_conflicting_current(&state->consensus, &current) &&
+    const bool is_already_current =
+        strcmp(version.digest, current_version.digest) == 0 &&
+        !bundle_consensus_has_conflicting_current(&state->consensus, &current_version) &&
         !bundle_trial_is_in_progress(&state->own_report);
-    if (!is_current)
-        state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
-    if (!is_current)
-        agreement_begin_proposal(agreement, &version, blob, uid, monotime_now());
+    if (!is_already_current)
+        state->proposed_trial =
+            bundle_trial_begin(&state->own_report, &version, config_trial_cause);
+    if (!is_already_current)
+        bundle_agreement_begin_proposal(agreement, &version, blob, uid, monotime_now());
     blob_unref(blob);
-    return is_current ? err_set(err, EALREADY, "generation %llu is current, and the same",
-                                (unsigned long long)current.generation)
-                      : 0;
+    return is_already_current ? err_set(err, EALREADY, "generation %llu is current, and the same",
+                                        (unsigned long long)current_version.generation)
+                              : 0;
 }
 
-int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid, struct err *err)
+int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_t uid,
+                                           struct err *err)
 {
     struct agreement *agreement = registry->agreement;
-    const struct bundle_consensus *order = &agreement->state.consensus;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
     const struct monotime now = monotime_now();
 
     if (!agreement->state.own_report.lacks_vote_record)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
-    if (agreement->bundles->blocked_reason || agreement->state.has_save_failed)
+    if (agreement->replication->disabled_reason || agreement->state.has_save_failed)
         return err_set(err, EPERM, "%s", registry->bundle.replication_issue);
-    const int r = check_majority(order, err);
+    const int r = check_majority_reachable(consensus, err);
     if (r < 0)
         return r;
-    agreement_log(
+    bundle_agreement_log(
         agreement, LOG_LEVEL_WARNING, now,
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
-        (unsigned)uid, bundle_consensus_count_reachable(order), order->node_count);
-    agreement_resume_voting(
-        agreement,
-        bundle_step_highest_generation(&agreement->state) + GENERATIONS_SKIPPED_ON_FORGET, now);
+        (unsigned)uid, bundle_consensus_count_reachable(consensus), consensus->node_count);
+    bundle_agreement_resume_voting(agreement,
+                                   bundle_step_highest_generation(&agreement->state) +
+                                       GENERATIONS_SKIPPED_AFTER_LOST_VOTES,
+                                   now);
     return 0;
 }
 
-int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct err *err)
+int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err)
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *files = agreement->local_bundle;
     const struct blob *blob =
-        agreement_find_bundle(agreement, agreement->state.active_version.digest);
-    struct bundle current, local;
+        bundle_agreement_find_by_digest(agreement, agreement->state.active_version.digest);
+    struct bundle current_bundle, local_bundle;
 
     if (!blob)
         return err_set(err, ENOENT, "no bundle of it was ever published");
     if (!files)
         return err_set(err, ENOENT, "its files cannot be read here");
-    if (bundle_decode(blob->bytes, blob->length_bytes, &current) < 0 ||
-        bundle_decode(files->bytes, files->length_bytes, &local) < 0)
+    if (bundle_decode(blob->bytes, blob->length_bytes, &current_bundle) < 0 ||
+        bundle_decode(files->bytes, files->length_bytes, &local_bundle) < 0)
         return err_set(err, EPROTO, "a bundle cannot be understood");
-    if (bundle_diff_write(&local, &current, out) == 0)
+    if (bundle_diff_write(&local_bundle, &current_bundle, out) == 0)
         fprintf(out, "its files here are the current bundle\n");
     return 0;
 }

@@ -24,11 +24,12 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
  * skipping the generation numbers that the unreachable nodes may have used. Returns -EALREADY if no
  * votes were lost.
  */
-int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid, struct err *err);
+int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_t uid,
+                                           struct err *err);
 
 /*
  * Writes how this node's files differ from the current bundle, without secrets (see bundle/diff.h).
  */
-int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct err *err);
+int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err);
 
 #endif

@@ -47,35 +47,35 @@ static bool is_registry_down(const struct world *world, const struct world_regis
  * storage works. Probe attempts from before the registry's start are ignored, because the probe and
  * the registry do not switch to new S3 credentials at the same time.
  */
-static void add_bucket_probe_result(const struct probe_state *bucket,
+static void add_bucket_probe_result(const struct probe_state *bucket_probe,
                                     const struct registry_status *status,
                                     struct bundle_trial_inputs *inputs)
 {
-    const bool bucket_probe_failed = bucket->attempt_started_at.ns > status->started_ns &&
-                                     bucket->outcome == PROBE_OUTCOME_FAILURE;
+    const bool bucket_probe_failed = bucket_probe->attempt_started_at.ns > status->started_ns &&
+                                     bucket_probe->outcome == PROBE_OUTCOME_FAILURE;
 
-    inputs->has_become_ready = bucket->last_success_started_at.ns > status->started_ns;
-    inputs->has_probe_error |= bucket_probe_failed && is_error_reply(bucket);
+    inputs->has_become_ready = bucket_probe->last_success_started_at.ns > status->started_ns;
+    inputs->has_probe_error |= bucket_probe_failed && is_error_reply(bucket_probe);
     inputs->is_probe_inconclusive = !inputs->has_become_ready && !bucket_probe_failed;
-    inputs->is_probe_down |= bucket_probe_failed && bucket->health == PROBE_HEALTH_DOWN;
+    inputs->is_probe_down |= bucket_probe_failed && bucket_probe->health == PROBE_HEALTH_DOWN;
 }
 
-struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement *agreement,
-                                                         struct monotime now)
+struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct agreement *agreement,
+                                                                  struct monotime now)
 {
-    const struct world *world = agreement->bundles->world;
+    const struct world *world = agreement->replication->world;
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_readiness_find_probe(world, registry);
-    const bool was_probed = probe && probe->attempt_started_at.ns > status->started_ns;
-    const struct probe_state *bucket = world_readiness_find_bucket_probe(world, registry);
+    const bool was_probed_since_start = probe && probe->attempt_started_at.ns > status->started_ns;
+    const struct probe_state *bucket_probe = world_readiness_find_bucket_probe(world, registry);
     struct bundle_trial_inputs inputs = {
         .is_registry_state_known =
             registry->has_launcher_status && world->processes[WORLD_PROCESS_LAUNCHER].is_connected,
         .has_become_ready = status->pid != 0 && world_readiness_is_registry_alive(registry) &&
                             world_readiness_has_passed_probe(world, registry),
-        .has_probe_error = status->pid != 0 && was_probed && is_error_reply(probe),
-        .is_probe_inconclusive = status->state == REGISTRY_RUNNING && was_probed &&
+        .has_probe_error = status->pid != 0 && was_probed_since_start && is_error_reply(probe),
+        .is_probe_inconclusive = status->state == REGISTRY_RUNNING && was_probed_since_start &&
                                  probe->outcome == PROBE_OUTCOME_UNKNOWN,
         .is_crashing = is_crash_looping(status),
         .is_probe_down = probe && is_registry_down(world, registry, probe, now),
@@ -83,8 +83,8 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
-    if (bucket && inputs.has_become_ready)
-        add_bucket_probe_result(bucket, status, &inputs);
+    if (bucket_probe && inputs.has_become_ready)
+        add_bucket_probe_result(bucket_probe, status, &inputs);
     return inputs;
 }
 
@@ -92,10 +92,10 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
 static const struct probe_state *find_failing_probe(const struct world *world,
                                                     const struct world_registry *registry)
 {
-    const struct probe_state *bucket = world_readiness_find_bucket_probe(world, registry);
+    const struct probe_state *bucket_probe = world_readiness_find_bucket_probe(world, registry);
 
-    return bucket && world_readiness_has_passed_probe(world, registry)
-               ? bucket
+    return bucket_probe && world_readiness_has_passed_probe(world, registry)
+               ? bucket_probe
                : world_readiness_find_probe(world, registry);
 }
 
@@ -103,20 +103,21 @@ static const struct probe_state *find_failing_probe(const struct world *world,
  * Builds the failure reason from the file that differs from the previous bundle and the last probe
  * result.
  */
-static void describe_failure(const struct agreement *agreement, const struct blob *previous_blob,
-                             char *reason, size_t size_bytes)
+static void describe_rollback_reason(const struct agreement *agreement,
+                                     const struct blob *previous_blob, char *reason,
+                                     size_t size_bytes)
 {
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
-    const struct probe_state *probe = find_failing_probe(agreement->bundles->world, registry);
+    const struct probe_state *probe = find_failing_probe(agreement->replication->world, registry);
     const struct blob *blob = agreement->current_bundle;
-    struct bundle current, previous_bundle;
+    struct bundle current_bundle, previous_bundle;
     char name[96] = "";
 
-    if (blob && bundle_decode(blob->bytes, blob->length_bytes, &current) == 0 &&
+    if (blob && bundle_decode(blob->bytes, blob->length_bytes, &current_bundle) == 0 &&
         bundle_decode(previous_blob->bytes, previous_blob->length_bytes, &previous_bundle) == 0)
-        bundle_diff_summarize(&current, &previous_bundle, registry->settings.params.config_path,
-                              name, sizeof(name));
+        bundle_diff_summarize(&current_bundle, &previous_bundle,
+                              registry->settings.params.config_path, name, sizeof(name));
     snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
              status->pid == 0 && status->detail[0] != '\0' ? status->detail
              : probe && probe->text[0] != '\0'             ? probe->text
@@ -133,31 +134,33 @@ void bundle_rollback_begin(struct agreement *agreement,
 
     if (!blob) {
         agreement->registry->bundle.publish_attempt.generation = version->generation;
-        agreement_end_proposal(agreement, false, err.text, now);
+        bundle_agreement_end_proposal(agreement, false, err.text, now);
         return;
     }
     if (state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK)
-        describe_failure(agreement, blob, state->proposed_trial.reason,
-                         sizeof(state->proposed_trial.reason));
-    agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
-                  generation, state->proposed_trial.reason[0] != '\0' ? ": " : "",
-                  state->proposed_trial.reason);
-    agreement_begin_proposal(agreement, version, blob, AGREEMENT_AUTO_PUBLISH_UID, now);
+        describe_rollback_reason(agreement, blob, state->proposed_trial.reason,
+                                 sizeof(state->proposed_trial.reason));
+    bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
+                         generation, state->proposed_trial.reason[0] != '\0' ? ": " : "",
+                         state->proposed_trial.reason);
+    bundle_agreement_begin_proposal(agreement, version, blob, BUNDLE_AGREEMENT_AUTO_PUBLISH_UID,
+                                    now);
     blob_unref(blob);
 }
 
-void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_consensus_trial *previous_verification,
-                                 struct monotime now)
+void bundle_rollback_log_config_trial_passed(
+    const struct agreement *agreement, const struct bundle_consensus_trial *previous_config_trial,
+    struct monotime now)
 {
     const struct bundle_consensus_report *own_report = &agreement->state.own_report;
-    const bool was_being_verified =
-        previous_verification->state == BUNDLE_CONSENSUS_TRIAL_NEW ||
-        previous_verification->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+    const bool was_config_trial_running =
+        previous_config_trial->state == BUNDLE_CONSENSUS_TRIAL_NEW ||
+        previous_config_trial->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
 
-    if (was_being_verified && previous_verification->generation == own_report->trial.generation &&
+    if (was_config_trial_running &&
+        previous_config_trial->generation == own_report->trial.generation &&
         !bundle_trial_is_in_progress(own_report) &&
         agreement->state.trial_monitor.version.generation != 0)
-        agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
-                      (unsigned long long)own_report->current.generation);
+        bundle_agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
+                             (unsigned long long)own_report->current.generation);
 }

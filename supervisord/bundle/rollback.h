@@ -8,8 +8,8 @@
 
 #include "supervisord/bundle/agreement.h"
 
-struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement *agreement,
-                                                         struct monotime now);
+struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct agreement *agreement,
+                                                                  struct monotime now);
 
 /* Starts publishing the previous bundle, with the reason why the current one has failed. */
 void bundle_rollback_begin(struct agreement *agreement,
@@ -19,8 +19,8 @@ void bundle_rollback_begin(struct agreement *agreement,
  * Logs a message if the registry has just proved to work with a newly published configuration
  * bundle. `previous_verification` is the state of that check before this evaluation.
  */
-void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_consensus_trial *previous_verification,
-                                 struct monotime now);
+void bundle_rollback_log_config_trial_passed(
+    const struct agreement *agreement, const struct bundle_consensus_trial *previous_config_trial,
+    struct monotime now);
 
 #endif

@@ -7,63 +7,66 @@
 #include "base/bundle.h"
 #include "supervisord/bundle/message.h"
 
-static void send_state(const struct bundles *bundles, const struct incoming_request *call)
+static void send_bundle_state_reply(const struct bundle_replication *replication,
+                                    const struct incoming_request *request)
 {
-    const struct world *world = bundles->world;
-    struct bundle_message_state state = {.count = 0};
-    uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_VERIFICATIONS_BYTES];
+    const struct world *world = replication->world;
+    struct bundle_state_message state = {.count = 0};
+    uint8_t bytes[BUNDLE_STATE_MESSAGE_BYTES_MAX + BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX];
 
-    memcpy(state.node_list_digest, bundles->node_list_digest, sizeof(state.node_list_digest));
+    memcpy(state.node_list_digest, replication->node_list_digest, sizeof(state.node_list_digest));
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->agreement;
-        const struct bundle_consensus *order = &agreement->state.consensus;
-        struct bundle_message_registry *registry = &state.registries[state.count++];
+        const struct bundle_consensus *consensus = &agreement->state.consensus;
+        struct bundle_state_message_entry *registry = &state.registries[state.count++];
 
         memcpy(registry->name, world->registries[i]->settings.params.name, sizeof(registry->name));
-        registry->report = order->reports[order->self_index];
+        registry->report = consensus->reports[consensus->self_index];
         registry->report.highest_seen_generation =
             bundle_step_highest_generation(&agreement->state);
         memcpy(registry->report.binary_digest, world->registries[i]->status.binary_digest,
                sizeof(registry->report.binary_digest));
-        registry->requester_vote_record_id =
-            call->node < order->node_count ? order->reports[call->node].vote_record_id : 0;
+        registry->requester_vote_record_id = request->node < consensus->node_count
+                                                 ? consensus->reports[request->node].vote_record_id
+                                                 : 0;
     }
     int length = bundle_message_encode_state(&state, bytes);
-    const int verification_bytes =
-        length < 0 || call->body_bytes == 0
+    const int config_trial_bytes =
+        length < 0 || request->body_bytes == 0
             ? 0
-            : bundle_message_encode_verifications(&state, bytes + length);
-    length = verification_bytes < 0 ? verification_bytes : length + verification_bytes;
-    request_transport_send_reply(bundles->requests, call->call_id, length < 0 ? length : 0, bytes,
-                                 length < 0 ? 0 : (size_t)length);
+            : bundle_message_encode_config_trials(&state, bytes + length);
+    length = config_trial_bytes < 0 ? config_trial_bytes : length + config_trial_bytes;
+    request_transport_send_reply(replication->request_transport, request->call_id,
+                                 length < 0 ? length : 0, bytes, length < 0 ? 0 : (size_t)length);
 }
 
 /*
  * Counts a peer's proposal of a configuration bundle and logs our vote. Repeats are not logged,
  * because the peer retries a refused proposal.
  */
-static void log_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
-                             const struct bundle_consensus_version *offer, int result,
+static void log_bundle_offer(struct agreement *agreement, const struct incoming_request *request,
+                             const struct bundle_consensus_version *offered_version, int result,
                              struct monotime now)
 {
-    const struct world *world = agreement->bundles->world;
+    const struct world *world = agreement->replication->world;
     const bool is_accepted =
         result == BUNDLE_CONSENSUS_VOTE_YES || result == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 
     agreement->registry->bundle
         .offer_result_counts[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
-    if (bundle_consensus_is_same_version(&agreement->logged_offer, offer) &&
-        agreement->logged_offer_result == result)
+    if (bundle_consensus_is_same_version(&agreement->last_logged_proposal, offered_version) &&
+        agreement->last_logged_vote == result)
         return;
-    agreement->logged_offer = *offer;
-    agreement->logged_offer_result = result;
-    agreement_log(agreement, is_accepted ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
-                  "generation %llu, %.12s, offered by %s for uid %u: %s",
-                  (unsigned long long)offer->generation, offer->digest,
-                  call->node < world->node_count ? world->nodes[call->node]->settings.name : "?",
-                  (unsigned)call->uid,
-                  result < 0 ? strerror(-result)
-                             : bundle_consensus_vote_text((enum bundle_consensus_vote)result));
+    agreement->last_logged_proposal = *offered_version;
+    agreement->last_logged_vote = result;
+    bundle_agreement_log(
+        agreement, is_accepted ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
+        "generation %llu, %.12s, offered by %s for uid %u: %s",
+        (unsigned long long)offered_version->generation, offered_version->digest,
+        request->node < world->node_count ? world->nodes[request->node]->settings.name : "?",
+        (unsigned)request->uid,
+        result < 0 ? strerror(-result)
+                   : bundle_consensus_vote_text((enum bundle_consensus_vote)result));
 }
 
 /*
@@ -71,56 +74,57 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
  * `blob` is NULL if allocation failed.
  */
 static int validate_bundle_offer(struct agreement *agreement, size_t node,
-                                 const struct bundle_message_version *offer,
+                                 const struct bundle_version_message *offered_version,
                                  const struct blob *blob)
 {
-    const struct bundle_consensus *order = &agreement->state.consensus;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
     struct bundle bundle;
 
     if (!blob)
         return -ENOMEM;
-    if (strcmp(blob->digest, offer->version.digest) != 0 ||
+    if (strcmp(blob->digest, offered_version->version.digest) != 0 ||
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) < 0) {
         agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_OFFER]++;
         return -EPROTO;
     }
     if (agreement->state.has_save_failed)
         return -EROFS;
-    if (strcmp(offer->node_list_digest, agreement->bundles->node_list_digest) != 0)
+    if (strcmp(offered_version->node_list_digest, agreement->replication->node_list_digest) != 0)
         return BUNDLE_CONSENSUS_VOTE_NODES_DIFFER;
-    if (node >= order->node_count || (order->reports[node].vote_record_id != 0 &&
-                                      order->reports[node].vote_record_id != offer->vote_record_id))
+    if (node >= consensus->node_count ||
+        (consensus->reports[node].vote_record_id != 0 &&
+         consensus->reports[node].vote_record_id != offered_version->vote_record_id))
         return BUNDLE_CONSENSUS_VOTE_STALE_SENDER;
-    return (int)bundle_step_check_offer(&agreement->state, &offer->version);
+    return (int)bundle_step_check_offer(&agreement->state, &offered_version->version);
 }
 
 /*
  * Votes on a configuration bundle that a peer proposes. A new vote is sent only after it has been
  * saved to disk.
  */
-static int handle_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
-                               const struct bundle_message_version *offer, size_t header_bytes,
-                               struct monotime now)
+static int handle_bundle_offer(struct agreement *agreement, const struct incoming_request *request,
+                               const struct bundle_version_message *offered_version,
+                               size_t header_bytes, struct monotime now)
 {
-    struct blob *blob = blob_new(call->body + header_bytes, call->body_bytes - header_bytes);
-    const int result = validate_bundle_offer(agreement, call->node, offer, blob);
-    const struct bundle_consensus *order = &agreement->state.consensus;
-    const bool is_saved = bundle_consensus_is_same_version(
-        &order->reports[order->self_index].last_vote, &offer->version);
+    struct blob *blob = blob_new(request->body + header_bytes, request->body_bytes - header_bytes);
+    const int result = validate_bundle_offer(agreement, request->node, offered_version, blob);
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const bool is_vote_saved = bundle_consensus_is_same_version(
+        &consensus->reports[consensus->self_index].last_vote, &offered_version->version);
 
-    log_bundle_offer(agreement, call, &offer->version, result, now);
+    log_bundle_offer(agreement, request, &offered_version->version, result, now);
     if (result == BUNDLE_CONSENSUS_VOTE_YES)
-        agreement_vote_for_bundle(agreement, &offer->version, blob);
+        bundle_agreement_vote_for_version(agreement, &offered_version->version, blob);
     blob_unref(blob);
     if (result != BUNDLE_CONSENSUS_VOTE_YES &&
-        (result != BUNDLE_CONSENSUS_VOTE_DUPLICATE || is_saved))
+        (result != BUNDLE_CONSENSUS_VOTE_DUPLICATE || is_vote_saved))
         return result;
-    if (agreement->offer_request_id != 0)
-        request_transport_send_reply(agreement->bundles->requests, agreement->offer_request_id,
-                                     -EAGAIN, NULL, 0);
-    agreement->offer_request_id = call->call_id;
-    agreement->state.pending_offer = offer->version;
-    agreement->is_dirty = true;
+    if (agreement->peer_proposal_request_id != 0)
+        request_transport_send_reply(agreement->replication->request_transport,
+                                     agreement->peer_proposal_request_id, -EAGAIN, NULL, 0);
+    agreement->peer_proposal_request_id = request->call_id;
+    agreement->state.pending_offer = offered_version->version;
+    agreement->needs_evaluation = true;
     return -EINPROGRESS;
 }
 
@@ -132,13 +136,13 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
     const int result =
         bundle_consensus_is_same_version(&saved_report->last_vote, &state->pending_offer)
             ? BUNDLE_CONSENSUS_VOTE_YES
-        : agreement->disk_error < 0 ? agreement->disk_error
+        : agreement->save_error < 0 ? agreement->save_error
                                     : BUNDLE_CONSENSUS_VOTE_TOO_OLD;
 
     (void)now;
-    request_transport_send_reply(agreement->bundles->requests, agreement->offer_request_id, result,
-                                 NULL, 0);
-    agreement->offer_request_id = 0;
+    request_transport_send_reply(agreement->replication->request_transport,
+                                 agreement->peer_proposal_request_id, result, NULL, 0);
+    agreement->peer_proposal_request_id = 0;
     state->pending_offer = (struct bundle_consensus_version){.generation = 0};
 }
 
@@ -147,52 +151,54 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
  * has a different node list.
  */
 static int handle_commit_request(struct agreement *agreement, size_t node,
-                                 const struct bundle_message_version *message)
+                                 const struct bundle_version_message *message)
 {
-    struct bundle_consensus *order = &agreement->state.consensus;
+    struct bundle_consensus *consensus = &agreement->state.consensus;
 
-    if (strcmp(message->node_list_digest, agreement->bundles->node_list_digest) != 0)
+    if (strcmp(message->node_list_digest, agreement->replication->node_list_digest) != 0)
         return BUNDLE_CONSENSUS_VOTE_NODES_DIFFER;
-    if (node < order->node_count &&
-        message->version.generation > order->reports[node].current.generation)
-        order->reports[node].current = message->version;
-    agreement->is_dirty = true;
+    if (node < consensus->node_count &&
+        message->version.generation > consensus->reports[node].current.generation)
+        consensus->reports[node].current = message->version;
+    agreement->needs_evaluation = true;
     return 0;
 }
 
 static int handle_fetch_request(const struct agreement *agreement,
-                                const struct incoming_request *call,
-                                const struct bundle_message_version *message)
+                                const struct incoming_request *request,
+                                const struct bundle_version_message *message)
 {
-    const struct blob *blob = agreement_find_bundle(agreement, message->version.digest);
+    const struct blob *blob = bundle_agreement_find_by_digest(agreement, message->version.digest);
 
     if (!blob)
         return -ENOENT;
-    request_transport_send_reply(agreement->bundles->requests, call->call_id, 0, blob->bytes,
-                                 blob->length_bytes);
+    request_transport_send_reply(agreement->replication->request_transport, request->call_id, 0,
+                                 blob->bytes, blob->length_bytes);
     return -EINPROGRESS;
 }
 
-void bundle_server_handle_request(void *owner, const struct incoming_request *call,
+void bundle_server_handle_request(void *owner, const struct incoming_request *request,
                                   struct monotime now)
 {
-    struct bundles *bundles = owner;
-    struct bundle_message_version message;
+    struct bundle_replication *replication = owner;
+    struct bundle_version_message message;
 
-    if (call->type == REQUEST_TYPE_BUNDLE_STATE) {
-        send_state(bundles, call);
+    if (request->type == REQUEST_TYPE_BUNDLE_STATE) {
+        send_bundle_state_reply(replication, request);
         return;
     }
-    const int header_bytes = bundle_message_decode_version(call->body, call->body_bytes, &message);
+    const int header_bytes =
+        bundle_message_decode_version(request->body, request->body_bytes, &message);
     struct agreement *agreement =
-        header_bytes < 0 ? NULL : agreement_find_by_registry(bundles, message.name);
+        header_bytes < 0 ? NULL : bundle_agreement_find_by_registry(replication, message.name);
     int result = header_bytes < 0 ? header_bytes : -EPROTO;
-    if (agreement && call->type == REQUEST_TYPE_BUNDLE_OFFER)
-        result = handle_bundle_offer(agreement, call, &message, (size_t)header_bytes, now);
-    else if (agreement && call->type == REQUEST_TYPE_BUNDLE_COMMIT)
-        result = handle_commit_request(agreement, call->node, &message);
-    else if (agreement && call->type == REQUEST_TYPE_BUNDLE_FETCH)
-        result = handle_fetch_request(agreement, call, &message);
+    if (agreement && request->type == REQUEST_TYPE_BUNDLE_OFFER)
+        result = handle_bundle_offer(agreement, request, &message, (size_t)header_bytes, now);
+    else if (agreement && request->type == REQUEST_TYPE_BUNDLE_COMMIT)
+        result = handle_commit_request(agreement, request->node, &message);
+    else if (agreement && request->type == REQUEST_TYPE_BUNDLE_FETCH)
+        result = handle_fetch_request(agreement, request, &message);
     if (result != -EINPROGRESS)
-        request_transport_send_reply(bundles->requests, call->call_id, result, NULL, 0);
+        request_transport_send_reply(replication->request_transport, request->call_id, result, NULL,
+                                     0);
 }

@@ -11,7 +11,7 @@
  * Handles a request about a configuration bundle (REQUESTS_BUNDLE_*) from another node. `owner` is
  * the struct bundles.
  */
-void bundle_server_handle_request(void *owner, const struct incoming_request *call,
+void bundle_server_handle_request(void *owner, const struct incoming_request *request,
                                   struct monotime now);
 
 /*

@@ -16,9 +16,9 @@
 #define STATE_FILE           "state"
 #define STATE_BACKUP_FILE    "state.old"
 #define STATE_FILE_BYTES_MAX 2048
-#define BUNDLE_SUFFIX        ".bundle"
-#define TEMP_FILE            ".new"
-#define FILE_NAME_BYTES      (DIGEST_TEXT_BYTES + sizeof(BUNDLE_SUFFIX))
+#define BUNDLE_FILE_SUFFIX   ".bundle"
+#define TEMP_FILE_NAME       ".new"
+#define FILE_NAME_BYTES      (DIGEST_TEXT_BYTES + sizeof(BUNDLE_FILE_SUFFIX))
 
 static const struct wire_field history_entry_fields[] = {
     WIRE_INT_FIELD(world_bundle_history_entry, generation),
@@ -28,7 +28,7 @@ static const struct wire_field history_entry_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field state_fields[] = {
+static const struct wire_field state_file_fields[] = {
     WIRE_INT_FIELD(bundle_store_state, own_report.last_vote.generation),
     WIRE_TEXT_FIELD(bundle_store_state, own_report.last_vote.digest),
     WIRE_INT_FIELD(bundle_store_state, own_report.current.generation),
@@ -50,8 +50,8 @@ static const struct wire_field state_fields[] = {
  * Layout of the state file. It must stay compatible, because an older or newer regha may have
  * written the file.
  */
-static const struct wire_layout state_layout = {49, 2, sizeof(struct bundle_store_state),
-                                                state_fields, "state of a bundle"};
+static const struct wire_layout state_file_layout = {49, 2, sizeof(struct bundle_store_state),
+                                                     state_file_fields, "state of a bundle"};
 
 static bool is_valid_version(const struct bundle_consensus_version *version)
 {
@@ -59,7 +59,7 @@ static bool is_valid_version(const struct bundle_consensus_version *version)
 }
 
 /* Verifies and decodes a state file, which ends with the digest of the preceding bytes. */
-static bool parse_state(const struct file *file, struct bundle_store_state *ret_state)
+static bool parse_state_file(const struct file *file, struct bundle_store_state *ret_state)
 {
     struct bundle_store_state state;
     char digest[DIGEST_TEXT_BYTES];
@@ -69,7 +69,7 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
     const size_t length_bytes = file->length_bytes - DIGEST_TEXT_BYTES;
     digest_compute(file->bytes, length_bytes, digest);
     if (memcmp(digest, file->bytes + length_bytes, sizeof(digest)) != 0 ||
-        wire_decode(&state_layout, (const uint8_t *)file->bytes, length_bytes, &state,
+        wire_decode(&state_file_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
         state.own_report.vote_record_id == 0 || !is_valid_version(&state.own_report.last_vote) ||
         !is_valid_version(&state.own_report.current) ||
@@ -79,8 +79,8 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
     return true;
 }
 
-static int read_state(const char *dir, const char *name, struct bundle_store_state *ret_state,
-                      struct err *err)
+static int read_state_file(const char *dir, const char *name, struct bundle_store_state *ret_state,
+                           struct err *err)
 {
     char path[BUNDLE_STORE_PATH_BYTES + sizeof(STATE_BACKUP_FILE)];
     struct file file;
@@ -90,25 +90,26 @@ static int read_state(const char *dir, const char *name, struct bundle_store_sta
     const int r = file_read(path, STATE_FILE_BYTES_MAX, &file, &cause);
     if (r < 0)
         return err_set(err, -r, "%.150s %.90s", path, cause.text);
-    const bool is_valid = parse_state(&file, ret_state);
+    const bool is_valid = parse_state_file(&file, ret_state);
     file_free(&file);
     return is_valid ? 0 : err_set(err, EPROTO, "%.150s is not what was written", path);
 }
 
-int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err)
+int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_state, struct err *err)
 {
     struct err ignored_err;
 
     memset(ret_state, 0, sizeof(*ret_state));
-    const int r = read_state(dir, STATE_FILE, ret_state, err);
-    if (r < 0 && read_state(dir, STATE_BACKUP_FILE, ret_state, &ignored_err) == 0 && r == -ENOENT)
+    const int r = read_state_file(dir, STATE_FILE, ret_state, err);
+    if (r < 0 && read_state_file(dir, STATE_BACKUP_FILE, ret_state, &ignored_err) == 0 &&
+        r == -ENOENT)
         return err_set(err, EPROTO, "%.150s/" STATE_FILE " is missing", dir);
     return r;
 }
 
-static void format_bundle_name(char name[FILE_NAME_BYTES], const char *digest)
+static void format_bundle_file_name(char name[FILE_NAME_BYTES], const char *digest)
 {
-    snprintf(name, FILE_NAME_BYTES, "%.64s" BUNDLE_SUFFIX, digest);
+    snprintf(name, FILE_NAME_BYTES, "%.64s" BUNDLE_FILE_SUFFIX, digest);
 }
 
 struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err)
@@ -117,7 +118,7 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
     struct file file;
     struct err cause;
 
-    format_bundle_name(name, digest);
+    format_bundle_file_name(name, digest);
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     const int r = file_read(path, BUNDLE_BYTES_MAX, &file, &cause);
     if (r < 0) {
@@ -138,16 +139,19 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
 
 static int write_file(int dir, const char *name, const void *bytes, size_t length_bytes)
 {
-    const struct file_replace_params target = {
-        .path = name, .temporary_path = TEMP_FILE, .mode = 0600, .flags = FILE_REPLACE_FSYNC_FILE};
+    const struct file_replace_params target = {.path = name,
+                                               .temporary_path = TEMP_FILE_NAME,
+                                               .mode = 0600,
+                                               .flags = FILE_REPLACE_FSYNC_FILE};
 
     return file_replace(dir, &target, bytes, length_bytes);
 }
 
-static int write_state(int dir, const struct bundle_store_state *state)
+static int write_state_file(int dir, const struct bundle_store_state *state)
 {
     uint8_t bytes[STATE_FILE_BYTES_MAX];
-    const int length = wire_encode(&state_layout, state, bytes, sizeof(bytes) - DIGEST_TEXT_BYTES);
+    const int length =
+        wire_encode(&state_file_layout, state, bytes, sizeof(bytes) - DIGEST_TEXT_BYTES);
 
     if (length < 0)
         return length;
@@ -159,7 +163,7 @@ static int write_state(int dir, const struct bundle_store_state *state)
     return write_file(dir, STATE_FILE, bytes, (size_t)length + DIGEST_TEXT_BYTES);
 }
 
-static bool is_referenced(const struct bundle_store_state *state, const char *name)
+static bool is_bundle_file_referenced(const struct bundle_store_state *state, const char *name)
 {
     const size_t length = DIGEST_TEXT_BYTES - 1;
     bool is_in_use = strncmp(name, state->own_report.last_vote.digest, length) == 0 ||
@@ -180,10 +184,10 @@ static void remove_unreferenced_bundles(int dir, const struct bundle_store_state
     if (!entries)
         return;
     while ((entry = readdir(entries))) {
-        const char *suffix = strstr(entry->d_name, BUNDLE_SUFFIX);
+        const char *suffix = strstr(entry->d_name, BUNDLE_FILE_SUFFIX);
 
-        if (suffix && suffix[sizeof(BUNDLE_SUFFIX) - 1] == '\0' &&
-            !is_referenced(state, entry->d_name))
+        if (suffix && suffix[sizeof(BUNDLE_FILE_SUFFIX) - 1] == '\0' &&
+            !is_bundle_file_referenced(state, entry->d_name))
             (void)unlinkat(dir, entry->d_name, 0);
     }
     (void)closedir(entries);
@@ -193,9 +197,9 @@ static void remove_unreferenced_bundles(int dir, const struct bundle_store_state
  * Opens the directory, creating it and its parent if needed. Syncs the two directories above it, so
  * that the new entries survive a crash.
  */
-static int open_dir(const char *path)
+static int create_and_open_dir(const char *path)
 {
-    static const char *const parents[] = {"..", "../.."};
+    static const char *const ancestor_paths[] = {"..", "../.."};
     const char *slash = strrchr(path, '/');
     char parent_path[BUNDLE_STORE_PATH_BYTES];
 
@@ -207,9 +211,9 @@ static int open_dir(const char *path)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     for (size_t i = 0; i < 2 && fd >= 0; i++) {
         CLEANUP(cleanup_close)
-        const int parent = openat(fd, parents[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        const int parent_fd = openat(fd, ancestor_paths[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-        if (parent < 0 || fsync(parent) < 0)
+        if (parent_fd < 0 || fsync(parent_fd) < 0)
             return -errno;
     }
     return fd < 0 ? -errno : cleanup_take_fd(&fd);
@@ -221,7 +225,7 @@ int bundle_store_write(const struct bundle_store_write_job *job)
     int r = 0;
 
     CLEANUP(cleanup_close)
-    int dir = open_dir(job->dir);
+    int dir = create_and_open_dir(job->dir);
     if (dir < 0)
         return dir;
     for (size_t i = 0; i < 2 && r == 0; i++) {
@@ -229,14 +233,14 @@ int bundle_store_write(const struct bundle_store_write_job *job)
 
         if (!blob || (i > 0 && blob == job->bundles[0]))
             continue;
-        format_bundle_name(name, blob->digest);
+        format_bundle_file_name(name, blob->digest);
         r = write_file(dir, name, blob->bytes, blob->length_bytes);
     }
     /* Sync the bundle files first, so that the state file never references a missing bundle. */
     if (r == 0 && fsync(dir) < 0)
         r = -errno;
     if (r == 0)
-        r = write_state(dir, &job->state);
+        r = write_state_file(dir, &job->state);
     if (r == 0 && fsync(dir) < 0)
         r = -errno;
     if (r == 0)

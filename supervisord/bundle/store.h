@@ -32,7 +32,7 @@ struct bundle_store_state {
  * errno means that the state file is unusable and the last vote is unknown. In that case `err` is
  * set, and `ret_state` is the fallback copy or empty.
  */
-int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err);
+int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_state, struct err *err);
 
 /* Returns the bundle, or NULL with `err` set if it is missing or damaged. */
 struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err);

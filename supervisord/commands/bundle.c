@@ -66,7 +66,7 @@ static int write_config_diff(struct command_call *call)
 
     if (!registry)
         return result;
-    if (bundle_publish_diff(registry, call->out, &err) < 0)
+    if (bundle_publish_write_diff(registry, call->out, &err) < 0)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     return WORLD_RESULT_DONE;
 }
@@ -169,7 +169,7 @@ int command_bundle_resume_voting(struct command_call *call)
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
-    const int r = bundle_publish_forget_lost_votes(registry, call->uid, &err);
+    const int r = bundle_publish_resume_after_lost_votes(registry, call->uid, &err);
     if (r < 0)
         return command_call_finish(
             call, r == -EALREADY ? WORLD_RESULT_DONE : WORLD_RESULT_PRECONDITION_UNMET, "%s",

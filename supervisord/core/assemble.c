@@ -34,7 +34,7 @@ static void free_unused_objects(const struct world *world, const struct world *k
             continue;
         for (size_t router = 0; router < kept_world->router_count; router++)
             role_remove_registry(&kept_world->routers[router]->role_memory, &registry->recovery);
-        agreement_free(registry->agreement);
+        bundle_agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
     }
@@ -66,7 +66,7 @@ static bool add_registry(const struct world *world, const struct settings_regist
 
     if (!registry && (registry = calloc(1, sizeof(*registry)))) {
         registry->settings = *object_settings;
-        registry->agreement = agreement_new(registry);
+        registry->agreement = bundle_agreement_new(registry);
     }
     if (registry)
         next_world->registries[next_world->registry_count++] = registry;

@@ -8,7 +8,7 @@
 #include "base/macro.h"
 #include "base/os/privileges.h"
 #include "base/wall_clock.h"
-#include "supervisord/bundle/bundles.h"
+#include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
 #include "supervisord/core/assemble.h"
 #include "supervisord/core/breaker/breakers.h"
@@ -80,10 +80,11 @@ static int read_settings(struct core *core, uint32_t expected_hash, FILE *errors
 
 static void advance_bundle_replication(struct core *core, struct monotime now)
 {
-    const struct bundles_changes changes = bundles_evaluate(core->bundles, now);
+    const struct bundle_replication_changes changes =
+        bundle_replication_evaluate(core->bundles, now);
 
-    core->is_dirty |= changes.must_send_goals;
-    core->are_settings_stale |= changes.must_recompute_defaults;
+    core->is_dirty |= changes.must_resend_desired_state;
+    core->are_settings_stale |= changes.must_recompute_default_settings;
 }
 
 static int apply_settings(struct core *core, struct settings *settings, struct err *err)
@@ -98,7 +99,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, monotime_now());
     breakers_apply_settings(core, monotime_now());
-    bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
+    bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
     advance_bundle_replication(core, monotime_now());
     reconcile_run(core, monotime_now());
     reconcile_send_all_goals(core);
@@ -416,7 +417,8 @@ static int open_request_transport(struct core *core, struct err *err)
 
 static int open_bundle_replication(struct core *core, struct err *err)
 {
-    core->bundles = bundles_new(core->loop, &core->world, core->requests, &core->registry_cache);
+    core->bundles =
+        bundle_replication_new(core->loop, &core->world, core->requests, &core->registry_cache);
     if (!core->bundles)
         return err_set(err, ENOMEM, "no memory for bundles");
     for (int type = REQUEST_TYPE_BUNDLE_STATE; type <= REQUEST_TYPE_BUNDLE_COMMIT; type++)
@@ -473,7 +475,8 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, core->probes_started_at);
     breakers_apply_settings(core, core->probes_started_at);
-    bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, core->probes_started_at);
+    bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0,
+                                      core->probes_started_at);
     core->is_dirty = true;
     loop_set_iteration_end_callback(loop, handle_loop_iteration_end, core);
     systemd_notify_init(&core->service_manager, loop);
@@ -493,7 +496,7 @@ void core_close(struct core *core)
     loop_timer_cancel(core->loop, &core->readiness_poll_timer);
     host_watch_close(core);
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
-    bundles_free(core->bundles);
+    bundle_replication_free(core->bundles);
     breakers_free(core);
     if (core->world.probes)
         probe_set_free(core->world.probes);

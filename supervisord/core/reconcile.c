@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/bundle/bundles.h"
+#include "supervisord/bundle/replication.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/exec_probes.h"
@@ -135,7 +135,7 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
             memcmp(&goal, &registry->last_goal, sizeof(goal)) == 0)
             continue;
         if (channel_client_send_goal(client, &registry_message_goal_layout, &goal) < 0 ||
-            (should_send_bundle && bundles_send_to_launcher(registry, client) < 0))
+            (should_send_bundle && bundle_replication_send_to_launcher(registry, client) < 0))
             return;
         registry->must_send_bundle &= !should_send_bundle;
         registry->last_goal = goal;

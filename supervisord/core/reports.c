@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/bundle/bundles.h"
+#include "supervisord/bundle/replication.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
@@ -405,7 +405,7 @@ static void handle_registry_config_files(struct core *core,
         registry->config_error[0] = '\0';
         core->are_settings_stale |= update_result > 0;
     }
-    bundles_handle_local_snapshot(registry, config_files, fd);
+    bundle_replication_handle_local_files(registry, config_files, fd);
 }
 
 void reports_handle_launcher_message(void *owner, struct channel_message *message,

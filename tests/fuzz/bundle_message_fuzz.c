@@ -10,9 +10,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct bundle_message_version version;
-    struct bundle_message_state state;
-    uint8_t reencoded[BUNDLE_MESSAGE_STATE_BYTES];
+    struct bundle_version_message version;
+    struct bundle_state_message state;
+    uint8_t reencoded[BUNDLE_STATE_MESSAGE_BYTES_MAX];
 
     if (bundle_message_decode_state(bytes, size, &state) == 0) {
         assert(state.count <= BUNDLE_MESSAGE_REGISTRIES_MAX);
@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         check_reencoded(reencoded, bundle_message_encode_state(&state, reencoded), bytes,
                         state_bytes);
         if (state_bytes < size)
-            check_reencoded(reencoded, bundle_message_encode_verifications(&state, reencoded),
+            check_reencoded(reencoded, bundle_message_encode_config_trials(&state, reencoded),
                             bytes + state_bytes, size - state_bytes);
     }
     const int head_bytes = bundle_message_decode_version(bytes, size, &version);

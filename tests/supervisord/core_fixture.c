@@ -15,8 +15,8 @@ REPLACE(core_handover_begin);
 REPLACE(maintenance_query_start);
 REPLACE(launcher_request_file_reread);
 REPLACE(bundle_publish_begin);
-REPLACE(bundle_publish_forget_lost_votes);
-REPLACE(bundle_publish_diff);
+REPLACE(bundle_publish_resume_after_lost_votes);
+REPLACE(bundle_publish_write_diff);
 REPLACE(request_transport_send);
 
 struct core_fixture core_fixture;
@@ -103,8 +103,8 @@ int __wrap_bundle_publish_begin(struct world_registry *registry, uint64_t genera
     return 0;
 }
 
-int __wrap_bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid,
-                                            struct err *err)
+int __wrap_bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_t uid,
+                                                  struct err *err)
 {
     (void)registry;
     (void)uid;
@@ -112,7 +112,8 @@ int __wrap_bundle_publish_forget_lost_votes(struct world_registry *registry, uid
                                    : 0;
 }
 
-int __wrap_bundle_publish_diff(const struct world_registry *registry, FILE *out, struct err *err)
+int __wrap_bundle_publish_write_diff(const struct world_registry *registry, FILE *out,
+                                     struct err *err)
 {
     (void)registry;
     (void)err;

@@ -15,17 +15,17 @@
 
 #include "supervisord/bundle/message.h"
 
-#define MESSAGE_BYTES (BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_VERIFICATIONS_BYTES)
+#define MESSAGE_BYTES (BUNDLE_STATE_MESSAGE_BYTES_MAX + BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX)
 
-static struct bundle_message_state make_state(size_t count)
+static struct bundle_state_message make_state(size_t count)
 {
-    struct bundle_message_state state = {.count = (uint8_t)count};
+    struct bundle_state_message state = {.count = (uint8_t)count};
     char digest[DIGEST_TEXT_BYTES];
 
     digest_compute("a", 1, digest);
     memcpy(state.node_list_digest, digest, sizeof(digest));
     for (size_t i = 0; i < count; i++) {
-        struct bundle_message_registry *registry = &state.registries[i];
+        struct bundle_state_message_entry *registry = &state.registries[i];
         struct bundle_consensus_report *report = &registry->report;
 
         memset(registry->name, 'r', sizeof(registry->name) - 1);
@@ -43,13 +43,13 @@ static struct bundle_message_state make_state(size_t count)
 }
 
 /* Encodes the state and the trials. Returns the length of the state alone and the total length. */
-static void encode(const struct bundle_message_state *state, uint8_t bytes[MESSAGE_BYTES],
+static void encode(const struct bundle_state_message *state, uint8_t bytes[MESSAGE_BYTES],
                    size_t *state_length, size_t *total_length)
 {
     const int state_bytes = bundle_message_encode_state(state, bytes);
 
     assert_true(state_bytes > 0);
-    const int trials_bytes = bundle_message_encode_verifications(state, bytes + state_bytes);
+    const int trials_bytes = bundle_message_encode_config_trials(state, bytes + state_bytes);
     assert_true(trials_bytes > 0);
     *state_length = (size_t)state_bytes;
     *total_length = *state_length + (size_t)trials_bytes;
@@ -63,8 +63,8 @@ static void test_state_and_trials_round_trip(void **test_state)
 
     (void)test_state;
     for (size_t i = 0; i < 3; i++) {
-        const struct bundle_message_state state = make_state(counts[i]);
-        struct bundle_message_state got;
+        const struct bundle_state_message state = make_state(counts[i]);
+        struct bundle_state_message got;
 
         encode(&state, bytes, &state_length, &total_length);
         assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), 0);
@@ -79,7 +79,7 @@ static void test_state_and_trials_round_trip(void **test_state)
 /* The reason is displayed to users, so it must not contain terminal control characters. */
 static void test_rejects_invalid_reason_or_digest(void **test_state)
 {
-    struct bundle_message_state state = make_state(1), got;
+    struct bundle_state_message state = make_state(1), got;
     uint8_t bytes[MESSAGE_BYTES];
     size_t state_length, total_length;
 

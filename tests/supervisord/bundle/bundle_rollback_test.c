@@ -75,8 +75,9 @@ static void set_bucket_probe(enum bucket bucket)
 
 static void test_bucket_probe_is_trial_inputs(void **state)
 {
-    static struct bundles bundles = {.world = &fixture.world};
-    static struct agreement agreement = {.bundles = &bundles, .registry = &fixture.registries[0]};
+    static struct bundle_replication bundles = {.world = &fixture.world};
+    static struct agreement agreement = {.replication = &bundles,
+                                         .registry = &fixture.registries[0]};
     struct probe_state *ready_probe = &fixture.probes.states[3];
 
     (void)state;
@@ -88,7 +89,7 @@ static void test_bucket_probe_is_trial_inputs(void **state)
                                                                             : PROBE_TYPE_REGISTRY;
         set_bucket_probe(row->bucket);
         const struct bundle_trial_inputs got =
-            bundle_rollback_gather_inputs(&agreement, fixture.now);
+            bundle_rollback_gather_registry_health(&agreement, fixture.now);
         if (got.has_become_ready != row->serves || got.has_probe_error != row->has_errors ||
             got.is_probe_inconclusive != row->is_unproven || got.is_probe_down != row->is_down)
             fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule,

@@ -93,9 +93,9 @@ static void test_state_and_bundle_round_trip(void **test_state)
     char path[PATH_BYTES];
 
     assert_int_equal(mkdir(fixture->root, 0700), -1);
-    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -ENOENT);
+    assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -ENOENT);
     write_generation(fixture, 1);
-    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
+    assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
     assert_memory_equal(&state, &fixture->job.state, sizeof(state));
     struct blob *blob =
         bundle_store_read_bundle(fixture->job.dir, state.own_report.current.digest, &err);
@@ -145,7 +145,7 @@ static void test_reads_state_of_older_version(void **test_state)
     assert_non_null(file);
     fwrite(bytes, (size_t)length + DIGEST_TEXT_BYTES, 1, file);
     assert_int_equal(fclose(file), 0);
-    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
+    assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
     assert_true(state.own_report.vote_record_id != 0 && !state.own_report.lacks_vote_record &&
                 state.own_report.vote_generation_floor == 0);
     assert_int_equal(state.own_report.current.generation, 1);
@@ -200,16 +200,16 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     assert_non_null(strstr(err.text, "is not the bundle of its name"));
     for (off_t i = 0; i < 200; i += 11) {
         corrupt_file(fixture, "state", i, false);
-        assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
+        assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -EPROTO);
         assert_int_equal(state.own_report.current.generation, 1); /* The previous state. */
         corrupt_file(fixture, "state", i, false);
     }
-    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
+    assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
     corrupt_file(fixture, "state", 100, true);
-    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
+    assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -EPROTO);
     snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
+    assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -EPROTO);
     assert_int_equal(state.own_report.current.generation, 1);
 }
 

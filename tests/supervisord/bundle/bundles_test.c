@@ -19,9 +19,9 @@
 #include "base/bundle.h"
 #include "base/ipc/sealed_memfd.h"
 #include "supervisord/bundle/agreement.h"
-#include "supervisord/bundle/bundles.h"
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/publish.h"
+#include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
 #include "tests/supervisord/pointers.h"
 
@@ -35,7 +35,7 @@ struct node {
     struct world world;
     struct registry_cache facts;
     struct request_transport *requests;
-    struct bundles *bundles;
+    struct bundle_replication *bundles;
     struct settings settings;
     struct settings_node node_settings[NODES];
     struct settings_registry registry;
@@ -107,12 +107,13 @@ static void start_node(struct fixture *fixture, int self)
                      0);
     request_transport_apply_settings(node->requests, &node->settings, key, 1);
     node->world_registry.bundle = (struct world_bundle){.generation = 0};
-    node->world_registry.agreement = agreement_new(&node->world_registry);
-    node->bundles = bundles_new(fixture->loop, &node->world, node->requests, &node->facts);
+    node->world_registry.agreement = bundle_agreement_new(&node->world_registry);
+    node->bundles =
+        bundle_replication_new(fixture->loop, &node->world, node->requests, &node->facts);
     assert_true(node->world_registry.agreement && node->bundles);
-    node->bundles->dir = node->dir;
+    node->bundles->store_dir = node->dir;
     node->bundles->auto_publish_delay_ns = 0;
-    bundles_apply_settings(node->bundles, true, monotime_now());
+    bundle_replication_apply_settings(node->bundles, true, monotime_now());
 }
 
 static void stop_node(struct fixture *fixture, int node_index)
@@ -120,8 +121,8 @@ static void stop_node(struct fixture *fixture, int node_index)
     struct node *node = &fixture->nodes[node_index];
 
     request_transport_free(node->requests);
-    bundles_free(node->bundles);
-    agreement_free(node->world_registry.agreement);
+    bundle_replication_free(node->bundles);
+    bundle_agreement_free(node->world_registry.agreement);
     node->requests = NULL;
     node->bundles = NULL;
     node->world_registry.agreement = NULL;
@@ -169,7 +170,7 @@ static void handle_pass_end(void *owner, struct monotime now)
 
     for (int i = 0; i < NODES; i++)
         if (fixture->nodes[i].bundles)
-            (void)bundles_evaluate(fixture->nodes[i].bundles, now);
+            (void)bundle_replication_evaluate(fixture->nodes[i].bundles, now);
 }
 
 /*
@@ -241,7 +242,7 @@ static void capture(struct fixture *fixture, int node_index, const char *text)
     const struct registry_bundle_info capture = {.bundle_bytes = (uint32_t)length};
     const int fd = sealed_memfd_new(bytes, (size_t)length);
     assert_true(fd >= 0);
-    bundles_handle_local_snapshot(&fixture->nodes[node_index].world_registry, &capture, fd);
+    bundle_replication_handle_local_files(&fixture->nodes[node_index].world_registry, &capture, fd);
     close(fd);
 }
 
@@ -390,8 +391,8 @@ static void await_trial(struct fixture *fixture, enum bundle_consensus_trial_sta
 
 static void evaluate_node(struct fixture *fixture, int node_index, struct monotime now)
 {
-    agreement_of(fixture, node_index)->is_dirty = true;
-    (void)bundles_evaluate(fixture->nodes[node_index].bundles, now);
+    agreement_of(fixture, node_index)->needs_evaluation = true;
+    (void)bundle_replication_evaluate(fixture->nodes[node_index].bundles, now);
 }
 
 /* Marks the registry of n1 as running with the current bundle. */
@@ -422,7 +423,7 @@ static bool reports_expected_issue(struct fixture *fixture)
 static void unsettled_or_invalid_files_are_not_published(void **state)
 {
     struct fixture *fixture = *state;
-    struct bundles *first = fixture->nodes[0].bundles;
+    struct bundle_replication *first = fixture->nodes[0].bundles;
     struct err err;
 
     publish_first_generation(fixture);
@@ -606,7 +607,7 @@ static void send_bundle_request(struct fixture *fixture, enum request_type type,
                                 const char *node_list_digest, int result)
 {
     const struct blob *blob = agreement_of(fixture, 0)->local_bundle;
-    struct bundle_message_version message = {.version.generation = 9};
+    struct bundle_version_message message = {.version.generation = 9};
     uint8_t body[1024];
 
     memcpy(message.name, NAME, sizeof(NAME));
@@ -681,7 +682,7 @@ static void node_with_other_node_list_is_not_counted(void **state)
 
     publish_first_generation(fixture);
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "other");
-    bundles_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
+    bundle_replication_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await(fixture, "n3 to be a stranger", third_node_list_differs);
     assert_non_null(
         strstr(bundle_status(fixture, 0)->replication_issue, "n3 has another list of nodes"));
@@ -690,7 +691,7 @@ static void node_with_other_node_list_is_not_counted(void **state)
     capture(fixture, 0, "version: 1");
     assert_int_equal(publish(fixture, 0, 0, &err), 0);
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
-    bundles_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
+    bundle_replication_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await_generation(fixture, 2);
     assert_int_equal(bundle_status(fixture, 0)->node_list_mismatch_count, 0);
 }
@@ -738,15 +739,16 @@ static void bundle_forget_lets_wiped_node_vote(void **state)
     struct err err;
 
     publish_first_generation(fixture);
-    assert_int_equal(bundle_publish_forget_lost_votes(&fixture->nodes[2].world_registry, 0, &err),
-                     -EALREADY);
+    assert_int_equal(
+        bundle_publish_resume_after_lost_votes(&fixture->nodes[2].world_registry, 0, &err),
+        -EALREADY);
     stop_node(fixture, 1);
     stop_node(fixture, 2);
     (void)nftw(fixture->nodes[2].dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
     start_node(fixture, 2);
     await(fixture, "n2 to be missed", second_node_is_unreachable);
-    assert_int_equal(bundle_publish_forget_lost_votes(&fixture->nodes[2].world_registry, 0, &err),
-                     0);
+    assert_int_equal(
+        bundle_publish_resume_after_lost_votes(&fixture->nodes[2].world_registry, 0, &err), 0);
     await_generation(fixture, 1);
     capture(fixture, 2, "version: 1");
     assert_int_equal(publish(fixture, 2, 0, &err), 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/bundles.h"
+#include "supervisord/bundle/replication.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/rollback.h"
 #include "supervisord/bundle/server.h"
-#include "supervisord/bundle/show.h"
+#include "supervisord/bundle/status.h"
 
 /*
  * Sends requests about configuration bundles to the other nodes and handles their replies.
@@ -32,36 +32,38 @@
 
 /* Polling the peers for their votes and current configuration bundles. */
 
-static void set_peer_reachable(struct bundles *bundles, size_t node, bool is_reachable)
+static void set_peer_reachable(struct bundle_replication *replication, size_t node,
+                               bool is_reachable)
 {
-    const struct world *world = bundles->world;
+    const struct world *world = replication->world;
 
     for (size_t i = 0; i < world->registry_count; i++) {
         struct agreement *agreement = world->registries[i]->agreement;
 
-        agreement->is_dirty |=
+        agreement->needs_evaluation |=
             agreement->state.consensus.reports[node].is_reachable != is_reachable;
         agreement->state.consensus.reports[node].is_reachable = is_reachable;
     }
 }
 
-static void apply_peer_reports(struct bundles *bundles, size_t node,
-                               const struct bundle_message_state *state)
+static void apply_peer_reports(struct bundle_replication *replication, size_t node,
+                               const struct bundle_state_message *state)
 {
     for (size_t i = 0; i < state->count; i++) {
-        const struct bundle_message_registry *peer_entry = &state->registries[i];
-        struct agreement *agreement = agreement_find_by_registry(bundles, peer_entry->name);
+        const struct bundle_state_message_entry *peer_entry = &state->registries[i];
+        struct agreement *agreement =
+            bundle_agreement_find_by_registry(replication, peer_entry->name);
 
         if (!agreement)
             continue;
         struct bundle_consensus_report *report = &agreement->state.consensus.reports[node];
-        const bool has_files = report->has_config_files;
+        const bool has_config_files = report->has_config_files;
         *report = peer_entry->report;
         report->is_reachable = true;
-        report->has_config_files = has_files;
+        report->has_config_files = has_config_files;
         report->has_our_vote_record_id =
             peer_entry->requester_vote_record_id == agreement->state.own_report.vote_record_id;
-        agreement->is_dirty = true;
+        agreement->needs_evaluation = true;
     }
 }
 
@@ -69,71 +71,72 @@ static void apply_peer_reports(struct bundles *bundles, size_t node,
  * Checks that a peer's configuration lists the same cluster nodes as ours. If not, the peer is
  * ignored, because nodes with different lists could each form a majority for a different bundle.
  */
-static void check_node_list(struct bundles *bundles, size_t node, const char *list_digest,
-                            struct monotime now)
+static void check_peer_node_list(struct bundle_replication *replication, size_t node,
+                                 const char *node_list_digest, struct monotime now)
 {
-    struct peer_poll_state *peer = &bundles->peers[node];
-    const bool list_differs = strcmp(list_digest, bundles->node_list_digest) != 0;
+    struct peer_poll_state *peer = &replication->peers[node];
+    const bool node_list_differs = strcmp(node_list_digest, replication->node_list_digest) != 0;
 
-    if (list_differs != peer->node_list_differs && bundles->world->registry_count > 0)
-        agreement_log(bundles->world->registries[0]->agreement,
-                      list_differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
-                      list_differs ? "%s has another list of nodes, and does not count"
-                                   : "%s has the same list of nodes again",
-                      bundles->world->nodes[node]->settings.name);
-    peer->node_list_differs = list_differs;
+    if (node_list_differs != peer->node_list_differs && replication->world->registry_count > 0)
+        bundle_agreement_log(replication->world->registries[0]->agreement,
+                             node_list_differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
+                             node_list_differs ? "%s has another list of nodes, and does not count"
+                                               : "%s has the same list of nodes again",
+                             replication->world->nodes[node]->settings.name);
+    peer->node_list_differs = node_list_differs;
 }
 
-static void handle_state_reply(void *owner, const struct request_reply *reply, struct monotime now)
+static void handle_poll_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
-    struct bundles *bundles = owner;
-    struct bundle_message_state state;
+    struct bundle_replication *replication = owner;
+    struct bundle_state_message state;
 
-    if (reply->node >= bundles->world->node_count || reply->node >= SETTINGS_NODES_MAX)
+    if (reply->node >= replication->world->node_count || reply->node >= SETTINGS_NODES_MAX)
         return;
-    struct peer_poll_state *peer = &bundles->peers[reply->node];
-    peer->request_pending = false;
+    struct peer_poll_state *peer = &replication->peers[reply->node];
+    peer->is_request_pending = false;
     peer->last_poll_failed = reply->result < 0 || bundle_message_decode_state(
                                                       reply->body, reply->body_bytes, &state) < 0;
     if (peer->last_poll_failed) {
-        if (monotime_is_deadline_reached(monotime_add(peer->last_seen, PEER_UNREACHABLE_AFTER_NS),
-                                         now))
-            set_peer_reachable(bundles, reply->node, false);
+        if (monotime_is_deadline_reached(
+                monotime_add(peer->last_reply_at, PEER_UNREACHABLE_AFTER_NS), now))
+            set_peer_reachable(replication, reply->node, false);
         return;
     }
-    peer->last_seen = now;
-    check_node_list(bundles, reply->node, state.node_list_digest, now);
+    peer->last_reply_at = now;
+    check_peer_node_list(replication, reply->node, state.node_list_digest, now);
     if (peer->node_list_differs)
-        set_peer_reachable(bundles, reply->node, false);
+        set_peer_reachable(replication, reply->node, false);
     else
-        apply_peer_reports(bundles, reply->node, &state);
+        apply_peer_reports(replication, reply->node, &state);
 }
 
 /*
  * Polls every peer for its votes and current configuration bundles, except peers whose previous
  * poll is still pending.
  */
-static void poll_peer_states(struct bundles *bundles, struct monotime now)
+static void poll_peer_states(struct bundle_replication *replication, struct monotime now)
 {
-    static const uint8_t include_verification_flag[] = {1};
-    const struct world *world = bundles->world;
+    static const uint8_t include_config_trials_flag[] = {1};
+    const struct world *world = replication->world;
 
     for (size_t node = 0; node < world->node_count && node < SETTINGS_NODES_MAX; node++) {
         const struct outgoing_request request = {.node = node,
                                                  .type = REQUEST_TYPE_BUNDLE_STATE,
                                                  .uid = getuid(),
-                                                 .body = include_verification_flag,
-                                                 .body_bytes = sizeof(include_verification_flag),
+                                                 .body = include_config_trials_flag,
+                                                 .body_bytes = sizeof(include_config_trials_flag),
                                                  .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                                 .on_reply = handle_state_reply,
-                                                 .owner = bundles};
-        struct peer_poll_state *peer = &bundles->peers[node];
+                                                 .on_reply = handle_poll_reply,
+                                                 .owner = replication};
+        struct peer_poll_state *peer = &replication->peers[node];
 
-        if (world->nodes[node]->is_local || peer->request_pending)
+        if (world->nodes[node]->is_local || peer->is_request_pending)
             continue;
-        peer->request_pending = request_transport_send(bundles->requests, &request) == 0;
-        if (!peer->request_pending)
-            set_peer_reachable(bundles, node, false);
+        peer->is_request_pending =
+            request_transport_send(replication->request_transport, &request) == 0;
+        if (!peer->is_request_pending)
+            set_peer_reachable(replication, node, false);
     }
 }
 
@@ -143,44 +146,45 @@ static void poll_peer_states(struct bundles *bundles, struct monotime now)
  * Callback data of a request. It holds the registry's name, because the registry may be gone when
  * the reply arrives.
  */
-struct request_context {
-    struct bundles *bundles;
+struct reply_callback_data {
+    struct bundle_replication *replication;
     char name[REGISTRY_NAME_BYTES];
     struct bundle_consensus_version version;
 };
 
 /* Sends a request about `version` to `request->node`. For an offer, `blob` is appended. */
-static bool send_version_request(const struct agreement *agreement,
-                                 const struct bundle_consensus_version *version,
-                                 const struct blob *blob, struct outgoing_request *request)
+static bool send_bundle_version_request(const struct agreement *agreement,
+                                        const struct bundle_consensus_version *version,
+                                        const struct blob *blob, struct outgoing_request *request)
 {
-    const struct bundles *bundles = agreement->bundles;
-    struct bundle_message_version message = {
+    const struct bundle_replication *replication = agreement->replication;
+    struct bundle_version_message message = {
         .version = *version, .vote_record_id = agreement->state.own_report.vote_record_id};
-    struct request_context *request_context = calloc(1, sizeof(*request_context));
+    struct reply_callback_data *reply_callback_data = calloc(1, sizeof(*reply_callback_data));
     const size_t blob_bytes = blob ? blob->length_bytes : 0;
-    uint8_t *body = malloc(BUNDLE_MESSAGE_VERSION_BYTES + blob_bytes);
+    uint8_t *body = malloc(BUNDLE_VERSION_MESSAGE_BYTES_MAX + blob_bytes);
     bool is_sent = false;
 
     memcpy(message.name, agreement->registry->settings.params.name, sizeof(message.name));
-    memcpy(message.node_list_digest, bundles->node_list_digest, sizeof(message.node_list_digest));
+    memcpy(message.node_list_digest, replication->node_list_digest,
+           sizeof(message.node_list_digest));
     const int header_bytes =
-        request_context && body ? bundle_message_encode_version(&message, body) : -1;
+        reply_callback_data && body ? bundle_message_encode_version(&message, body) : -1;
     if (header_bytes >= 0) {
-        *request_context =
-            (struct request_context){.bundles = agreement->bundles, .version = *version};
-        memcpy(request_context->name, message.name, sizeof(request_context->name));
+        *reply_callback_data = (struct reply_callback_data){.replication = agreement->replication,
+                                                            .version = *version};
+        memcpy(reply_callback_data->name, message.name, sizeof(reply_callback_data->name));
         if (blob)
             memcpy(body + header_bytes, blob->bytes, blob_bytes);
         request->body = body;
         request->body_bytes = (size_t)header_bytes + blob_bytes;
-        request->owner = request_context;
-        is_sent = request_transport_send(bundles->requests, request) == 0;
+        request->owner = reply_callback_data;
+        is_sent = request_transport_send(replication->request_transport, request) == 0;
         explicit_bzero(body, request->body_bytes);
     }
     free(body);
     if (!is_sent)
-        free(request_context);
+        free(reply_callback_data);
     return is_sent;
 }
 
@@ -188,21 +192,22 @@ static bool send_version_request(const struct agreement *agreement,
  * Frees the callback data of a request. Returns the registry's voting state, or NULL if the
  * registry is gone, and stores the requested bundle version in `ret_version`.
  */
-static struct agreement *release_request_context(struct request_context *request_context,
-                                                 struct bundle_consensus_version *ret_version)
+static struct agreement *
+release_reply_callback_data(struct reply_callback_data *reply_callback_data,
+                            struct bundle_consensus_version *ret_version)
 {
-    struct agreement *agreement =
-        agreement_find_by_registry(request_context->bundles, request_context->name);
+    struct agreement *agreement = bundle_agreement_find_by_registry(
+        reply_callback_data->replication, reply_callback_data->name);
 
-    *ret_version = request_context->version;
-    free(request_context);
+    *ret_version = reply_callback_data->version;
+    free(reply_callback_data);
     return agreement;
 }
 
 static void handle_vote_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct bundle_consensus_version version;
-    struct agreement *agreement = release_request_context(owner, &version);
+    struct agreement *agreement = release_reply_callback_data(owner, &version);
     const bool is_yes_vote = reply->result == BUNDLE_CONSENSUS_VOTE_YES ||
                              reply->result == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 
@@ -214,7 +219,7 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
     struct bundle_consensus_report *report = &agreement->state.consensus.reports[reply->node];
     if (!is_yes_vote)
         snprintf(agreement->last_refusal_reason, sizeof(agreement->last_refusal_reason), "%s: %s",
-                 agreement->bundles->world->nodes[reply->node]->settings.name,
+                 agreement->replication->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
                  : reply->result < BUNDLE_CONSENSUS_VOTE_COUNT
                      ? bundle_consensus_vote_text((enum bundle_consensus_vote)reply->result)
@@ -222,7 +227,7 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
     else if (version.generation > report->last_vote.generation)
         report->last_vote = version;
     bundle_consensus_record_vote(&agreement->state.ballot, reply->node, is_yes_vote);
-    agreement->is_dirty = true;
+    agreement->needs_evaluation = true;
 }
 
 /*
@@ -232,7 +237,8 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
 static void send_bundle_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob = agreement_find_bundle(agreement, state->ballot.version.digest);
+    const struct blob *blob =
+        bundle_agreement_find_by_digest(agreement, state->ballot.version.digest);
 
     (void)now; /* Unused: the requests use the deadline of the proposal. */
     state->is_offer_sent = true;
@@ -245,7 +251,8 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
                                            .on_reply = handle_vote_reply};
 
         if (node != state->consensus.self_index &&
-            (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
+            (!blob ||
+             !send_bundle_version_request(agreement, &state->ballot.version, blob, &request)))
             bundle_consensus_record_vote(&state->ballot, node, false);
     }
 }
@@ -261,8 +268,9 @@ static void handle_commit_reply(void *owner, const struct request_reply *reply, 
  * Notifies all nodes that `version` is current. A node that misses the notification catches up at
  * its next poll.
  */
-static void send_commit(struct agreement *agreement, const struct bundle_consensus_version *version,
-                        struct monotime now)
+static void broadcast_bundle_commit(struct agreement *agreement,
+                                    const struct bundle_consensus_version *version,
+                                    struct monotime now)
 {
     for (size_t node = 0; node < agreement->state.consensus.node_count; node++) {
         struct outgoing_request request = {.node = node,
@@ -272,14 +280,14 @@ static void send_commit(struct agreement *agreement, const struct bundle_consens
                                            .on_reply = handle_commit_reply};
 
         if (node != agreement->state.consensus.self_index)
-            (void)send_version_request(agreement, version, NULL, &request);
+            (void)send_bundle_version_request(agreement, version, NULL, &request);
     }
 }
 
 static void handle_fetch_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct bundle_consensus_version version;
-    struct agreement *agreement = release_request_context(owner, &version);
+    struct agreement *agreement = release_reply_callback_data(owner, &version);
     struct bundle bundle;
 
     if (!agreement)
@@ -290,7 +298,7 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
     struct blob *blob = blob_new(reply->body, reply->body_bytes);
     if (blob && strcmp(blob->digest, version.digest) == 0 &&
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
-        agreement_commit_bundle(agreement, &version, blob, now);
+        bundle_agreement_commit_version(agreement, &version, blob, now);
     else
         agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_FETCH]++;
     blob_unref(blob);
@@ -314,17 +322,17 @@ static void fetch_bundle(struct agreement *agreement,
 
     for (size_t attempt = 0; attempt < state->consensus.node_count && !state->is_fetching;
          attempt++) {
-        const size_t node = (agreement->last_fetch_node + 1) % state->consensus.node_count;
+        const size_t node = (agreement->last_fetch_node_index + 1) % state->consensus.node_count;
         struct outgoing_request request = {.node = node,
                                            .type = REQUEST_TYPE_BUNDLE_FETCH,
                                            .uid = getuid(),
                                            .deadline = monotime_add(now, FETCH_TIMEOUT_NS),
                                            .on_reply = handle_fetch_reply};
 
-        agreement->last_fetch_node = node;
+        agreement->last_fetch_node_index = node;
         state->is_fetching = node != state->consensus.self_index &&
                              peer_has_bundle(&state->consensus.reports[node], version->digest) &&
-                             send_version_request(agreement, version, NULL, &request);
+                             send_bundle_version_request(agreement, version, NULL, &request);
     }
 }
 
@@ -334,9 +342,9 @@ static void fetch_bundle(struct agreement *agreement,
  */
 #define AUTO_PUBLISH_DELAY_NS (20 * NS_PER_S)
 
-#define POLL_INTERVAL_IDLE_NS   (3 * NS_PER_S)
-#define POLL_INTERVAL_NORMAL_NS (1 * NS_PER_S)
-#define POLL_INTERVAL_FAST_NS   (200 * NS_PER_MS)
+#define POLL_INTERVAL_IDLE_NS        (3 * NS_PER_S)
+#define POLL_INTERVAL_CHANGING_NS    (1 * NS_PER_S)
+#define POLL_INTERVAL_NO_MAJORITY_NS (200 * NS_PER_MS)
 
 /* Evaluating the consensus state of one registry. */
 
@@ -357,11 +365,12 @@ static bool lacks_referenced_file(const struct agreement *agreement)
 {
     const struct settings_registry *settings = &agreement->registry->settings;
     const struct registry_cache_entry *entry =
-        registry_cache_find(agreement->bundles->registry_cache, settings->params.config_path);
-    const struct blob *files = agreement->local_bundle;
+        registry_cache_find(agreement->replication->registry_cache, settings->params.config_path);
+    const struct blob *local_bundle = agreement->local_bundle;
     struct bundle bundle;
 
-    if (!entry || !files || bundle_decode(files->bytes, files->length_bytes, &bundle) < 0)
+    if (!entry || !local_bundle ||
+        bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
         return false;
     for (size_t i = 0; i < entry->local_info.referenced_files_bytes;
          i += strlen(entry->local_info.referenced_files + i) + 1)
@@ -375,65 +384,67 @@ static bool lacks_referenced_file(const struct agreement *agreement)
 static struct bundle_step_inputs gather_consensus_inputs(const struct agreement *agreement,
                                                          struct monotime now)
 {
-    const struct bundles *bundles = agreement->bundles;
+    const struct bundle_replication *replication = agreement->replication;
     const struct world_registry *registry = agreement->registry;
     const struct settings_registry *settings = &registry->settings;
 
     return (struct bundle_step_inputs){
         .majority_wait_expired = monotime_is_deadline_reached(
-            monotime_add(bundles->world->started_at, settings->bundle_quorum_wait_ns), now),
-        .is_standalone = bundles->blocked_reason != NULL,
+            monotime_add(replication->world->started_at, settings->bundle_quorum_wait_ns), now),
+        .is_standalone = replication->disabled_reason != NULL,
         .is_voted_bundle_stored =
-            agreement_find_bundle(agreement, agreement->state.own_report.last_vote.digest) != NULL,
+            bundle_agreement_find_by_digest(agreement,
+                                            agreement->state.own_report.last_vote.digest) != NULL,
         .auto_publish = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
-        .is_paused = operator_is_paused(&bundles->world->overrides, bundles->world->wall_ns),
+        .is_paused =
+            operator_is_paused(&replication->world->overrides, replication->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
         .should_run_registry = registry->should_run,
         .running_bundle_digest =
             registry->status.pid != 0 ? registry->status.running_config_digest : "",
-        .auto_publish_delay_ns = bundles->auto_publish_delay_ns,
+        .auto_publish_delay_ns = replication->auto_publish_delay_ns,
         .restart_delay_ns =
             settings->mode == RUN_MODE_ACTIVE_ACTIVE
                 ? (int64_t)agreement->state.consensus.self_index * settings->start_timeout_ns
                 : 0,
-        .trial = bundle_rollback_gather_inputs(agreement, now),
+        .trial = bundle_rollback_gather_registry_health(agreement, now),
     };
 }
 
 static void commit_proposal(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_consensus_version version = agreement->state.ballot.version;
-    struct blob *blob = agreement_find_bundle(agreement, version.digest);
+    struct blob *blob = bundle_agreement_find_by_digest(agreement, version.digest);
 
     if (blob)
-        agreement_commit_bundle(agreement, &version, blob, now);
-    send_commit(agreement, &version, now);
-    agreement_end_proposal(agreement, true, "", now);
+        bundle_agreement_commit_version(agreement, &version, blob, now);
+    broadcast_bundle_commit(agreement, &version, now);
+    bundle_agreement_end_proposal(agreement, true, "", now);
 }
 
 static void abort_proposal(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_step_state *state = &agreement->state;
 
-    agreement_end_proposal(agreement, false,
-                           state->has_save_failed ? agreement->disk_error_message
-                           : monotime_is_deadline_reached(state->proposal_deadline, now)
-                               ? "not enough nodes acknowledged it in time"
-                           : agreement->last_refusal_reason[0] != '\0'
-                               ? agreement->last_refusal_reason
-                               : "too few nodes acknowledged it",
-                           now);
+    bundle_agreement_end_proposal(agreement, false,
+                                  state->has_save_failed ? agreement->save_error_message
+                                  : monotime_is_deadline_reached(state->proposal_deadline, now)
+                                      ? "not enough nodes acknowledged it in time"
+                                  : agreement->last_refusal_reason[0] != '\0'
+                                      ? agreement->last_refusal_reason
+                                      : "too few nodes acknowledged it",
+                                  now);
 }
 
 static void adopt_cluster_bundle(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_consensus_version current =
         bundle_consensus_current_version(&agreement->state.consensus);
-    struct blob *blob = agreement_find_bundle(agreement, current.digest);
+    struct blob *blob = bundle_agreement_find_by_digest(agreement, current.digest);
 
     if (blob)
-        agreement_commit_bundle(agreement, &current, blob, now);
+        bundle_agreement_commit_version(agreement, &current, blob, now);
     else
         fetch_bundle(agreement, &current, now);
 }
@@ -447,8 +458,8 @@ static void restart_registry(struct agreement *agreement, struct monotime now)
 
     agreement->state.last_restart_version = *active_version;
     registry->restart_serial++;
-    journal_add(agreement->bundles->world, now, &entry, "it runs %.12s, generation %llu is %.12s",
-                registry->status.running_config_digest,
+    journal_add(agreement->replication->world, now, &entry,
+                "it runs %.12s, generation %llu is %.12s", registry->status.running_config_digest,
                 (unsigned long long)active_version->generation, active_version->digest);
 }
 
@@ -456,24 +467,26 @@ static void propose_bundle(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_version version = bundle_step_version_to_propose(state);
-    struct blob *blob = agreement_find_bundle(agreement, version.digest);
+    struct blob *blob = bundle_agreement_find_by_digest(agreement, version.digest);
 
     state->proposed_trial =
         bundle_trial_begin(&state->own_report, &version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
     if (blob && !bundle_step_needs_rollback(state))
-        agreement_begin_proposal(agreement, &version, blob, AGREEMENT_AUTO_PUBLISH_UID, now);
+        bundle_agreement_begin_proposal(agreement, &version, blob,
+                                        BUNDLE_AGREEMENT_AUTO_PUBLISH_UID, now);
     else
         bundle_rollback_begin(agreement, &version, now);
 }
 
 static void resume_voting(struct agreement *agreement, struct monotime now)
 {
-    agreement_resume_voting(agreement, bundle_step_highest_generation(&agreement->state), now);
+    bundle_agreement_resume_voting(agreement, bundle_step_highest_generation(&agreement->state),
+                                   now);
 }
 
 static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement,
                                                      struct monotime now) = {
-    [BUNDLE_STEP_SAVE_STATE] = agreement_save_to_disk,
+    [BUNDLE_STEP_SAVE_STATE] = bundle_agreement_save_to_disk,
     [BUNDLE_STEP_REPLY_TO_OFFER] = bundle_server_reply_to_offer,
     [BUNDLE_STEP_SEND_OFFER] = send_bundle_offer,
     [BUNDLE_STEP_COMMIT] = commit_proposal,
@@ -488,19 +501,21 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
  * Makes reghad read settings such as the listen address from the registry's active bundle instead
  * of from the local files. Returns whether they have changed.
  */
-static bool update_running_config(const struct agreement *agreement, const char *running_digest)
+static bool read_settings_from_active_bundle(const struct agreement *agreement,
+                                             const char *running_bundle_digest)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob = agreement_find_bundle(agreement, state->active_version.digest);
+    const struct blob *blob =
+        bundle_agreement_find_by_digest(agreement, state->active_version.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
         blob && (registry->is_config_read
                      ? strcmp(state->own_report.files_digest, state->active_version.digest) != 0
                      : world_has_bad_registry_config(registry));
 
-    return !bundle_step_is_restart_pending(state, running_digest) &&
+    return !bundle_step_is_restart_pending(state, running_bundle_digest) &&
            registry_cache_set_active_bundle(
-               agreement->bundles->registry_cache, registry->settings.params.config_path,
+               agreement->replication->registry_cache, registry->settings.params.config_path,
                state->active_version.digest, use_active_bundle ? blob->bytes : NULL,
                use_active_bundle ? blob->length_bytes : 0);
 }
@@ -519,11 +534,11 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
 
     if (state->active_version.generation > 0 &&
         (confirmation_changed || bundle_status->generation == 0))
-        agreement_log(agreement,
-                      state->is_confirmed_by_majority ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
-                      "generation %llu is %s by a majority",
-                      (unsigned long long)state->active_version.generation,
-                      state->is_confirmed_by_majority ? "confirmed" : "not confirmed");
+        bundle_agreement_log(agreement,
+                             state->is_confirmed_by_majority ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+                             now, "generation %llu is %s by a majority",
+                             (unsigned long long)state->active_version.generation,
+                             state->is_confirmed_by_majority ? "confirmed" : "not confirmed");
     return confirmation_changed ||
            bundle_status->is_start_bundle_known != state->is_active_version_known ||
            bundle_status->generation != state->active_version.generation ||
@@ -534,21 +549,21 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
  * Whether the registry's state or start count has changed since the last call. This detects a crash
  * loop without waiting for the poll timer.
  */
-static bool has_registry_changed(struct agreement *agreement)
+static bool has_registry_state_changed(struct agreement *agreement)
 {
     const struct registry_status *status = &agreement->registry->status;
-    const bool changed = agreement->registry_start_count != status->start_count ||
-                         agreement->registry_state != status->state;
+    const bool has_changed = agreement->registry_start_count != status->start_count ||
+                             agreement->registry_state != status->state;
 
     agreement->registry_start_count = status->start_count;
     agreement->registry_state = status->state;
-    return changed;
+    return has_changed;
 }
 
-static void evaluate_agreement(struct agreement *agreement, struct bundles_changes *changes,
-                               struct monotime now)
+static void evaluate_agreement(struct agreement *agreement,
+                               struct bundle_replication_changes *changes, struct monotime now)
 {
-    const struct bundle_consensus_trial previous_verification = agreement->state.own_report.trial;
+    const struct bundle_consensus_trial previous_config_trial = agreement->state.own_report.trial;
     struct bundle_step_inputs inputs = gather_consensus_inputs(agreement, now);
     enum bundle_step step;
     unsigned done_steps_mask = 0;
@@ -559,77 +574,80 @@ static void evaluate_agreement(struct agreement *agreement, struct bundles_chang
         done_steps_mask |= 1u << step;
         inputs = gather_consensus_inputs(agreement, now);
     }
-    bundle_rollback_log_success(agreement, &previous_verification, now);
-    agreement->is_dirty = false;
+    bundle_rollback_log_config_trial_passed(agreement, &previous_config_trial, now);
+    agreement->needs_evaluation = false;
     agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &inputs, now);
-    changes->must_send_goals |= has_active_bundle_changed(agreement, now) ||
-                                ((done_steps_mask >> BUNDLE_STEP_RESTART_REGISTRY) & 1) != 0;
-    changes->must_recompute_defaults |=
-        update_running_config(agreement, inputs.running_bundle_digest);
-    bundle_show_update(agreement);
+    changes->must_resend_desired_state |=
+        has_active_bundle_changed(agreement, now) ||
+        ((done_steps_mask >> BUNDLE_STEP_RESTART_REGISTRY) & 1) != 0;
+    changes->must_recompute_default_settings |=
+        read_settings_from_active_bundle(agreement, inputs.running_bundle_digest);
+    bundle_status_update(agreement);
 }
 
 /*
  * Returns the polling interval. Idle nodes poll rarely, because each request costs both nodes a
  * connection and a key exchange.
  */
-static int64_t poll_interval_ns(const struct bundles *bundles)
+static int64_t choose_poll_interval_ns(const struct bundle_replication *replication)
 {
-    const struct world *world = bundles->world;
+    const struct world *world = replication->world;
     bool is_idle = true;
 
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->agreement;
 
         if (!bundle_consensus_has_majority(&agreement->state.consensus))
-            return POLL_INTERVAL_FAST_NS;
+            return POLL_INTERVAL_NO_MAJORITY_NS;
         is_idle &= bundle_step_is_idle(&agreement->state) && !agreement->delay_reason;
     }
     for (size_t node = 0; node < SETTINGS_NODES_MAX; node++)
-        is_idle &= !bundles->peers[node].last_poll_failed;
-    return is_idle ? POLL_INTERVAL_IDLE_NS : POLL_INTERVAL_NORMAL_NS;
+        is_idle &= !replication->peers[node].last_poll_failed;
+    return is_idle ? POLL_INTERVAL_IDLE_NS : POLL_INTERVAL_CHANGING_NS;
 }
 
-struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now)
+struct bundle_replication_changes
+bundle_replication_evaluate(struct bundle_replication *replication, struct monotime now)
 {
-    struct bundles_changes changes = {false, false};
-    bool was_dirty = false;
+    struct bundle_replication_changes changes = {false, false};
+    bool was_any_evaluated = false;
 
-    for (size_t i = 0; i < bundles->world->registry_count; i++) {
-        struct agreement *agreement = bundles->world->registries[i]->agreement;
+    for (size_t i = 0; i < replication->world->registry_count; i++) {
+        struct agreement *agreement = replication->world->registries[i]->agreement;
 
-        if (!has_registry_changed(agreement) && !agreement->is_dirty)
+        if (!has_registry_state_changed(agreement) && !agreement->needs_evaluation)
             continue;
-        was_dirty = true;
+        was_any_evaluated = true;
         evaluate_agreement(agreement, &changes, now);
     }
-    if (was_dirty)
-        (void)loop_timer_set(bundles->loop, &bundles->poll_timer,
-                             monotime_add(bundles->last_poll_at, poll_interval_ns(bundles)));
+    if (was_any_evaluated)
+        (void)loop_timer_set(
+            replication->loop, &replication->poll_timer,
+            monotime_add(replication->last_poll_at, choose_poll_interval_ns(replication)));
     return changes;
 }
 
 static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct bundles *bundles = timer->owner;
+    struct bundle_replication *replication = timer->owner;
 
-    bundles->last_poll_at = now;
-    poll_peer_states(bundles, now);
-    for (size_t i = 0; i < bundles->world->registry_count; i++)
-        bundles->world->registries[i]->agreement->is_dirty = true;
+    replication->last_poll_at = now;
+    poll_peer_states(replication, now);
+    for (size_t i = 0; i < replication->world->registry_count; i++)
+        replication->world->registries[i]->agreement->needs_evaluation = true;
 }
 
 /* Applying the settings. */
 
-static int compare_names(const void *a, const void *b)
+static int compare_node_names(const void *a, const void *b)
 {
     return strcmp((*(const struct settings_node *const *)a)->name,
                   (*(const struct settings_node *const *)b)->name);
 }
 
 /* Computes the digest of the nodes' names and addresses. */
-static void compute_nodes_digest(const struct settings_node *const *nodes, size_t count,
-                                 char ret_digest[DIGEST_TEXT_BYTES])
+static void compute_node_list_digest(const struct settings_node *const *nodes, size_t count,
+                                     char ret_digest[DIGEST_TEXT_BYTES])
 {
     char text[SETTINGS_NODES_MAX * (SETTINGS_NAME_BYTES + ADDRESS_TEXT_BYTES + 2)];
     char address[ADDRESS_TEXT_BYTES];
@@ -643,20 +661,20 @@ static void compute_nodes_digest(const struct settings_node *const *nodes, size_
 }
 
 /* Recomputes the node list digests. Returns whether the nodes or their order have changed. */
-static bool update_node_digests(struct bundles *bundles)
+static bool update_node_list_digests(struct bundle_replication *replication)
 {
-    const struct world *world = bundles->world;
+    const struct world *world = replication->world;
     const struct settings_node *nodes[SETTINGS_NODES_MAX];
-    char previous[DIGEST_TEXT_BYTES];
+    char previous_digest[DIGEST_TEXT_BYTES];
     size_t count = 0;
 
     for (; count < world->node_count && count < SETTINGS_NODES_MAX; count++)
         nodes[count] = &world->nodes[count]->settings;
-    memcpy(previous, bundles->unsorted_node_list_digest, sizeof(previous));
-    compute_nodes_digest(nodes, count, bundles->unsorted_node_list_digest);
-    qsort(nodes, count, sizeof(nodes[0]), compare_names);
-    compute_nodes_digest(nodes, count, bundles->node_list_digest);
-    return strcmp(previous, bundles->unsorted_node_list_digest) != 0;
+    memcpy(previous_digest, replication->unsorted_node_list_digest, sizeof(previous_digest));
+    compute_node_list_digest(nodes, count, replication->unsorted_node_list_digest);
+    qsort(nodes, count, sizeof(nodes[0]), compare_node_names);
+    compute_node_list_digest(nodes, count, replication->node_list_digest);
+    return strcmp(previous_digest, replication->unsorted_node_list_digest) != 0;
 }
 
 /*
@@ -665,77 +683,79 @@ static bool update_node_digests(struct bundles *bundles)
  */
 static void reset_peer_reports(struct agreement *agreement, size_t self_index, struct monotime now)
 {
-    struct bundle_consensus *order = &agreement->state.consensus;
-    struct bundle_consensus_report own_report = order->reports[order->self_index];
+    struct bundle_consensus *consensus = &agreement->state.consensus;
+    struct bundle_consensus_report own_report = consensus->reports[consensus->self_index];
 
-    memset(order, 0, sizeof(*order));
-    order->self_index = self_index;
-    order->node_count = agreement->bundles->world->node_count;
+    memset(consensus, 0, sizeof(*consensus));
+    consensus->self_index = self_index;
+    consensus->node_count = agreement->replication->world->node_count;
     own_report.is_reachable = agreement->state.own_report.is_reachable = true;
-    order->reports[self_index] = own_report;
+    consensus->reports[self_index] = own_report;
     if (agreement->state.is_proposing)
-        agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
+        bundle_agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
 }
 
-void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struct monotime now)
+void bundle_replication_apply_settings(struct bundle_replication *replication, bool has_cluster_key,
+                                       struct monotime now)
 {
-    const struct world *world = bundles->world;
+    const struct world *world = replication->world;
     const bool is_cluster_member = world->settings->self_index != SETTINGS_NO_NODE,
-               nodes_changed = update_node_digests(bundles);
+               nodes_changed = update_node_list_digests(replication);
     const size_t self_index = is_cluster_member ? (size_t)world->settings->self_index : 0;
 
-    bundles->blocked_reason = world->node_count > 1 && !has_cluster_key
-                                  ? "without a cluster key nodes agree on nothing"
-                              : !is_cluster_member ? "this host is none of the nodes"
-                                                   : NULL;
+    replication->disabled_reason = world->node_count > 1 && !has_cluster_key
+                                       ? "without a cluster key nodes agree on nothing"
+                                   : !is_cluster_member ? "this host is none of the nodes"
+                                                        : NULL;
     if (nodes_changed)
-        memset(bundles->peers, 0, sizeof(bundles->peers));
+        memset(replication->peers, 0, sizeof(replication->peers));
     for (size_t i = 0; i < world->registry_count; i++) {
         struct agreement *agreement = world->registries[i]->agreement;
-        struct bundle_consensus *order = &agreement->state.consensus;
+        struct bundle_consensus *consensus = &agreement->state.consensus;
 
-        if (!agreement->bundles)
-            agreement_load_from_disk(agreement, bundles, now);
-        if (nodes_changed || order->node_count == 0 || order->self_index != self_index)
+        if (!agreement->replication)
+            bundle_agreement_load_from_disk(agreement, replication, now);
+        if (nodes_changed || consensus->node_count == 0 || consensus->self_index != self_index)
             reset_peer_reports(agreement, self_index, now);
-        for (size_t node = 0; node < order->node_count; node++)
-            order->reports[node].has_config_files = !world->nodes[node]->settings.is_witness;
-        agreement->state.own_report.has_config_files = order->reports[self_index].has_config_files;
-        agreement->is_dirty = true;
+        for (size_t node = 0; node < consensus->node_count; node++)
+            consensus->reports[node].has_config_files = !world->nodes[node]->settings.is_witness;
+        agreement->state.own_report.has_config_files =
+            consensus->reports[self_index].has_config_files;
+        agreement->needs_evaluation = true;
     }
-    bundles->last_poll_at = (struct monotime){0}; /* Poll immediately. */
-    (void)loop_timer_set(bundles->loop, &bundles->poll_timer, now);
+    replication->last_poll_at = (struct monotime){0}; /* Poll immediately. */
+    (void)loop_timer_set(replication->loop, &replication->poll_timer, now);
 }
 
-struct bundles *bundles_new(struct loop *loop, struct world *world,
-                            struct request_transport *requests,
-                            struct registry_cache *registry_cache)
+struct bundle_replication *bundle_replication_new(struct loop *loop, struct world *world,
+                                                  struct request_transport *request_transport,
+                                                  struct registry_cache *registry_cache)
 {
-    struct bundles *bundles = calloc(1, sizeof(*bundles));
+    struct bundle_replication *replication = calloc(1, sizeof(*replication));
 
-    if (!bundles)
+    if (!replication)
         return NULL;
-    bundles->loop = loop;
-    bundles->world = world;
-    bundles->requests = requests;
-    bundles->registry_cache = registry_cache;
-    bundles->dir = PROCESS_STATE_DIR "/bundles";
-    bundles->auto_publish_delay_ns = AUTO_PUBLISH_DELAY_NS;
-    loop_timer_init(&bundles->poll_timer, "bundles", handle_poll_timer, bundles);
-    return bundles;
+    replication->loop = loop;
+    replication->world = world;
+    replication->request_transport = request_transport;
+    replication->registry_cache = registry_cache;
+    replication->store_dir = PROCESS_STATE_DIR "/bundles";
+    replication->auto_publish_delay_ns = AUTO_PUBLISH_DELAY_NS;
+    loop_timer_init(&replication->poll_timer, "bundles", handle_poll_timer, replication);
+    return replication;
 }
 
-void bundles_free(struct bundles *bundles)
+void bundle_replication_free(struct bundle_replication *replication)
 {
-    if (bundles)
-        loop_timer_cancel(bundles->loop, &bundles->poll_timer);
-    free(bundles);
+    if (replication)
+        loop_timer_cancel(replication->loop, &replication->poll_timer);
+    free(replication);
 }
 
 /* Passing bundles to and from regha-launcher. */
 
-void bundles_handle_local_snapshot(struct world_registry *registry,
-                                   const struct registry_bundle_info *snapshot, int fd)
+void bundle_replication_handle_local_files(struct world_registry *registry,
+                                           const struct registry_bundle_info *snapshot, int fd)
 {
     struct agreement *agreement = registry->agreement;
     const size_t length_bytes = snapshot->bundle_bytes;
@@ -750,15 +770,18 @@ void bundles_handle_local_snapshot(struct world_registry *registry,
     struct blob *blob = blob_new(bytes, length_bytes);
     (void)munmap(bytes, length_bytes);
     if (blob && strcmp(blob->digest, agreement->state.own_report.files_digest) != 0)
-        agreement_set_local_bundle(agreement, blob);
+        bundle_agreement_set_local_files(agreement, blob);
     blob_unref(blob);
 }
 
-int bundles_send_to_launcher(const struct world_registry *registry, struct channel_client *launcher)
+int bundle_replication_send_to_launcher(const struct world_registry *registry,
+                                        struct channel_client *launcher)
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *blob =
-        agreement ? agreement_find_bundle(agreement, agreement->state.active_version.digest) : NULL;
+        agreement
+            ? bundle_agreement_find_by_digest(agreement, agreement->state.active_version.digest)
+            : NULL;
     struct registry_bundle_info message = {.bundle_bytes = 0};
 
     if (!blob)

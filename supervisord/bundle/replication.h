@@ -36,60 +36,62 @@
  * while all nodes agree, every second during a change, and more often while no majority is
  * reachable.
  */
-#ifndef SUPERVISORD_BUNDLES_H
-#define SUPERVISORD_BUNDLES_H
+#ifndef SUPERVISORD_BUNDLE_REPLICATION_H
+#define SUPERVISORD_BUNDLE_REPLICATION_H
 
 #include "base/ipc/channel.h"
 #include "supervisord/cluster/request_transport.h"
 #include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/world.h"
 
-struct bundles;
+struct bundle_replication;
 
 /*
  * Returns NULL if out of memory. The caller must pass bundle requests from other nodes
  * (REQUESTS_BUNDLE_*) to bundle_server_handle_request().
  */
-struct bundles *bundles_new(struct loop *loop, struct world *world,
-                            struct request_transport *requests,
-                            struct registry_cache *registry_cache);
+struct bundle_replication *bundle_replication_new(struct loop *loop, struct world *world,
+                                                  struct request_transport *request_transport,
+                                                  struct registry_cache *registry_cache);
 /* Accepts NULL. Agreements are freed with their registries. */
-void bundles_free(struct bundles *bundles);
+void bundle_replication_free(struct bundle_replication *replication);
 
 /* Call after the settings have changed, or the cluster key was added or removed. */
-void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struct monotime now);
+void bundle_replication_apply_settings(struct bundle_replication *replication, bool has_cluster_key,
+                                       struct monotime now);
 
 /*
  * Receives the snapshot of a registry's local configuration files from regha-launcher. The caller
  * keeps ownership of `fd`.
  */
-void bundles_handle_local_snapshot(struct world_registry *registry,
-                                   const struct registry_bundle_info *snapshot, int fd);
+void bundle_replication_handle_local_files(struct world_registry *registry,
+                                           const struct registry_bundle_info *snapshot, int fd);
 
-struct bundles_changes {
+struct bundle_replication_changes {
     /*
      * The desired state must be sent to regha-launcher again, because a registry's bundle has
      * changed or the registry must be restarted.
      */
-    bool must_send_goals;
+    bool must_resend_desired_state;
     /*
      * A registry's listen address or storage has changed, so the defaults that are computed from
      * them must be recomputed.
      */
-    bool must_recompute_defaults;
+    bool must_recompute_default_settings;
 };
 
 /*
  * Runs the pending consensus steps (save, vote, commit and so on) of every registry whose state has
  * changed.
  */
-struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now);
+struct bundle_replication_changes
+bundle_replication_evaluate(struct bundle_replication *replication, struct monotime now);
 
 /*
  * Sends regha-launcher the configuration bundle that the registry should run with. Returns 0, also
  * if there is no such bundle, or a negative errno.
  */
-int bundles_send_to_launcher(const struct world_registry *registry,
-                             struct channel_client *launcher);
+int bundle_replication_send_to_launcher(const struct world_registry *registry,
+                                        struct channel_client *launcher);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/show.h"
+#include "supervisord/bundle/status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -8,43 +8,44 @@
  * Counts the nodes with a different registry binary. This is only informational, because packages
  * are upgraded node by node.
  */
-static void count_nodes_with_other_binary(const struct agreement *agreement,
-                                          struct world_bundle *bundle_status)
+static void count_nodes_with_different_binary(const struct agreement *agreement,
+                                              struct world_bundle *bundle_status)
 {
-    const struct bundle_consensus *order = &agreement->state.consensus;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
 
     memcpy(bundle_status->binary_digest, agreement->registry->status.binary_digest,
            sizeof(bundle_status->binary_digest));
     bundle_status->binary_mismatch_count = 0;
-    for (size_t i = 0; i < order->node_count; i++) {
-        const struct bundle_consensus_report *report = &order->reports[i];
+    for (size_t i = 0; i < consensus->node_count; i++) {
+        const struct bundle_consensus_report *report = &consensus->reports[i];
 
-        if (i == order->self_index || !report->is_reachable || report->binary_digest[0] == '\0' ||
-            bundle_status->binary_digest[0] == '\0' ||
+        if (i == consensus->self_index || !report->is_reachable ||
+            report->binary_digest[0] == '\0' || bundle_status->binary_digest[0] == '\0' ||
             strcmp(report->binary_digest, bundle_status->binary_digest) == 0)
             continue;
         bundle_status->binary_mismatch_count++;
         snprintf(bundle_status->binary_mismatch_node, sizeof(bundle_status->binary_mismatch_node),
-                 "%s", agreement->bundles->world->nodes[i]->settings.name);
+                 "%s", agreement->replication->world->nodes[i]->settings.name);
     }
 }
 
-bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *message,
-                                     size_t size_bytes)
+bool bundle_status_describe_lost_votes(const struct agreement *agreement, char *message,
+                                       size_t size_bytes)
 {
-    const struct bundle_consensus *order = &agreement->state.consensus;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
 
-    if (bundle_consensus_has_majority(order) ||
-        bundle_consensus_count_reachable(order) < bundle_consensus_majority_size(order->node_count))
+    if (bundle_consensus_has_majority(consensus) ||
+        bundle_consensus_count_reachable(consensus) <
+            bundle_consensus_majority_size(consensus->node_count))
         return false;
-    for (size_t i = 0; i < order->node_count; i++) {
-        if (i == order->self_index || !order->reports[i].is_reachable ||
-            !order->reports[i].lacks_vote_record)
+    for (size_t i = 0; i < consensus->node_count; i++) {
+        if (i == consensus->self_index || !consensus->reports[i].is_reachable ||
+            !consensus->reports[i].lacks_vote_record)
             continue;
         snprintf(message, size_bytes,
                  "%s has no record of its votes and does not count until all nodes are heard: "
                  "see bundle forget, there",
-                 agreement->bundles->world->nodes[i]->settings.name);
+                 agreement->replication->world->nodes[i]->settings.name);
         return true;
     }
     return false;
@@ -57,35 +58,35 @@ bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *me
 static void describe_replication_problem(const struct agreement *agreement, char *message,
                                          size_t size_bytes)
 {
-    const struct bundles *bundles = agreement->bundles;
-    size_t mismatched_node = 0;
+    const struct bundle_replication *replication = agreement->replication;
+    size_t differing_node_index = 0;
 
     message[0] = '\0';
-    while (mismatched_node < agreement->state.consensus.node_count &&
-           !bundles->peers[mismatched_node].node_list_differs)
-        mismatched_node++;
-    if (agreement->disk_error_message[0] != '\0')
-        snprintf(message, size_bytes, "%s", agreement->disk_error_message);
-    else if (bundles->blocked_reason)
-        snprintf(message, size_bytes, "%s", bundles->blocked_reason);
+    while (differing_node_index < agreement->state.consensus.node_count &&
+           !replication->peers[differing_node_index].node_list_differs)
+        differing_node_index++;
+    if (agreement->save_error_message[0] != '\0')
+        snprintf(message, size_bytes, "%s", agreement->save_error_message);
+    else if (replication->disabled_reason)
+        snprintf(message, size_bytes, "%s", replication->disabled_reason);
     else if (agreement->delay_reason)
         snprintf(message, size_bytes, "%s", agreement->delay_reason);
-    else if (mismatched_node < agreement->state.consensus.node_count)
+    else if (differing_node_index < agreement->state.consensus.node_count)
         snprintf(message, size_bytes, "%s has another list of nodes, and does not count",
-                 bundles->world->nodes[mismatched_node]->settings.name);
+                 replication->world->nodes[differing_node_index]->settings.name);
     else if (agreement->state.own_report.lacks_vote_record)
         snprintf(message, size_bytes,
                  "no record of its votes: it votes when all other nodes have been heard");
     else
-        (void)bundle_show_describe_lost_votes(agreement, message, size_bytes);
+        (void)bundle_status_describe_lost_votes(agreement, message, size_bytes);
 }
 
-void bundle_show_update(struct agreement *agreement)
+void bundle_status_update(struct agreement *agreement)
 {
     const struct bundle_step_state *state = &agreement->state;
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
-    bundle_status->is_consensus_possible = !agreement->bundles->blocked_reason;
+    bundle_status->is_consensus_possible = !agreement->replication->disabled_reason;
     bundle_status->is_start_bundle_known = state->is_active_version_known;
     bundle_status->is_confirmed_by_majority = state->is_confirmed_by_majority;
     bundle_status->generation = state->active_version.generation;
@@ -95,7 +96,7 @@ void bundle_show_update(struct agreement *agreement)
     bundle_status->differs_from_local_files =
         bundle_status->digest[0] != '\0' && bundle_status->local_files_digest[0] != '\0' &&
         strcmp(bundle_status->digest, bundle_status->local_files_digest) != 0;
-    count_nodes_with_other_binary(agreement, bundle_status);
+    count_nodes_with_different_binary(agreement, bundle_status);
     bundle_status->lacks_vote_record = state->own_report.lacks_vote_record;
     bundle_status->undecided_generation =
         bundle_consensus_undecided_version(&state->consensus).generation;
@@ -103,10 +104,11 @@ void bundle_show_update(struct agreement *agreement)
     bundle_status->node_count = state->consensus.node_count;
     bundle_status->node_list_mismatch_count = 0;
     for (size_t i = 0; i < state->consensus.node_count; i++)
-        bundle_status->node_list_mismatch_count += agreement->bundles->peers[i].node_list_differs;
+        bundle_status->node_list_mismatch_count +=
+            agreement->replication->peers[i].node_list_differs;
     bundle_status->verification = state->own_report.trial;
     bundle_status->verification.state = (uint8_t)bundle_trial_state(&state->own_report);
-    bundle_status->is_dir_unwritable = agreement->disk_error_message[0] != '\0';
+    bundle_status->is_dir_unwritable = agreement->save_error_message[0] != '\0';
     describe_replication_problem(agreement, bundle_status->replication_issue,
                                  sizeof(bundle_status->replication_issue));
 }
