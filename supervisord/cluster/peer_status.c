@@ -94,9 +94,9 @@ static void tlv_get_text(struct tlv *tlv, char *text, size_t size_bytes)
 
 static uint64_t tlv_get_u64(struct tlv *tlv)
 {
-    const uint64_t low = tlv_get_number(tlv, 4);
+    const uint64_t low_32_bits = tlv_get_number(tlv, 4);
 
-    return low | (uint64_t)tlv_get_number(tlv, 4) << 32;
+    return low_32_bits | (uint64_t)tlv_get_number(tlv, 4) << 32;
 }
 
 /*
@@ -137,10 +137,10 @@ static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
  * see peer_status.h.
  */
 enum tag {
-    TLV_NODE = 1,          /* Sequence number (4 bytes), operator mode (1), paused flag (1). */
+    TLV_NODE_STATUS = 1,   /* Sequence number (4 bytes), operator mode (1), paused flag (1). */
     TLV_REGHA_VERSION = 2, /* The node's regha version, as a string. */
     /* Bitmap with one bit per VRID: the node may become Active for that virtual router. */
-    TLV_ELIGIBLE_ROUTERS = 3,
+    TLV_VRIDS_ELIGIBLE_FOR_ACTIVE = 3,
     /*
      * Registry state (1 byte), flags (1), time since the last failure (4), configuration digest
      * (6), hash of the registry's name (4).
@@ -167,21 +167,21 @@ enum tag {
      * family (1), the node's address, hash of the VIPs (4), reset connections (4), and connections,
      * sent bytes and received bytes (8 each).
      */
-    TLV_LB_PORT = 11,
+    TLV_LB_PORT_STATUS = 11,
     /*
      * Why image pulls fail: hash of the name of a probe listed earlier (4 bytes), enum
      * probe_pull_error (1).
      */
-    TLV_PULL_BLOCKER = 12,
+    TLV_IMAGE_PULL_ERROR = 12,
     /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
     TLV_LB_PORTS_NOT_READY = 13,
 };
 
-#define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_BYTES / 2)
+#define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
 
 /* Returns the value of a hexadecimal digit, or 0. Digests are sent in binary. */
 
-static int hex_value(char digit)
+static int decode_hex_digit(char digit)
 {
     if (digit >= '0' && digit <= '9')
         return digit - '0';
@@ -190,26 +190,26 @@ static int hex_value(char digit)
 
 static void tlv_put_digest(struct tlv *tlv, const char *digest)
 {
-    uint8_t raw[DIGEST_BINARY_BYTES] = {0};
+    uint8_t binary_digest[DIGEST_BINARY_BYTES] = {0};
 
-    for (size_t i = 0; i < 2 * sizeof(raw) && digest[i] != '\0'; i++)
-        raw[i / 2] |= (uint8_t)(hex_value(digest[i]) << (i % 2 ? 0 : 4));
-    tlv_put_bytes(tlv, raw, sizeof(raw));
+    for (size_t i = 0; i < 2 * sizeof(binary_digest) && digest[i] != '\0'; i++)
+        binary_digest[i / 2] |= (uint8_t)(decode_hex_digit(digest[i]) << (i % 2 ? 0 : 4));
+    tlv_put_bytes(tlv, binary_digest, sizeof(binary_digest));
 }
 
-static void tlv_get_digest(struct tlv *tlv, char digest[PEER_STATUS_DIGEST_BYTES])
+static void tlv_get_digest(struct tlv *tlv, char digest[PEER_STATUS_DIGEST_PREFIX_BYTES])
 {
-    static const char digits[] = "0123456789abcdef";
+    static const char hex_digits[] = "0123456789abcdef";
     uint8_t nonzero_bits = 0;
 
     for (size_t i = 0; i < DIGEST_BINARY_BYTES; i++) {
         const uint8_t byte = (uint8_t)tlv_get_number(tlv, 1);
         nonzero_bits |= byte;
-        digest[2 * i] = digits[byte >> 4];
-        digest[2 * i + 1] = digits[byte & 15];
+        digest[2 * i] = hex_digits[byte >> 4];
+        digest[2 * i + 1] = hex_digits[byte & 15];
     }
     if (nonzero_bits == 0)
-        memset(digest, 0, PEER_STATUS_DIGEST_BYTES);
+        memset(digest, 0, PEER_STATUS_DIGEST_PREFIX_BYTES);
 }
 
 /* Encoding. */
@@ -306,8 +306,8 @@ static void encode_probe_result(struct writer *writer, const struct peer_status_
 
     tlv_put_number(&tlv, probe->name_hash, 4);
     tlv_put_number(&tlv, probe->health, 1);
-    tlv_put_age(&tlv, probe->success_age_ns);
-    tlv_put_age(&tlv, probe->failure_age_ns);
+    tlv_put_age(&tlv, probe->last_success_age_ns);
+    tlv_put_age(&tlv, probe->failure_streak_age_ns);
     append_tlv(writer, TLV_PROBE_RESULT, &tlv);
 }
 
@@ -329,9 +329,9 @@ static void encode_node_status(struct writer *writer, const struct peer_status *
     struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     tlv_put_number(&tlv, status->sequence_number, 4);
-    tlv_put_number(&tlv, status->mode, 1);
+    tlv_put_number(&tlv, status->operator_mode, 1);
     tlv_put_number(&tlv, status->is_paused, 1);
-    append_tlv(writer, TLV_NODE, &tlv);
+    append_tlv(writer, TLV_NODE_STATUS, &tlv);
     tlv.used_bytes = 0;
     tlv_put_text(&tlv, status->version);
     append_tlv(writer, TLV_REGHA_VERSION, &tlv);
@@ -343,7 +343,7 @@ static void encode_advert_sources(struct writer *writer, const struct peer_statu
     struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     for (size_t i = 0; i < status->advert_source_count; i++)
-        tlv_put_address(&tlv, &status->advert_sources[i]);
+        tlv_put_address(&tlv, &status->advert_source_addresses[i]);
     if (status->advert_source_count > 0)
         append_tlv(writer, TLV_ADVERT_SOURCES, &tlv);
 }
@@ -368,22 +368,22 @@ static void encode_lb_port(struct writer *writer, const struct peer_status_lb_po
     tlv_put_number(&tlv, lb_port->is_fallback_only, 1);
     tlv_put_address(&tlv, &lb_port->address);
     tlv_put_number(&tlv, lb_port->vips_hash, 4);
-    tlv_put_number(&tlv, lb_port->orphan_reset_count, 4);
-    tlv_put_number(&tlv, lb_port->connections, 8);
+    tlv_put_number(&tlv, lb_port->orphaned_connection_reset_count, 4);
+    tlv_put_number(&tlv, lb_port->connection_count, 8);
     tlv_put_number(&tlv, lb_port->sent_bytes, 8);
     tlv_put_number(&tlv, lb_port->received_bytes, 8);
-    append_tlv(writer, TLV_LB_PORT, &tlv);
+    append_tlv(writer, TLV_LB_PORT_STATUS, &tlv);
 }
 
-static void encode_pull_blocker(struct writer *writer, const struct peer_status_probe *probe)
+static void encode_image_pull_error(struct writer *writer, const struct peer_status_probe *probe)
 {
     uint8_t bytes[5];
     struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     tlv_put_number(&tlv, probe->name_hash, 4);
-    tlv_put_number(&tlv, probe->pull_blocker, 1);
-    if (probe->pull_blocker != PROBE_PULL_ERROR_NONE)
-        append_tlv(writer, TLV_PULL_BLOCKER, &tlv);
+    tlv_put_number(&tlv, probe->image_pull_error, 1);
+    if (probe->image_pull_error != PROBE_PULL_ERROR_NONE)
+        append_tlv(writer, TLV_IMAGE_PULL_ERROR, &tlv);
 }
 
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
@@ -395,7 +395,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     bytes[writer.used_bytes++] = MAGIC_BYTE_0;
     bytes[writer.used_bytes++] = MAGIC_BYTE_1;
     encode_node_status(&writer, status);
-    encode_router_flag_bitmap(&writer, TLV_ELIGIBLE_ROUTERS, status, PEER_STATUS_MAY_BECOME_ACTIVE);
+    encode_router_flag_bitmap(&writer, TLV_VRIDS_ELIGIBLE_FOR_ACTIVE, status,
+                              PEER_STATUS_MAY_BECOME_ACTIVE);
     encode_router_flag_bitmap(&writer, TLV_FORCED_HANDOVERS, status, PEER_STATUS_HANDOVER_FORCED);
     encode_handover_targets(&writer, status);
     for (size_t i = 0; i < status->registry_count; i++)
@@ -410,7 +411,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_advert_sources(&writer, status);
     encode_wall_clock(&writer, status);
     for (size_t i = 0; i < status->probe_count; i++)
-        encode_pull_blocker(&writer, &status->probes[i]);
+        encode_image_pull_error(&writer, &status->probes[i]);
     return writer.used_bytes;
 }
 
@@ -419,7 +420,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
 static void parse_node_status(struct tlv *tlv, struct peer_status *status)
 {
     status->sequence_number = tlv_get_number(tlv, 4);
-    status->mode = (uint8_t)tlv_get_number(tlv, 1);
+    status->operator_mode = (uint8_t)tlv_get_number(tlv, 1);
     status->is_paused = tlv_get_number(tlv, 1) != 0;
 }
 
@@ -457,11 +458,11 @@ static void parse_probe_result(struct tlv *tlv, struct peer_status *status)
     struct peer_status_probe *probe = &status->probes[status->probe_count++];
     probe->name_hash = tlv_get_number(tlv, 4);
     probe->health = (uint8_t)tlv_get_number(tlv, 1);
-    probe->success_age_ns = tlv_get_age(tlv);
-    probe->failure_age_ns = tlv_get_age(tlv);
+    probe->last_success_age_ns = tlv_get_age(tlv);
+    probe->failure_streak_age_ns = tlv_get_age(tlv);
 }
 
-static void parse_pull_blocker(struct tlv *tlv, struct peer_status *status)
+static void parse_image_pull_error(struct tlv *tlv, struct peer_status *status)
 {
     const uint32_t hash = tlv_get_number(tlv, 4);
     size_t i = 0;
@@ -469,7 +470,7 @@ static void parse_pull_blocker(struct tlv *tlv, struct peer_status *status)
     while (i < status->probe_count && status->probes[i].name_hash != hash)
         i++;
     if (i < status->probe_count)
-        status->probes[i].pull_blocker = (uint8_t)tlv_get_number(tlv, 1);
+        status->probes[i].image_pull_error = (uint8_t)tlv_get_number(tlv, 1);
 }
 
 /*
@@ -485,10 +486,10 @@ static void parse_advert_sources(struct tlv *tlv, struct peer_status *status)
 
         if (status->advert_source_count == PEER_STATUS_ADVERT_SOURCES_MAX || address.family == 0) {
             status->advert_source_count = 0;
-            memset(status->advert_sources, 0, sizeof(status->advert_sources));
+            memset(status->advert_source_addresses, 0, sizeof(status->advert_source_addresses));
             return;
         }
-        status->advert_sources[status->advert_source_count++] = address;
+        status->advert_source_addresses[status->advert_source_count++] = address;
     }
 }
 
@@ -501,8 +502,8 @@ static void parse_lb_port(struct tlv *tlv, struct peer_status *status)
     lb_port.is_fallback_only = tlv_get_number(tlv, 1) != 0;
     lb_port.address = tlv_get_address(tlv, (uint8_t)tlv_get_number(tlv, 1));
     lb_port.vips_hash = tlv_get_number(tlv, 4);
-    lb_port.orphan_reset_count = tlv_get_number(tlv, 4);
-    lb_port.connections = tlv_get_u64(tlv);
+    lb_port.orphaned_connection_reset_count = tlv_get_number(tlv, 4);
+    lb_port.connection_count = tlv_get_u64(tlv);
     lb_port.sent_bytes = tlv_get_u64(tlv);
     lb_port.received_bytes = tlv_get_u64(tlv);
     if (lb_port.address.family != 0)
@@ -511,11 +512,11 @@ static void parse_lb_port(struct tlv *tlv, struct peer_status *status)
 
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
-    if (tag == TLV_NODE)
+    if (tag == TLV_NODE_STATUS)
         parse_node_status(tlv, status);
     else if (tag == TLV_REGHA_VERSION)
         tlv_get_text(tlv, status->version, sizeof(status->version));
-    else if (tag == TLV_ELIGIBLE_ROUTERS)
+    else if (tag == TLV_VRIDS_ELIGIBLE_FOR_ACTIVE)
         parse_router_flag_bitmap(tlv, status, PEER_STATUS_MAY_BECOME_ACTIVE);
     else if (tag == TLV_FORCED_HANDOVERS)
         parse_router_flag_bitmap(tlv, status, PEER_STATUS_HANDOVER_FORCED);
@@ -531,10 +532,10 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_advert_sources(tlv, status);
     else if (tag == TLV_LB_PORTS_NOT_READY)
         status->lb_ports_not_ready = true;
-    else if (tag == TLV_LB_PORT)
+    else if (tag == TLV_LB_PORT_STATUS)
         parse_lb_port(tlv, status);
-    else if (tag == TLV_PULL_BLOCKER)
-        parse_pull_blocker(tlv, status);
+    else if (tag == TLV_IMAGE_PULL_ERROR)
+        parse_image_pull_error(tlv, status);
     else if (tag == TLV_WALL_CLOCK)
         status->wall_clock_s = tlv_get_number(tlv, 4);
 }
@@ -566,16 +567,17 @@ uint32_t peer_status_hash_name(const char *name)
     return hash != 0 ? hash : 1;
 }
 
-bool peer_status_digest_differs(const struct peer_status_registry *registry, const char *digest)
+bool peer_status_config_digest_differs(const struct peer_status_registry *registry,
+                                       const char *digest)
 {
     return registry->digest[0] != '\0' && digest[0] != '\0' &&
-           memcmp(registry->digest, digest, PEER_STATUS_DIGEST_BYTES - 1) != 0;
+           memcmp(registry->digest, digest, PEER_STATUS_DIGEST_PREFIX_BYTES - 1) != 0;
 }
 
 bool peer_status_is_probe_healthy(const struct peer_status_probe *probe)
 {
-    return probe->health == PROBE_HEALTH_UP && probe->failure_age_ns < 0 &&
-           probe->success_age_ns >= 0;
+    return probe->health == PROBE_HEALTH_UP && probe->failure_streak_age_ns < 0 &&
+           probe->last_success_age_ns >= 0;
 }
 
 const struct peer_status_probe *peer_status_probe(const struct peer_status *status,

@@ -21,15 +21,15 @@
 
 #include "base/net/address.h"
 
-#define PEER_STATUS_VERSION_BYTES 32
+#define PEER_STATUS_VERSION_TEXT_BYTES 32
 /* Size of a hex digest prefix (12 digits and NUL), which suffices to compare digests. */
-#define PEER_STATUS_DIGEST_BYTES       13
-#define PEER_STATUS_REGISTRIES_MAX     16
-#define PEER_STATUS_PROBES_MAX         24
-#define PEER_STATUS_VRID_COUNT         256
-#define PEER_STATUS_ADVERT_SOURCES_MAX 8
-#define PEER_STATUS_LB_PORTS_MAX       8
-#define PEER_STATUS_AGE_NEVER          (-1)
+#define PEER_STATUS_DIGEST_PREFIX_BYTES 13
+#define PEER_STATUS_REGISTRIES_MAX      16
+#define PEER_STATUS_PROBES_MAX          24
+#define PEER_STATUS_VRID_COUNT          256
+#define PEER_STATUS_ADVERT_SOURCES_MAX  8
+#define PEER_STATUS_LB_PORTS_MAX        8
+#define PEER_STATUS_AGE_NEVER           (-1)
 
 enum peer_status_flag {
     PEER_STATUS_REGISTRY_READONLY = 1 << 0, /* The registry is read-only and rejects pushes. */
@@ -48,7 +48,7 @@ enum peer_status_flag {
 struct peer_status_registry {
     uint32_t name_hash;
     /* Digest of the configuration with which the registry would start; empty if unknown. */
-    char digest[PEER_STATUS_DIGEST_BYTES];
+    char digest[PEER_STATUS_DIGEST_PREFIX_BYTES];
     uint8_t state; /* An enum registry_state. */
     uint8_t flags;
     /* Time since the registry last failed on the reporting node, or PEER_STATUS_AGE_NEVER. */
@@ -60,17 +60,17 @@ struct peer_status_probe {
     uint32_t name_hash;
     uint8_t health; /* An enum probe_health. */
     /* Time since the last successful attempt started, or PEER_STATUS_AGE_NEVER. */
-    int64_t success_age_ns;
+    int64_t last_success_age_ns;
     /*
      * Time since the current run of failed attempts began, or PEER_STATUS_AGE_NEVER if the last
      * attempt did not fail.
      */
-    int64_t failure_age_ns;
+    int64_t failure_streak_age_ns;
     /*
      * Why image pulls fail although the registry responds: an enum probe_pull_error, or a value
      * from a later version.
      */
-    uint8_t pull_blocker;
+    uint8_t image_pull_error;
 };
 
 struct peer_status_router {
@@ -84,12 +84,12 @@ struct peer_status_router {
  * are compared bytewise.
  */
 struct peer_status_lb_port {
-    uint64_t connections, sent_bytes, received_bytes;
+    uint64_t connection_count, sent_bytes, received_bytes;
     uint32_t id;
     /*
      * Number of client connections that the node has reset because no node had a socket for them.
      */
-    uint32_t orphan_reset_count;
+    uint32_t orphaned_connection_reset_count;
     struct address address; /* The node's own address on the virtual router's link. */
     bool is_serving;
     /*
@@ -106,9 +106,9 @@ struct peer_status {
      * fields from the time at which it first saw this number.
      */
     uint32_t sequence_number;
-    char version[PEER_STATUS_VERSION_BYTES];
+    char version[PEER_STATUS_VERSION_TEXT_BYTES];
     /* The mode that an operator has set on the node, such as maintenance (enum operator_mode). */
-    uint8_t mode;
+    uint8_t operator_mode;
     bool is_paused;
     /* The node has just started and cannot report its load-balanced ports yet. */
     bool lb_ports_not_ready;
@@ -116,7 +116,7 @@ struct peer_status {
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
     /* Number of entries in `advert_sources`; 0 if they were not reported or do not all fit. */
     size_t advert_source_count;
-    struct address advert_sources
+    struct address advert_source_addresses
         [PEER_STATUS_ADVERT_SOURCES_MAX]; /* All source addresses of the node's adverts. */
     size_t registry_count;
     struct peer_status_registry registries[PEER_STATUS_REGISTRIES_MAX];
@@ -150,7 +150,8 @@ uint32_t peer_status_hash_name(const char *name);
  * Whether the peer reported a different configuration digest for the registry. Peers send only a
  * prefix, so only that part of `digest` is compared.
  */
-bool peer_status_digest_differs(const struct peer_status_registry *registry, const char *digest);
+bool peer_status_config_digest_differs(const struct peer_status_registry *registry,
+                                       const char *digest);
 
 /* These functions look up an entry by name or ID, and return NULL if the status has none. */
 const struct peer_status_probe *peer_status_probe(const struct peer_status *status,

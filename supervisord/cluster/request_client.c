@@ -11,7 +11,7 @@ struct pending_request {
     struct request_client *client;
     struct outgoing_request request;
     struct address destination;
-    uint8_t id[REQUEST_FRAME_ID_BYTES];
+    uint8_t id[REQUEST_FRAME_REQUEST_ID_BYTES];
     uint8_t *body;
     int attempt_count;
     bool is_connected;
@@ -27,7 +27,7 @@ static struct loop *get_loop(const struct pending_request *pending)
     return pending->client->context->loop;
 }
 
-static void disconnect(struct pending_request *pending)
+static void close_connection(struct pending_request *pending)
 {
     if (!pending->is_connected)
         return;
@@ -40,19 +40,20 @@ static void free_pending_request(struct pending_request *pending)
 {
     struct request_client *client = pending->client;
 
-    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++)
-        if (client->pending[i] == pending)
-            client->pending[i] = NULL;
-    disconnect(pending);
+    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_REQUESTS_MAX; i++)
+        if (client->pending_requests[i] == pending)
+            client->pending_requests[i] = NULL;
+    close_connection(pending);
     loop_timer_cancel(get_loop(pending), &pending->timer);
     request_crypto_wipe_and_free(pending->body, pending->request.body_bytes);
     free(pending);
 }
 
-static void count_outcome(const struct pending_request *pending, enum request_outcome outcome)
+static void count_request_outcome(const struct pending_request *pending,
+                                  enum request_outcome outcome)
 {
-    pending->client->context->counters
-        .outgoing_counts[request_context_type_index((uint8_t)pending->request.type)][outcome]++;
+    pending->client->context->counters.outgoing_counts[request_context_counter_index_for_type(
+        (uint8_t)pending->request.type)][outcome]++;
 }
 
 static void complete_with_error(struct pending_request *pending, int result, struct monotime now)
@@ -60,7 +61,7 @@ static void complete_with_error(struct pending_request *pending, int result, str
     const struct outgoing_request request = pending->request;
     const struct request_reply reply = {.node = request.node, .result = result};
 
-    count_outcome(pending, REQUEST_OUTCOME_FAILED);
+    count_request_outcome(pending, REQUEST_OUTCOME_FAILED);
     free_pending_request(pending);
     request.on_reply(request.owner, &reply, now);
 }
@@ -77,7 +78,8 @@ static void complete_with_reply(struct pending_request *pending, struct monotime
         .body_bytes = input->body_received_bytes,
     };
 
-    count_outcome(pending, reply.result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED);
+    count_request_outcome(pending,
+                          reply.result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED);
     pending->link.input.body = NULL;
     free_pending_request(pending);
     request.on_reply(request.owner, &reply, now);
@@ -91,7 +93,7 @@ static int open_socket(const struct pending_request *pending)
     const struct request_context *context = pending->client->context;
     struct sockaddr_storage local_address, remote_address;
     const socklen_t local_address_bytes =
-        address_to_sockaddr(&context->nodes[context->self_index], 0, 0, &local_address);
+        address_to_sockaddr(&context->node_addresses[context->self_index], 0, 0, &local_address);
     const socklen_t remote_address_bytes =
         address_to_sockaddr(&pending->destination, context->port, 0, &remote_address);
     const int fd = socket(remote_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -113,12 +115,12 @@ static int open_socket(const struct pending_request *pending)
     return r;
 }
 
-static struct request_frame_header build_header(const struct pending_request *pending,
-                                                struct monotime now)
+static struct request_frame_header build_request_header(const struct pending_request *pending,
+                                                        struct monotime now)
 {
     const int64_t remaining_ns = monotime_since(now, pending->request.deadline);
     struct request_frame_header header = {
-        .kind = REQUEST_FRAME_REQUEST,
+        .kind = REQUEST_FRAME_KIND_REQUEST,
         .type = (uint8_t)pending->request.type,
         .uid = pending->request.uid,
         .body_bytes = (uint32_t)pending->request.body_bytes,
@@ -133,11 +135,11 @@ static struct request_frame_header build_header(const struct pending_request *pe
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now);
 
 /* Starts a connection attempt. Returns 0 or a negative errno. */
-static int start_connect(struct pending_request *pending, struct monotime now)
+static int start_connection_attempt(struct pending_request *pending, struct monotime now)
 {
     const struct request_context *context = pending->client->context;
-    const struct request_crypto_endpoints endpoints = {
-        .client = context->nodes[context->self_index], .server = pending->destination};
+    const struct request_crypto_handshake endpoints = {
+        .client = context->node_addresses[context->self_index], .server = pending->destination};
     const struct monotime handshake_deadline =
         monotime_add(now, REQUEST_CLIENT_HANDSHAKE_TIMEOUT_NS);
     const int fd = open_socket(pending);
@@ -148,7 +150,7 @@ static int start_connect(struct pending_request *pending, struct monotime now)
     pending->is_connected = true;
     pending->attempt_count++;
     pending->link.max_body_bytes = REQUEST_BODY_BYTES_MAX;
-    const struct request_frame_header header = build_header(pending, now);
+    const struct request_frame_header header = build_request_header(pending, now);
     request_link_send(&pending->link, &header, pending->body);
     pending->io = (struct loop_io){
         .name = "request to a node", .fd = fd, .handler = handle_io, .owner = pending};
@@ -180,7 +182,7 @@ static int link_failure_to_errno(const struct request_link *link)
  * Handles a failed connection. A connection that was merely closed is retried, because the other
  * node may have restarted before or after executing the request.
  */
-static void handle_failure(struct pending_request *pending, struct monotime now)
+static void handle_connection_failure(struct pending_request *pending, struct monotime now)
 {
     const enum request_frame_drop_reason drop_reason = pending->link.drop_reason;
     const int reason = link_failure_to_errno(&pending->link);
@@ -188,8 +190,8 @@ static void handle_failure(struct pending_request *pending, struct monotime now)
     const struct monotime retry_at = monotime_add(now, REQUEST_CLIENT_RETRY_DELAY_NS);
 
     if (drop_reason != REQUEST_FRAME_TRUNCATED)
-        pending->client->context->counters.rejected_counts[drop_reason]++;
-    disconnect(pending);
+        pending->client->context->counters.rejected_connection_counts[drop_reason]++;
+    close_connection(pending);
     if (is_retryable && pending->attempt_count < REQUEST_CLIENT_ATTEMPTS_MAX &&
         !monotime_is_deadline_reached(pending->request.deadline, retry_at) &&
         loop_timer_set(get_loop(pending), &pending->timer, retry_at) == 0)
@@ -211,22 +213,22 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
         return;
     }
     if (event == REQUEST_LINK_FAILED) {
-        handle_failure(pending, now);
+        handle_connection_failure(pending, now);
         return;
     }
     /* Cannot fail: the descriptor is already registered. */
-    (void)loop_io_start(get_loop(pending), io, request_link_poll_events(&pending->link));
-    if (pending->link.input.has_hello)
+    (void)loop_io_start(get_loop(pending), io, request_link_get_poll_events(&pending->link));
+    if (pending->link.input.has_peer_hello)
         (void)loop_timer_set(get_loop(pending), &pending->timer, pending->request.deadline);
 }
 
-static void handle_timer(struct loop_timer *timer, struct monotime now)
+static void handle_request_timer(struct loop_timer *timer, struct monotime now)
 {
     struct pending_request *pending = timer->owner;
 
     if (pending->result == 0 && !pending->is_connected &&
         !monotime_is_deadline_reached(pending->request.deadline, now)) {
-        pending->result = start_connect(pending, now);
+        pending->result = start_connection_attempt(pending, now);
         if (pending->result == 0)
             return;
     }
@@ -239,18 +241,18 @@ int request_client_send(struct request_client *client, const struct outgoing_req
     struct pending_request *pending;
     size_t i = 0;
 
-    while (i < REQUEST_CLIENT_PENDING_MAX && client->pending[i])
+    while (i < REQUEST_CLIENT_PENDING_REQUESTS_MAX && client->pending_requests[i])
         i++;
-    if (i == REQUEST_CLIENT_PENDING_MAX)
+    if (i == REQUEST_CLIENT_PENDING_REQUESTS_MAX)
         return -EBUSY;
     pending = calloc(1, sizeof(*pending));
     if (!pending)
         return -ENOMEM;
     pending->client = client;
     pending->request = *request;
-    pending->destination = client->context->nodes[request->node];
+    pending->destination = client->context->node_addresses[request->node];
     request_crypto_fill_random(pending->id, sizeof(pending->id));
-    loop_timer_init(&pending->timer, "request to a node", handle_timer, pending);
+    loop_timer_init(&pending->timer, "request to a node", handle_request_timer, pending);
     if (request->body_bytes > 0) {
         pending->body = malloc(request->body_bytes);
         if (!pending->body) {
@@ -265,7 +267,7 @@ int request_client_send(struct request_client *client, const struct outgoing_req
         free(pending);
         return -ENOMEM;
     }
-    client->pending[i] = pending;
+    client->pending_requests[i] = pending;
     return 0;
 }
 
@@ -276,16 +278,16 @@ void request_client_init(struct request_client *client, struct request_context *
 
 void request_client_fini(struct request_client *client)
 {
-    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++)
-        if (client->pending[i])
-            complete_with_error(client->pending[i], -ECANCELED, monotime_now());
+    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_REQUESTS_MAX; i++)
+        if (client->pending_requests[i])
+            complete_with_error(client->pending_requests[i], -ECANCELED, monotime_now());
 }
 
 void request_client_reconfigure(struct request_client *client,
                                 const struct request_context *next_context)
 {
-    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++) {
-        struct pending_request *pending = client->pending[i];
+    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_REQUESTS_MAX; i++) {
+        struct pending_request *pending = client->pending_requests[i];
         const size_t node =
             pending ? request_context_find_node(next_context, &pending->destination) : 0;
 
@@ -295,7 +297,7 @@ void request_client_reconfigure(struct request_client *client,
         if (node < next_context->node_count && next_context->keys.count > 0)
             continue;
         pending->result = -ECANCELED;
-        disconnect(pending);
+        close_connection(pending);
         (void)loop_timer_set(get_loop(pending), &pending->timer, monotime_now());
     }
 }

@@ -10,9 +10,9 @@
 
 #include "supervisord/cluster/request_context.h"
 
-#define REQUEST_CLIENT_PENDING_MAX    64
-#define REQUEST_CLIENT_ATTEMPTS_MAX   3
-#define REQUEST_CLIENT_RETRY_DELAY_NS (200 * NS_PER_MS)
+#define REQUEST_CLIENT_PENDING_REQUESTS_MAX 64
+#define REQUEST_CLIENT_ATTEMPTS_MAX         3
+#define REQUEST_CLIENT_RETRY_DELAY_NS       (200 * NS_PER_MS)
 /* Timeout for connecting and exchanging hellos. */
 #define REQUEST_CLIENT_HANDSHAKE_TIMEOUT_NS (3 * NS_PER_S)
 
@@ -20,7 +20,7 @@ struct pending_request;
 
 struct request_client {
     struct request_context *context;
-    struct pending_request *pending[REQUEST_CLIENT_PENDING_MAX];
+    struct pending_request *pending_requests[REQUEST_CLIENT_PENDING_REQUESTS_MAX];
 };
 
 void request_client_init(struct request_client *client, struct request_context *context);

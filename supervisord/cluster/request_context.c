@@ -8,12 +8,12 @@ size_t request_context_find_node(const struct request_context *context,
 {
     size_t i = 0;
 
-    while (i < context->node_count && !address_is_same(&context->nodes[i], address))
+    while (i < context->node_count && !address_is_same(&context->node_addresses[i], address))
         i++;
     return i;
 }
 
-size_t request_context_type_index(uint8_t type)
+size_t request_context_counter_index_for_type(uint8_t type)
 {
     return MIN(type, REQUEST_TYPE_COUNT);
 }

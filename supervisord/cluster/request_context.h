@@ -22,7 +22,7 @@ struct request_context {
     uint16_t port;
     size_t self_index;
     size_t node_count;
-    struct address nodes[SETTINGS_NODES_MAX];
+    struct address node_addresses[SETTINGS_NODES_MAX];
 };
 
 /* Returns the index of the node with this address, or node_count if there is none. */
@@ -30,6 +30,6 @@ size_t request_context_find_node(const struct request_context *context,
                                  const struct address *address);
 
 /* Maps a request type to its index in the counters. */
-size_t request_context_type_index(uint8_t type);
+size_t request_context_counter_index_for_type(uint8_t type);
 
 #endif

@@ -16,7 +16,7 @@
 #define SESSION_KEY_LABEL "regha request"
 #define NONCE_BYTES       crypto_aead_chacha20poly1305_ietf_NPUBBYTES
 
-_Static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_TAG_BYTES &&
+_Static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_AUTH_TAG_BYTES &&
                    crypto_aead_chacha20poly1305_ietf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
                    crypto_kdf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
                    crypto_scalarmult_BYTES == REQUEST_CRYPTO_KEY_BYTES &&
@@ -68,7 +68,7 @@ int request_crypto_compute_shared_secret(const struct request_crypto_keypair *ke
                                                                                       : -EBADMSG;
 }
 
-static void hash_address(crypto_generichash_state *state, const struct address *address)
+static void add_address_to_hash(crypto_generichash_state *state, const struct address *address)
 {
     (void)crypto_generichash_update(state, &address->family, sizeof(address->family));
     (void)crypto_generichash_update(state, address->bytes, address_size_bytes(address));
@@ -77,7 +77,7 @@ static void hash_address(crypto_generichash_state *state, const struct address *
 struct request_crypto_session
 request_crypto_session(const struct request_crypto_key *subkey,
                        const uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES],
-                       const struct request_crypto_endpoints *endpoints)
+                       const struct request_crypto_handshake *endpoints)
 {
     uint8_t hash[sizeof(struct request_crypto_session)];
     struct request_crypto_session session;
@@ -91,8 +91,8 @@ request_crypto_session(const struct request_crypto_key *subkey,
                                     sizeof(endpoints->client_hello));
     (void)crypto_generichash_update(&state, endpoints->server_hello,
                                     sizeof(endpoints->server_hello));
-    hash_address(&state, &endpoints->client);
-    hash_address(&state, &endpoints->server);
+    add_address_to_hash(&state, &endpoints->client);
+    add_address_to_hash(&state, &endpoints->server);
     (void)crypto_generichash_final(&state, hash, sizeof(hash));
     memcpy(session.client_to_server_key.bytes, hash, REQUEST_CRYPTO_KEY_BYTES);
     memcpy(session.server_to_client_key.bytes, hash + REQUEST_CRYPTO_KEY_BYTES,
@@ -125,9 +125,9 @@ bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t seque
     uint8_t nonce[NONCE_BYTES];
 
     encode_nonce(sequence, nonce);
-    return crypto_aead_chacha20poly1305_ietf_decrypt(plaintext, NULL, NULL, ciphertext,
-                                                     plaintext_bytes + REQUEST_CRYPTO_TAG_BYTES,
-                                                     NULL, 0, nonce, key->bytes) == 0;
+    return crypto_aead_chacha20poly1305_ietf_decrypt(
+               plaintext, NULL, NULL, ciphertext, plaintext_bytes + REQUEST_CRYPTO_AUTH_TAG_BYTES,
+               NULL, 0, nonce, key->bytes) == 0;
 }
 
 void request_crypto_wipe(void *secret, size_t length_bytes)

@@ -16,8 +16,8 @@
 #include "base/net/address.h"
 #include "supervisord/cluster/request_frame.h"
 
-#define REQUEST_CRYPTO_KEY_BYTES 32
-#define REQUEST_CRYPTO_TAG_BYTES 16 /* Size of the authentication tag added to each record. */
+#define REQUEST_CRYPTO_KEY_BYTES      32
+#define REQUEST_CRYPTO_AUTH_TAG_BYTES 16 /* Size of the authentication tag added to each record. */
 
 struct request_crypto_key {
     uint8_t bytes[REQUEST_CRYPTO_KEY_BYTES];
@@ -33,7 +33,7 @@ struct request_crypto_keypair {
  * The addresses and hello messages of both ends of a connection. They are inputs to the session
  * keys.
  */
-struct request_crypto_endpoints {
+struct request_crypto_handshake {
     struct address client, server;
     uint8_t client_hello[REQUEST_FRAME_HELLO_BYTES];
     uint8_t server_hello[REQUEST_FRAME_HELLO_BYTES];
@@ -62,7 +62,7 @@ int request_crypto_compute_shared_secret(const struct request_crypto_keypair *ke
 struct request_crypto_session
 request_crypto_session(const struct request_crypto_key *subkey,
                        const uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES],
-                       const struct request_crypto_endpoints *endpoints);
+                       const struct request_crypto_handshake *endpoints);
 
 /*
  * Encrypts one record into `ciphertext`, which needs REQUEST_CRYPTO_TAG_BYTES of extra space.

@@ -18,7 +18,7 @@ enum hello_offset {
 };
 
 static const struct wire_field header_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(request_frame_header, kind, REQUEST_FRAME_REPLY),
+    WIRE_BOUNDED_INT_FIELD(request_frame_header, kind, REQUEST_FRAME_KIND_REPLY),
     WIRE_INT_FIELD(request_frame_header, type),
     WIRE_BYTES_FIELD(request_frame_header, id),
     WIRE_INT_FIELD(request_frame_header, uid),
@@ -63,7 +63,7 @@ void request_frame_encode_header(const struct request_frame_header *header,
 }
 
 enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
-                                                          size_t body_max,
+                                                          size_t max_body_bytes,
                                                           struct request_frame_header *ret_header)
 {
     struct request_frame_header header;
@@ -78,20 +78,22 @@ enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, 
     if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_BYTES_MAX || header.kind == 0 ||
         header.result == INT32_MIN)
         return REQUEST_FRAME_MALFORMED;
-    if (header.body_bytes > body_max)
+    if (header.body_bytes > max_body_bytes)
         return REQUEST_FRAME_BAD_LENGTH;
     *ret_header = header;
     return REQUEST_FRAME_ACCEPTED;
 }
 
-void request_frame_encode_length(size_t plaintext_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES])
+void request_frame_encode_length(size_t plaintext_bytes,
+                                 uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES])
 {
-    integer_put_le(bytes, REQUEST_FRAME_LENGTH_BYTES, plaintext_bytes);
+    integer_put_le(bytes, REQUEST_FRAME_LENGTH_PREFIX_BYTES, plaintext_bytes);
 }
 
-size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max)
+size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES],
+                                  size_t max)
 {
-    const uint64_t length = integer_get_le(bytes, REQUEST_FRAME_LENGTH_BYTES);
+    const uint64_t length = integer_get_le(bytes, REQUEST_FRAME_LENGTH_PREFIX_BYTES);
 
     return length <= max && length <= REQUEST_FRAME_RECORD_BYTES_MAX ? (size_t)length : 0;
 }

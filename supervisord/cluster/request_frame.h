@@ -21,12 +21,12 @@
 #define REQUEST_FRAME_MINOR_VERSION    0
 #define REQUEST_FRAME_HELLO_BYTES      40
 #define REQUEST_FRAME_PUBLIC_KEY_BYTES 32
-#define REQUEST_FRAME_ID_BYTES         16
+#define REQUEST_FRAME_REQUEST_ID_BYTES 16
 #define REQUEST_FRAME_HEADER_BYTES     41  /* Header size that this version writes. */
 #define REQUEST_FRAME_HEADER_BYTES_MAX 256 /* Maximum header size that a later version may write. */
 /* Length prefix of each record: its number of plaintext bytes. */
-#define REQUEST_FRAME_LENGTH_BYTES     4
-#define REQUEST_FRAME_RECORD_BYTES_MAX 16384
+#define REQUEST_FRAME_LENGTH_PREFIX_BYTES 4
+#define REQUEST_FRAME_RECORD_BYTES_MAX    16384
 
 /* Why a connection was dropped; the `reason` label of regha_requests_rejected_total. */
 enum request_frame_drop_reason {
@@ -54,14 +54,14 @@ struct request_frame_hello {
 };
 
 enum request_frame_kind {
-    REQUEST_FRAME_REQUEST = 1,
-    REQUEST_FRAME_REPLY,
+    REQUEST_FRAME_KIND_REQUEST = 1,
+    REQUEST_FRAME_KIND_REPLY,
 };
 
 struct request_frame_header {
     enum request_frame_kind kind;
     uint8_t type; /* An enum request_type, or a value from a later version. */
-    uint8_t id[REQUEST_FRAME_ID_BYTES];
+    uint8_t id[REQUEST_FRAME_REQUEST_ID_BYTES];
     uint32_t uid;        /* User who issued the request. */
     int32_t result;      /* Result of the request, negative for an errno; set in replies only. */
     uint32_t body_bytes; /* Length of the body that follows. */
@@ -78,12 +78,14 @@ void request_frame_encode_header(const struct request_frame_header *header,
                                  uint8_t bytes[REQUEST_FRAME_HEADER_BYTES]);
 /* Returns REQUEST_FRAME_BAD_LENGTH if the body is longer than `body_max`. */
 enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
-                                                          size_t body_max,
+                                                          size_t max_body_bytes,
                                                           struct request_frame_header *ret_header);
 
-void request_frame_encode_length(size_t plaintext_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES]);
+void request_frame_encode_length(size_t plaintext_bytes,
+                                 uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES]);
 /* Returns the record's plaintext length, or 0 if it is invalid or exceeds `max`. */
-size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max);
+size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES],
+                                  size_t max);
 
 /* Returns the name of a drop reason, such as "malformed". */
 const char *request_frame_drop_reason_name(enum request_frame_drop_reason reason);

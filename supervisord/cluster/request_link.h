@@ -14,12 +14,12 @@
 
 #include "supervisord/cluster/request_crypto.h"
 
-#define REQUEST_LINK_KEYS_MAX 2
+#define REQUEST_LINK_MAX_CLUSTER_KEYS 2
 
 struct request_link_keys {
     size_t count;
     /* A message encrypted with any of these keys is accepted. A client sends with the first key. */
-    struct request_crypto_key keys[REQUEST_LINK_KEYS_MAX];
+    struct request_crypto_key keys[REQUEST_LINK_MAX_CLUSTER_KEYS];
 };
 
 enum request_link_event {
@@ -39,8 +39,8 @@ enum request_link_event {
 };
 
 struct request_link_output {
-    uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES_MAX +
-                  REQUEST_CRYPTO_TAG_BYTES];
+    uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES + REQUEST_FRAME_RECORD_BYTES_MAX +
+                  REQUEST_CRYPTO_AUTH_TAG_BYTES];
     size_t length_bytes, sent_bytes;
     uint64_t sequence; /* Sequence number of the next record. */
     struct request_frame_header header;
@@ -50,15 +50,15 @@ struct request_link_output {
      */
     const uint8_t *body;
     size_t body_sent_bytes;
-    bool has_message, is_header_queued;
+    bool has_message_to_send, is_header_queued;
 };
 
 struct request_link_input {
-    uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES_MAX +
-                  REQUEST_CRYPTO_TAG_BYTES];
+    uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES + REQUEST_FRAME_RECORD_BYTES_MAX +
+                  REQUEST_CRYPTO_AUTH_TAG_BYTES];
     size_t used_bytes, needed_bytes;
     uint64_t sequence;
-    bool has_hello, has_header, is_complete;
+    bool has_peer_hello, has_header, is_message_received;
     struct request_frame_header header;
     /*
      * Body of the incoming message, freed with the link. The caller may take ownership by setting
@@ -73,7 +73,7 @@ struct request_link {
     bool is_client;
     struct request_link_keys keys;
     struct request_crypto_keypair keypair;
-    struct request_crypto_endpoints endpoints;
+    struct request_crypto_handshake endpoints;
     uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES];
     struct request_crypto_session session_keys;
     struct request_link_input input;
@@ -86,7 +86,7 @@ struct request_link {
 /* Takes ownership of `fd`. Only the addresses in `endpoints` need to be set. */
 void request_link_init(struct request_link *link, int fd, bool is_client,
                        const struct request_link_keys *keys,
-                       const struct request_crypto_endpoints *endpoints);
+                       const struct request_crypto_handshake *endpoints);
 void request_link_fini(struct request_link *link);
 
 /* Queues the single message that this end sends. `body` must stay valid until it has been sent. */
@@ -100,6 +100,6 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
 enum request_link_event request_link_process_io(struct request_link *link);
 
 /* Returns the events to poll the descriptor for, as enum loop_events. */
-unsigned request_link_poll_events(const struct request_link *link);
+unsigned request_link_get_poll_events(const struct request_link *link);
 
 #endif

@@ -21,7 +21,7 @@
 
 static void clear_cache_entry(struct request_cache_entry *entry)
 {
-    request_crypto_wipe_and_free(entry->body, entry->body_bytes);
+    request_crypto_wipe_and_free(entry->reply_body, entry->reply_body_bytes);
     *entry = (struct request_cache_entry){0};
 }
 
@@ -40,14 +40,17 @@ static bool is_cache_entry_expired(const struct request_cache_entry *entry, stru
 
 /* Returns the unexpired cache entry for this node and request ID, or NULL. */
 static struct request_cache_entry *request_cache_find(struct request_cache *cache,
-                                                      const struct address *node, const uint8_t *id,
+                                                      const struct address *node_address,
+                                                      const uint8_t *request_id,
                                                       struct monotime now)
 {
     for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++) {
         struct request_cache_entry *entry = &cache->entries[i];
 
-        if (entry->call_id != 0 && memcmp(entry->request_id, id, sizeof(entry->request_id)) == 0 &&
-            address_is_same(&entry->client_address, node) && !is_cache_entry_expired(entry, now))
+        if (entry->call_id != 0 &&
+            memcmp(entry->request_id, request_id, sizeof(entry->request_id)) == 0 &&
+            address_is_same(&entry->client_address, node_address) &&
+            !is_cache_entry_expired(entry, now))
             return entry;
     }
     return NULL;
@@ -67,14 +70,14 @@ static bool is_cache_entry_reusable(const struct request_cache_entry *entry, str
     return entry->call_id == 0 || entry->is_answered || is_cache_entry_expired(entry, now);
 }
 
-static size_t count_pending_requests(const struct request_cache *cache, const struct address *node,
-                                     struct monotime now)
+static size_t count_pending_requests(const struct request_cache *cache,
+                                     const struct address *node_address, struct monotime now)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++)
         count += !is_cache_entry_reusable(&cache->entries[i], now) &&
-                 address_is_same(&cache->entries[i].client_address, node);
+                 address_is_same(&cache->entries[i].client_address, node_address);
     return count;
 }
 
@@ -83,7 +86,7 @@ static size_t count_pending_requests(const struct request_cache *cache, const st
  * NULL if too many requests are in progress.
  */
 static struct request_cache_entry *request_cache_add(struct request_cache *cache,
-                                                     const struct address *node,
+                                                     const struct address *node_address,
                                                      const struct request_frame_header *header,
                                                      struct monotime now)
 {
@@ -97,11 +100,11 @@ static struct request_cache_entry *request_cache_add(struct request_cache *cache
             oldest_entry = entry;
     }
     if (!oldest_entry ||
-        count_pending_requests(cache, node, now) >= REQUEST_CACHE_MAX_PENDING_PER_NODE)
+        count_pending_requests(cache, node_address, now) >= REQUEST_CACHE_MAX_PENDING_PER_NODE)
         return NULL;
     clear_cache_entry(oldest_entry);
     oldest_entry->call_id = ++cache->last_call_id;
-    oldest_entry->client_address = *node;
+    oldest_entry->client_address = *node_address;
     memcpy(oldest_entry->request_id, header->id, sizeof(oldest_entry->request_id));
     oldest_entry->request_type = header->type;
     oldest_entry->updated_at = now;
@@ -130,8 +133,8 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
     /* Age the entry from its reply, so that a slow request is not the first to be evicted. */
     entry->updated_at = now;
     entry->result = result;
-    entry->body = body_copy;
-    entry->body_bytes = body_bytes;
+    entry->reply_body = body_copy;
+    entry->reply_body_bytes = body_bytes;
 }
 
 #define LISTEN_BACKLOG            64
@@ -142,7 +145,7 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
  * The server waits this much longer than the request's deadline, so that the client times out first
  * and reports the right error.
  */
-#define REQUEST_DEADLINE_GRACE_NS (1 * NS_PER_S)
+#define WAIT_AFTER_REQUEST_DEADLINE_NS (1 * NS_PER_S)
 
 /* One incoming connection. */
 struct request_connection {
@@ -156,7 +159,7 @@ struct request_connection {
     uint8_t *reply_body; /* The reply body being sent. */
 };
 
-static struct loop *get_loop(const struct request_server *server)
+static struct loop *get_event_loop(const struct request_server *server)
 {
     return server->context->loop;
 }
@@ -170,8 +173,8 @@ static void connection_free(struct request_connection *connection)
     for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
         if (server->connections[i] == connection)
             server->connections[i] = NULL;
-    loop_timer_cancel(get_loop(server), &connection->timer);
-    loop_io_stop(get_loop(server), &connection->io);
+    loop_timer_cancel(get_event_loop(server), &connection->timer);
+    loop_io_stop(get_event_loop(server), &connection->io);
     request_crypto_wipe_and_free(connection->reply_body,
                                  connection->reply_body ? connection->link.output.header.body_bytes
                                                         : 0);
@@ -186,7 +189,7 @@ static void record_rejected_connection(struct request_server *server,
     char address_text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed_count;
 
-    server->context->counters.rejected_counts[drop_reason]++;
+    server->context->counters.rejected_connection_counts[drop_reason]++;
     if (log_limit_allows(&server->rejection_log_limits[drop_reason], REJECTION_LOG_INTERVAL_NS,
                          monotime_now(), &suppressed_count))
         log_warning("a request was rejected", "reason=%s source=%s suppressed=%llu",
@@ -207,7 +210,7 @@ static void drop_connection(struct request_connection *connection,
     if (connection->call_id == 0)
         record_rejected_connection(server, drop_reason, &connection->link.endpoints.client);
     else
-        server->context->counters.incoming_counts[request_context_type_index(
+        server->context->counters.incoming_counts[request_context_counter_index_for_type(
             connection->link.input.header.type)][REQUEST_OUTCOME_FAILED]++;
     connection_free(connection);
 }
@@ -228,15 +231,15 @@ static bool send_reply(struct request_connection *connection, int32_t result, co
         }
         memcpy(connection->reply_body, body, body_bytes);
     }
-    header.kind = REQUEST_FRAME_REPLY;
+    header.kind = REQUEST_FRAME_KIND_REPLY;
     header.result = result;
     header.body_bytes = (uint32_t)body_bytes;
     header.timeout_ms = 0;
     request_link_send(&connection->link, &header, connection->reply_body);
-    (void)loop_timer_set(get_loop(connection->server), &connection->timer,
+    (void)loop_timer_set(get_event_loop(connection->server), &connection->timer,
                          monotime_add(monotime_now(), REQUEST_SERVER_BODY_TIMEOUT_NS));
-    if (loop_io_start(get_loop(connection->server), &connection->io,
-                      request_link_poll_events(&connection->link)) == 0)
+    if (loop_io_start(get_event_loop(connection->server), &connection->io,
+                      request_link_get_poll_events(&connection->link)) == 0)
         return true;
     drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
     return false;
@@ -251,15 +254,15 @@ static struct request_connection *find_connection(const struct request_server *s
     return NULL;
 }
 
-void request_server_reply(struct request_server *server, uint64_t call_id, int32_t result,
-                          const uint8_t *body, size_t body_bytes)
+void request_server_send_reply(struct request_server *server, uint64_t call_id, int32_t result,
+                               const uint8_t *body, size_t body_bytes)
 {
     struct request_cache_entry *entry = request_cache_find_by_call_id(&server->cache, call_id);
     struct request_connection *connection = find_connection(server, call_id);
 
     if (!entry || entry->is_answered)
         return;
-    server->context->counters.incoming_counts[request_context_type_index(
+    server->context->counters.incoming_counts[request_context_counter_index_for_type(
         entry->request_type)][result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED]++;
     request_cache_store_reply(entry, result, body, body_bytes, monotime_now());
     if (connection)
@@ -285,28 +288,28 @@ static void replace_previous_connection(struct request_connection *connection, u
  * Answers a retransmitted request from the reply cache. Returns whether the connection is still
  * open.
  */
-static bool handle_repeated_request(struct request_connection *connection,
-                                    const struct request_cache_entry *entry)
+static bool handle_retransmitted_request(struct request_connection *connection,
+                                         const struct request_cache_entry *entry)
 {
     replace_previous_connection(connection, entry->call_id);
-    (void)loop_timer_set(get_loop(connection->server), &connection->timer,
-                         monotime_add(entry->deadline, REQUEST_DEADLINE_GRACE_NS));
+    (void)loop_timer_set(get_event_loop(connection->server), &connection->timer,
+                         monotime_add(entry->deadline, WAIT_AFTER_REQUEST_DEADLINE_NS));
     if (!entry->is_answered)
         return true; /* The reply is still pending. */
-    connection->server->context->counters.incoming_counts[request_context_type_index(
-        entry->request_type)][REQUEST_OUTCOME_FROM_CACHE]++;
-    return send_reply(connection, entry->result, entry->body, entry->body_bytes);
+    connection->server->context->counters.incoming_counts[request_context_counter_index_for_type(
+        entry->request_type)][REQUEST_OUTCOME_ANSWERED_FROM_CACHE]++;
+    return send_reply(connection, entry->result, entry->reply_body, entry->reply_body_bytes);
 }
 
-static void dispatch_request(struct request_server *server, const struct incoming_request *call,
+static void dispatch_request(struct request_server *server, const struct incoming_request *request,
                              struct monotime now)
 {
-    if (call->type == REQUEST_TYPE_ECHO)
-        request_server_reply(server, call->call_id, 0, call->body, call->body_bytes);
-    else if (call->type >= REQUEST_TYPE_COUNT)
-        request_server_reply(server, call->call_id, -EOPNOTSUPP, NULL, 0);
+    if (request->type == REQUEST_TYPE_ECHO)
+        request_server_send_reply(server, request->call_id, 0, request->body, request->body_bytes);
+    else if (request->type >= REQUEST_TYPE_COUNT)
+        request_server_send_reply(server, request->call_id, -EOPNOTSUPP, NULL, 0);
     else
-        server->handler(server->owner, call, now);
+        server->handler(server->owner, request, now);
 }
 
 /* Passes a new request to its handler. Returns whether the connection is still open. */
@@ -321,7 +324,7 @@ static bool start_new_request(struct request_connection *connection,
      * connection.
      */
     uint8_t *body = input->body;
-    struct incoming_request call = {
+    struct incoming_request request = {
         .call_id = entry->call_id,
         .node = node,
         .uid = input->header.uid,
@@ -330,14 +333,14 @@ static bool start_new_request(struct request_connection *connection,
         .body_bytes = input->body_received_bytes,
     };
 
-    memcpy(call.id, input->header.id, sizeof(call.id));
+    memcpy(request.id, input->header.id, sizeof(request.id));
     input->body = NULL;
     connection->call_id = entry->call_id;
-    (void)loop_timer_set(get_loop(server), &connection->timer,
-                         monotime_add(entry->deadline, REQUEST_DEADLINE_GRACE_NS));
-    dispatch_request(server, &call, now);
-    request_crypto_wipe_and_free(body, call.body_bytes);
-    return find_connection(server, call.call_id) == connection;
+    (void)loop_timer_set(get_event_loop(server), &connection->timer,
+                         monotime_add(entry->deadline, WAIT_AFTER_REQUEST_DEADLINE_NS));
+    dispatch_request(server, &request, now);
+    request_crypto_wipe_and_free(body, request.body_bytes);
+    return find_connection(server, request.call_id) == connection;
 }
 
 /* Handles a complete request. Returns whether the connection is still open. */
@@ -351,7 +354,7 @@ static bool handle_request(struct request_connection *connection, struct monotim
         request_cache_find(&server->cache, client_address, header->id, now);
 
     if (entry)
-        return handle_repeated_request(connection, entry);
+        return handle_retransmitted_request(connection, entry);
     /* A reload may have removed the client's node from the configuration since it connected. */
     if (node < server->context->node_count)
         entry = request_cache_add(&server->cache, client_address, header, now);
@@ -374,7 +377,7 @@ static size_t sum_incoming_body_bytes(const struct request_server *server)
 }
 
 /* Handles an authenticated header. Returns whether the connection is still open. */
-static bool handle_header(struct request_connection *connection, struct monotime now)
+static bool handle_request_header(struct request_connection *connection, struct monotime now)
 {
     struct request_frame_header *header = &connection->link.input.header;
 
@@ -384,7 +387,7 @@ static bool handle_header(struct request_connection *connection, struct monotime
     }
     if (header->timeout_ms > REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS)
         header->timeout_ms = REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS;
-    (void)loop_timer_set(get_loop(connection->server), &connection->timer,
+    (void)loop_timer_set(get_event_loop(connection->server), &connection->timer,
                          monotime_add(now, REQUEST_SERVER_BODY_TIMEOUT_NS));
     return true;
 }
@@ -402,14 +405,14 @@ static void process_connection_io(struct request_connection *connection, struct 
             connection_free(connection);
             return;
         }
-        if ((event == REQUEST_LINK_HEADER_RECEIVED && !handle_header(connection, now)) ||
+        if ((event == REQUEST_LINK_HEADER_RECEIVED && !handle_request_header(connection, now)) ||
             (event == REQUEST_LINK_MESSAGE_RECEIVED && !handle_request(connection, now)))
             return;
         if (event == REQUEST_LINK_WOULD_BLOCK)
             break;
     }
-    if (loop_io_start(get_loop(connection->server), &connection->io,
-                      request_link_poll_events(&connection->link)) < 0)
+    if (loop_io_start(get_event_loop(connection->server), &connection->io,
+                      request_link_get_poll_events(&connection->link)) < 0)
         drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
 }
 
@@ -463,8 +466,8 @@ static struct request_connection *connection_new(struct request_server *server, 
                                                  const struct address *source, struct monotime now)
 {
     const struct request_context *context = server->context;
-    const struct request_crypto_endpoints endpoints = {
-        .client = *source, .server = context->nodes[context->self_index]};
+    const struct request_crypto_handshake endpoints = {
+        .client = *source, .server = context->node_addresses[context->self_index]};
     struct request_connection *connection = calloc(1, sizeof(*connection));
     size_t i = 0;
 
@@ -503,7 +506,7 @@ static void accept_connection(struct request_server *server, int fd,
         return;
     }
     if (reserve_connection_slot(server, &source))
-        connection = connection_new(server, fd, &server->context->nodes[node], now);
+        connection = connection_new(server, fd, &server->context->node_addresses[node], now);
     if (!connection) {
         record_rejected_connection(server, REQUEST_FRAME_SERVER_BUSY, &source);
         close(fd);
@@ -517,12 +520,12 @@ static void stop_listening(struct request_server *server)
 {
     if (server->listener_io.fd < 0)
         return;
-    loop_io_stop(get_loop(server), &server->listener_io);
+    loop_io_stop(get_event_loop(server), &server->listener_io);
     close(server->listener_io.fd);
     server->listener_io.fd = -1;
 }
 
-static void handle_accept(struct loop_io *io, unsigned events, struct monotime now)
+static void accept_pending_connections(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct request_server *server = io->owner;
 
@@ -537,8 +540,8 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
             continue;
         }
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            loop_io_stop(get_loop(server), io);
-            (void)loop_timer_set(get_loop(server), &server->reopen_timer,
+            loop_io_stop(get_event_loop(server), io);
+            (void)loop_timer_set(get_event_loop(server), &server->listen_retry_timer,
                                  monotime_add(now, LISTEN_RETRY_DELAY_NS));
         }
         return;
@@ -549,8 +552,8 @@ static int open_listener(const struct request_context *context, struct err *err)
 {
     static const int option_enabled = 1;
     struct sockaddr_storage local_address;
-    const socklen_t bytes =
-        address_to_sockaddr(&context->nodes[context->self_index], context->port, 0, &local_address);
+    const socklen_t bytes = address_to_sockaddr(&context->node_addresses[context->self_index],
+                                                context->port, 0, &local_address);
 
     CLEANUP(cleanup_close)
     int fd = socket(local_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -574,12 +577,12 @@ void request_server_reopen_listener(struct request_server *server, struct monoti
     struct err err = {{0}};
 
     stop_listening(server);
-    loop_timer_cancel(get_loop(server), &server->reopen_timer);
+    loop_timer_cancel(get_event_loop(server), &server->listen_retry_timer);
     if (server->context->keys.count == 0)
         return;
     server->listener_io.fd = open_listener(server->context, &err);
     if (server->listener_io.fd >= 0 &&
-        loop_io_start(get_loop(server), &server->listener_io, LOOP_READ) == 0) {
+        loop_io_start(get_event_loop(server), &server->listener_io, LOOP_READ) == 0) {
         server->listen_error_logged = false;
         return;
     }
@@ -587,11 +590,11 @@ void request_server_reopen_listener(struct request_server *server, struct monoti
         log_err("requests of other nodes are not taken", "reason=\"%s\"", err.text);
     server->listen_error_logged = true;
     stop_listening(server);
-    (void)loop_timer_set(get_loop(server), &server->reopen_timer,
+    (void)loop_timer_set(get_event_loop(server), &server->listen_retry_timer,
                          monotime_add(now, LISTEN_RETRY_DELAY_NS));
 }
 
-static void handle_reopen_timer(struct loop_timer *timer, struct monotime now)
+static void handle_listen_retry_timer(struct loop_timer *timer, struct monotime now)
 {
     request_server_reopen_listener(timer->owner, now);
 }
@@ -603,9 +606,9 @@ void request_server_init(struct request_server *server, struct request_context *
                                       .handler = handler,
                                       .owner = owner,
                                       .handshake_timeout_ns = REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS};
-    server->listener_io =
-        (struct loop_io){.name = "requests", .fd = -1, .handler = handle_accept, .owner = server};
-    loop_timer_init(&server->reopen_timer, "requests", handle_reopen_timer, server);
+    server->listener_io = (struct loop_io){
+        .name = "requests", .fd = -1, .handler = accept_pending_connections, .owner = server};
+    loop_timer_init(&server->listen_retry_timer, "requests", handle_listen_retry_timer, server);
 }
 
 void request_server_fini(struct request_server *server)
@@ -614,6 +617,6 @@ void request_server_fini(struct request_server *server)
         if (server->connections[i])
             connection_free(server->connections[i]);
     stop_listening(server);
-    loop_timer_cancel(get_loop(server), &server->reopen_timer);
+    loop_timer_cancel(get_event_loop(server), &server->listen_retry_timer);
     request_cache_fini(&server->cache);
 }

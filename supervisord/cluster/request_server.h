@@ -23,12 +23,12 @@
 struct request_cache_entry {
     uint64_t call_id; /* Number that identifies the request on this server; 0 marks a free entry. */
     struct address client_address;
-    uint8_t request_id[REQUEST_FRAME_ID_BYTES];
+    uint8_t request_id[REQUEST_FRAME_REQUEST_ID_BYTES];
     uint8_t request_type;
     bool is_answered;
     int32_t result;
-    uint8_t *body; /* Body of the reply. */
-    size_t body_bytes;
+    uint8_t *reply_body; /* Body of the reply. */
+    size_t reply_body_bytes;
     /* When the reply was stored; while there is no reply yet, when the request arrived. */
     struct monotime updated_at;
     struct monotime deadline; /* After this time the client no longer waits for the reply. */
@@ -57,8 +57,9 @@ struct request_server {
     struct request_context *context;
     request_handler_fn *handler;
     void *owner;
-    struct loop_io listener_io;     /* The listening socket; its fd is -1 while closed. */
-    struct loop_timer reopen_timer; /* Retry timer for when listening or accepting has failed. */
+    struct loop_io listener_io; /* The listening socket; its fd is -1 while closed. */
+    struct loop_timer
+        listen_retry_timer; /* Retry timer for when listening or accepting has failed. */
     struct request_connection *connections[REQUEST_SERVER_CONNECTIONS_MAX];
     struct request_cache cache;
     struct log_limit rejection_log_limits[REQUEST_FRAME_DROP_REASON_COUNT];
@@ -76,7 +77,7 @@ void request_server_fini(struct request_server *server);
  */
 void request_server_reopen_listener(struct request_server *server, struct monotime now);
 
-void request_server_reply(struct request_server *server, uint64_t call_id, int32_t result,
-                          const uint8_t *body, size_t body_bytes);
+void request_server_send_reply(struct request_server *server, uint64_t call_id, int32_t result,
+                               const uint8_t *body, size_t body_bytes);
 
 #endif

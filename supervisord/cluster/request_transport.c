@@ -47,13 +47,13 @@ static void fill_context_from_settings(const struct settings *settings, const ui
     context->port = (uint16_t)settings->cluster.port;
     context->node_count = MIN(settings->node_count, SETTINGS_NODES_MAX);
     for (size_t i = 0; i < context->node_count; i++)
-        context->nodes[i] = settings->nodes[i].address;
+        context->node_addresses[i] = settings->nodes[i].address;
     /* Wipe all keys first, so that a key removed from the configuration does not stay in memory. */
     request_crypto_wipe(&context->keys, sizeof(context->keys));
     if (settings->self_index == SETTINGS_NO_NODE || settings->node_count < 2)
         return;
     context->self_index = (size_t)settings->self_index;
-    for (size_t i = 0; i < key_count && i < REQUEST_LINK_KEYS_MAX; i++)
+    for (size_t i = 0; i < key_count && i < REQUEST_LINK_MAX_CLUSTER_KEYS; i++)
         context->keys.keys[context->keys.count++] = request_crypto_derive_subkey(keys[i]);
 }
 
@@ -61,7 +61,7 @@ static bool has_same_listen_settings(const struct request_context *a,
                                      const struct request_context *b)
 {
     return (a->keys.count > 0) == (b->keys.count > 0) && a->port == b->port &&
-           address_is_same(&a->nodes[a->self_index], &b->nodes[b->self_index]);
+           address_is_same(&a->node_addresses[a->self_index], &b->node_addresses[b->self_index]);
 }
 
 void request_transport_apply_settings(struct request_transport *transport,
@@ -98,9 +98,9 @@ void request_transport_send_reply(struct request_transport *transport, uint64_t 
                                   int32_t result, const uint8_t *body, size_t body_bytes)
 {
     if (body_bytes > REQUEST_BODY_BYTES_MAX)
-        request_server_reply(&transport->server, call_id, -EMSGSIZE, NULL, 0);
+        request_server_send_reply(&transport->server, call_id, -EMSGSIZE, NULL, 0);
     else
-        request_server_reply(&transport->server, call_id, result, body, body_bytes);
+        request_server_send_reply(&transport->server, call_id, result, body, body_bytes);
 }
 
 void request_transport_set_handshake_timeout(struct request_transport *transport,

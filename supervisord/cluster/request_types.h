@@ -11,7 +11,7 @@
 #include "supervisord/cluster/request_frame.h"
 
 #define REQUEST_BODY_BYTES_MAX   (4 * 1024 * 1024)
-#define REQUEST_ID_BYTES         REQUEST_FRAME_ID_BYTES
+#define REQUEST_ID_BYTES         REQUEST_FRAME_REQUEST_ID_BYTES
 #define REQUEST_CLUSTER_KEYS_MAX 2
 
 enum request_type {
@@ -26,7 +26,7 @@ enum request_type {
      * A request from the garbage collector of another node. If it is refused, the reply's body
      * gives the reason.
      */
-    REQUEST_TYPE_GC,
+    REQUEST_TYPE_GARBAGE_COLLECTION,
     REQUEST_TYPE_COUNT,
 };
 
@@ -86,15 +86,15 @@ struct outgoing_request {
  * types.
  */
 enum request_outcome {
-    REQUEST_OUTCOME_SUCCEEDED,  /* Answered with a result of 0 or more. */
-    REQUEST_OUTCOME_REFUSED,    /* Answered with a negative result. */
-    REQUEST_OUTCOME_FROM_CACHE, /* A retransmitted request, answered from the reply cache. */
-    REQUEST_OUTCOME_FAILED,     /* No reply was produced or delivered. */
+    REQUEST_OUTCOME_SUCCEEDED,           /* Answered with a result of 0 or more. */
+    REQUEST_OUTCOME_REFUSED,             /* Answered with a negative result. */
+    REQUEST_OUTCOME_ANSWERED_FROM_CACHE, /* A retransmitted request, answered from the reply cache. */
+    REQUEST_OUTCOME_FAILED,              /* No reply was produced or delivered. */
     REQUEST_OUTCOME_COUNT,
 };
 
 struct request_counters {
-    uint64_t rejected_counts[REQUEST_FRAME_DROP_REASON_COUNT];
+    uint64_t rejected_connection_counts[REQUEST_FRAME_DROP_REASON_COUNT];
     uint64_t incoming_counts[REQUEST_TYPE_COUNT + 1][REQUEST_OUTCOME_COUNT];
     uint64_t outgoing_counts[REQUEST_TYPE_COUNT + 1][REQUEST_OUTCOME_COUNT];
 };

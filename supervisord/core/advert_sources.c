@@ -5,7 +5,7 @@ static bool status_has_source_address(const struct peer_status *status,
                                       const struct address *source)
 {
     for (size_t i = 0; i < status->advert_source_count; i++)
-        if (address_is_same(&status->advert_sources[i], source))
+        if (address_is_same(&status->advert_source_addresses[i], source))
             return true;
     return false;
 }
@@ -22,7 +22,7 @@ void advert_sources_add_to_status(const struct world *world, struct peer_status 
             continue;
         is_complete &= status->advert_source_count < PEER_STATUS_ADVERT_SOURCES_MAX;
         if (is_complete)
-            status->advert_sources[status->advert_source_count++] = *source;
+            status->advert_source_addresses[status->advert_source_count++] = *source;
     }
     if (!is_complete)
         status->advert_source_count = 0;
@@ -46,13 +46,13 @@ static bool allow_node_source_addresses(struct vrrp_params *params,
     bool has_reported_source = false, have_all_sources_fit = true;
 
     for (size_t i = 0; i < status->advert_source_count; i++) {
-        if (status->advert_sources[i].family != params->family)
+        if (status->advert_source_addresses[i].family != params->family)
             continue;
         if (params->peer_count < VRRP_PARAMS_PEERS_MAX &&
-            !is_allowed_peer(params, &status->advert_sources[i]))
-            params->peers[params->peer_count++] = status->advert_sources[i];
+            !is_allowed_peer(params, &status->advert_source_addresses[i]))
+            params->peers[params->peer_count++] = status->advert_source_addresses[i];
         has_reported_source = true;
-        have_all_sources_fit &= is_allowed_peer(params, &status->advert_sources[i]);
+        have_all_sources_fit &= is_allowed_peer(params, &status->advert_source_addresses[i]);
     }
     return has_reported_source && have_all_sources_fit;
 }

@@ -127,9 +127,9 @@ static void add_probe_results_to_status(const struct probe_set *probes, struct p
         status->probes[status->probe_count++] = (struct peer_status_probe){
             .name_hash = peer_status_hash_name(state->params.name),
             .health = (uint8_t)state->health,
-            .success_age_ns = compute_age_ns(state->last_success_started_at, now),
-            .failure_age_ns = compute_age_ns(state->first_failure_started_at, now),
-            .pull_blocker = (uint8_t)state->pull_error,
+            .last_success_age_ns = compute_age_ns(state->last_success_started_at, now),
+            .failure_streak_age_ns = compute_age_ns(state->first_failure_started_at, now),
+            .image_pull_error = (uint8_t)state->pull_error,
         };
     }
 }
@@ -196,7 +196,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(status, 0, sizeof(*status));
     snprintf(status->version, sizeof(status->version), "%s", REGHA_VERSION);
-    status->mode = (uint8_t)core->world.overrides.mode;
+    status->operator_mode = (uint8_t)core->world.overrides.mode;
     status->settings_hash = core->world.settings->config_text_hash;
     status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
     status->is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns);
@@ -250,7 +250,7 @@ static void update_peer_success_times(const struct probe_set *local_probes, stru
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *peer_probe = &status->probes[i];
         const struct monotime peer_success_started =
-            monotime_add(node->status_received_at, -peer_probe->success_age_ns);
+            monotime_add(node->status_received_at, -peer_probe->last_success_age_ns);
 
         if (!peer_status_is_probe_healthy(peer_probe) ||
             !role_storage_is_peer_success_newer(
@@ -269,8 +269,8 @@ static void save_node_status(struct world_node *node, const struct peer_status *
 {
     node->status = *status;
     /* A newer regha version may send an unknown operator mode; treat the node as in maintenance. */
-    if (node->status.mode >= OPERATOR_MODE_COUNT)
-        node->status.mode = OPERATOR_MODE_MAINTENANCE;
+    if (node->status.operator_mode >= OPERATOR_MODE_COUNT)
+        node->status.operator_mode = OPERATOR_MODE_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
     memcpy(node->config_digest, status->registries[0].digest, sizeof(node->config_digest));
     node->registry_state = status->registries[0].state < REGISTRY_STATE_COUNT
@@ -296,12 +296,12 @@ static bool is_status_resend_needed(const struct peer_status *status,
         status_without_ages.registries[i].last_failure_age_ns =
             sent_without_ages.registries[i].last_failure_age_ns = 0;
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++) {
-        status_without_ages.probes[i].success_age_ns = sent_without_ages.probes[i].success_age_ns =
-            0;
-        status_without_ages.probes[i].failure_age_ns =
-            status_without_ages.probes[i].failure_age_ns < 0 ? -1 : 0;
-        sent_without_ages.probes[i].failure_age_ns =
-            sent_without_ages.probes[i].failure_age_ns < 0 ? -1 : 0;
+        status_without_ages.probes[i].last_success_age_ns =
+            sent_without_ages.probes[i].last_success_age_ns = 0;
+        status_without_ages.probes[i].failure_streak_age_ns =
+            status_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
+        sent_without_ages.probes[i].failure_streak_age_ns =
+            sent_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
     }
     status_without_ages.sequence_number = sent_without_ages.sequence_number;
     status_without_ages.wall_clock_s = sent_without_ages.wall_clock_s;
@@ -377,8 +377,10 @@ static void log_reachability(struct core *core, const struct world_node *node,
 static bool differs_in_policy_inputs(const struct peer_status *a, const struct peer_status *b)
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
-           memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 || a->mode != b->mode ||
-           memcmp(a->advert_sources, b->advert_sources, sizeof(a->advert_sources)) != 0 ||
+           memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 ||
+           a->operator_mode != b->operator_mode ||
+           memcmp(a->advert_source_addresses, b->advert_source_addresses,
+                  sizeof(a->advert_source_addresses)) != 0 ||
            memcmp(a->lb_ports, b->lb_ports, sizeof(a->lb_ports)) != 0 ||
            memcmp(a->probes, b->probes, sizeof(a->probes)) != 0;
 }
@@ -469,7 +471,7 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
             peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
         if (node->is_local || !node->is_reachable || !peer_registry ||
-            !peer_status_digest_differs(peer_registry, status->local_config_digest))
+            !peer_status_config_digest_differs(peer_registry, status->local_config_digest))
             continue;
         snprintf(description, size_bytes, "%s has %s, here is %.*s", node->settings.name,
                  peer_registry->digest, SHORT_DIGEST_LENGTH, status->local_config_digest);

@@ -46,9 +46,9 @@ const char *world_candidate_blocked_reason(const struct world *world,
         return "it is not heard";
     if (!world_node_has_recent_status(node, now))
         return "its last news are too old";
-    if (node->status.mode != OPERATOR_MODE_READY)
-        return node->status.mode == OPERATOR_MODE_DRAINED ? "it is drained"
-                                                          : "it is in maintenance";
+    if (node->status.operator_mode != OPERATOR_MODE_READY)
+        return node->status.operator_mode == OPERATOR_MODE_DRAINED ? "it is drained"
+                                                                   : "it is in maintenance";
     if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
         return NULL;
     return has_registry_failed(world, group_leader, node) ? "its registry failed there"
@@ -81,7 +81,8 @@ bool world_candidate_config_differs(const struct world *world,
             find_registry_status(world, group_leader, i, node);
 
         if (local_registry->bundle.generation == 0 && peer_registry &&
-            peer_status_digest_differs(peer_registry, local_registry->status.local_config_digest))
+            peer_status_config_digest_differs(peer_registry,
+                                              local_registry->status.local_config_digest))
             return true;
     }
     return false;

@@ -32,7 +32,7 @@ struct world_node {
     char version[32];
     uint8_t vrrp_state; /* The enum vrrp_state of the node's first virtual router. */
     char config_digest
-        [PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of the node's first registry. */
+        [PEER_STATUS_DIGEST_PREFIX_BYTES]; /* Configuration digest of the node's first registry. */
     uint8_t registry_state;
     struct peer_status status; /* The node's complete last status. */
     struct monotime

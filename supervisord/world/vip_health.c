@@ -30,7 +30,7 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                 : NULL;
 
         reachable_count += result && result->health == PROBE_HEALTH_UP;
-        pull_failure_count += result && result->pull_blocker != PROBE_PULL_ERROR_NONE;
+        pull_failure_count += result && result->image_pull_error != PROBE_PULL_ERROR_NONE;
         unreachable_count += result && result->health == PROBE_HEALTH_DOWN;
         if (result && result->health == PROBE_HEALTH_DOWN)
             append_name(names, node->settings.name);
@@ -64,11 +64,12 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
         const struct peer_status_probe *result =
             peer_status_probe(&node->status, registry->settings.vip_probe);
 
-        if (!result || result->pull_blocker == PROBE_PULL_ERROR_NONE ||
+        if (!result || result->image_pull_error == PROBE_PULL_ERROR_NONE ||
             !world_node_has_recent_status(node, now))
             continue;
-        *ret_reason = result->pull_blocker < PROBE_PULL_ERROR_COUNT ? reasons[result->pull_blocker]
-                                                                    : "see its probe";
+        *ret_reason = result->image_pull_error < PROBE_PULL_ERROR_COUNT
+                          ? reasons[result->image_pull_error]
+                          : "see its probe";
         return node;
     }
     return NULL;

@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     for (size_t i = 0; i < status.registry_count; i++)
         assert(memchr(status.registries[i].digest, '\0', sizeof(status.registries[i].digest)));
     for (size_t i = 0; i < status.probe_count; i++)
-        assert(status.probes[i].success_age_ns >= PEER_STATUS_AGE_NEVER);
+        assert(status.probes[i].last_success_age_ns >= PEER_STATUS_AGE_NEVER);
     const size_t length = peer_status_encode(&status, encoded, sizeof(encoded));
     assert(peer_status_decode(encoded, length, &decoded_again));
     assert(memcmp(&status, &decoded_again, sizeof(status)) == 0);

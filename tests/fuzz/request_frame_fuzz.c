@@ -35,7 +35,7 @@ static void check_header_round_trip(const uint8_t *bytes, size_t size)
 static void check_stream_rejected(const uint8_t *bytes, size_t size, bool is_client)
 {
     static const struct request_link_keys keys = {1, {{{1, 2, 3}}}};
-    static const struct request_crypto_endpoints endpoints = {
+    static const struct request_crypto_handshake endpoints = {
         .client = {AF_INET, 32, {10, 0, 0, 1}}, .server = {AF_INET, 32, {10, 0, 0, 2}}};
     static struct request_link link;
     enum request_link_event event = REQUEST_LINK_WOULD_BLOCK;

@@ -295,10 +295,10 @@ static void init_lb(struct world_fixture *fixture)
         fixture->peers[i].settings.lb_weight = 10;
         lb->nodes[lb->node_count++] = (struct world_lb_node){
             .node = &fixture->peers[i],
-            .report = {.connections = 400 + i,
+            .report = {.connection_count = 400 + i,
                        .sent_bytes = (9 + i) << 28,
                        .received_bytes = 1 << 24,
-                       .orphan_reset_count = 4},
+                       .orphaned_connection_reset_count = 4},
             .report_received_at = AGO(1),
             .state = LB_NODE_TAKING_CONNECTIONS,
             .state_entered_at = AGO(890),
@@ -409,9 +409,10 @@ void world_fixture_init(struct world_fixture *fixture)
     init_lb(fixture);
     init_breakers(fixture);
     init_events(fixture);
-    fixture->requests.rejected_counts[REQUEST_FRAME_AUTH_FAILED] = 4;
+    fixture->requests.rejected_connection_counts[REQUEST_FRAME_AUTH_FAILED] = 4;
     fixture->requests.outgoing_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_SUCCEEDED] = 3;
-    fixture->requests.incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_FROM_CACHE] = 1;
+    fixture->requests.incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_ANSWERED_FROM_CACHE] =
+        1;
     world->request_counters = &fixture->requests;
     world->unmatched_packets_count = 1;
     SET_TEXT(world->unmatched_packets[0].interface, "eth0");

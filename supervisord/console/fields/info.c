@@ -211,7 +211,7 @@ static const struct field info_fields[] = {
      FIELD_COUNTER("regha_requests_total", "side, type, result",
                    .write_samples = write_request_samples),
      .help = "Requests between this node and the others, by type and result."},
-    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, request_counters, rejected_counts,
+    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, request_counters, rejected_connection_counts,
                             request_drop_reason_name, REQUEST_FRAME_ACCEPTED + 1,
                             REQUEST_FRAME_DROP_REASON_COUNT),
      .get_container = get_request_counters,

@@ -33,7 +33,7 @@ static void write_operator_mode(const struct field_context *ctx, FILE *out)
 {
     const struct world_node *node = ctx->object;
 
-    fprintf(out, "%s%s", operator_mode_name((enum operator_mode)node->status.mode),
+    fprintf(out, "%s%s", operator_mode_name((enum operator_mode)node->status.operator_mode),
             node->status.is_paused ? ", paused" : "");
 }
 

@@ -69,7 +69,7 @@ static void send_to_node(struct gc_broadcast *broadcast, struct request_transpor
     const int length = wire_encode(&gc_message_request_layout, request, bytes, sizeof(bytes));
     const struct outgoing_request outgoing = {
         .node = node,
-        .type = REQUEST_TYPE_GC,
+        .type = REQUEST_TYPE_GARBAGE_COLLECTION,
         .body = bytes,
         .body_bytes = (size_t)length,
         .deadline = monotime_add(now, request->kind == GC_REQUEST_PAUSE

@@ -324,7 +324,7 @@ struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct
     if (!fsm)
         return NULL;
     fsm->core = core;
-    core->request_handlers[REQUEST_TYPE_GC] =
+    core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
         (struct core_request_handler){handle_remote_request, fsm};
     loop_timer_init(&fsm->timer, "close for gc", handle_timer, fsm);
     gc_marker_init(&fsm->marker_file, core->loop, dir);
@@ -343,7 +343,7 @@ void gc_pause_fsm_free(struct gc_pause_fsm *fsm)
     if (!fsm)
         return;
     reply_to_client(fsm, "reghad ends");
-    fsm->core->request_handlers[REQUEST_TYPE_GC].handle = NULL;
+    fsm->core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     loop_timer_cancel(fsm->core->loop, &fsm->timer);
     gc_marker_fini(&fsm->marker_file);
     free(fsm);

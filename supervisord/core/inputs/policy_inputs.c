@@ -50,7 +50,7 @@ static void add_peer_probe_results(struct role_cluster_probe_state *shared_probe
         if (!peer_probe || !peer_status_is_probe_healthy(peer_probe))
             continue;
         const struct monotime peer_success_started =
-            monotime_add(node->status_received_at, -peer_probe->success_age_ns);
+            monotime_add(node->status_received_at, -peer_probe->last_success_age_ns);
         const struct monotime peer_success_since =
             node->probe_ok_on_peer_since[peer_probe - node->status.probes];
 
@@ -387,7 +387,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         *peer = (struct role_peer){
             .is_reachable = world_node_has_recent_status(node, now),
             .is_active = is_active,
-            .is_out_of_service = node->status.mode != OPERATOR_MODE_READY && !is_active,
+            .is_out_of_service = node->status.operator_mode != OPERATOR_MODE_READY && !is_active,
         };
         gather_peer_status(core, gathered_inputs, node, now, peer);
     }

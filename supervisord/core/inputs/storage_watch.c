@@ -63,7 +63,7 @@ void storage_watch_handle_peer_status(struct core *core, const struct peer_statu
 
         if (i >= previous_status->probe_count || old_probe->name_hash != new_probe->name_hash ||
             (old_probe->health == new_probe->health &&
-             (old_probe->failure_age_ns < 0) == (new_probe->failure_age_ns < 0)))
+             (old_probe->failure_streak_age_ns < 0) == (new_probe->failure_streak_age_ns < 0)))
             continue;
         storage_watch_run_probes_now(core, now);
         return;
@@ -109,10 +109,11 @@ bool storage_watch_peer_needs_fresh_result(const struct world *world,
                 ? NULL
                 : peer_status_probe(&node->status, state->params.name);
 
-        if (!peer_probe || peer_probe->failure_age_ns < 0)
+        if (!peer_probe || peer_probe->failure_streak_age_ns < 0)
             continue;
-        const struct monotime success_needed_after = monotime_add(
-            node->status_received_at, ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_age_ns);
+        const struct monotime success_needed_after =
+            monotime_add(node->status_received_at,
+                         ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_streak_age_ns);
         should_run_probe |= monotime_since(success_needed_after, now) > 0 &&
                             state->last_success_started_at.ns <= success_needed_after.ns;
     }

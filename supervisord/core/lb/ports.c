@@ -126,8 +126,8 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
                                                                 : (struct address){0},
         .is_fallback_only = should_be_fallback_only(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
-        .orphan_reset_count = lb_port->orphan_reset_count,
-        .connections = lb_port->status.counters.connections,
+        .orphaned_connection_reset_count = lb_port->orphan_reset_count,
+        .connection_count = lb_port->status.counters.connections,
         .sent_bytes = lb_port->status.counters.sent_bytes,
         .received_bytes = lb_port->status.counters.received_bytes,
     };
@@ -156,10 +156,13 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
                                    const struct peer_status_lb_port *report, struct monotime now)
 {
     if (report && report->address.family == lb_port->settings.family) {
-        if (report->orphan_reset_count > node->report.orphan_reset_count &&
+        if (report->orphaned_connection_reset_count >
+                node->report.orphaned_connection_reset_count &&
             node->report_received_at.ns != 0)
-            count_reset_connections(
-                lb_port, report->orphan_reset_count - node->report.orphan_reset_count, now);
+            count_reset_connections(lb_port,
+                                    report->orphaned_connection_reset_count -
+                                        node->report.orphaned_connection_reset_count,
+                                    now);
         node->report = *report;
         node->report_received_at = now;
         return;

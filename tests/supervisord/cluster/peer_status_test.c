@@ -29,7 +29,7 @@ static struct peer_status make_largest_status(size_t nodes)
     memset(&status, 0, sizeof(status));
     status.sequence_number = 0x80706050;
     snprintf(status.version, sizeof(status.version), "1.22.333~beta4-5+deb12u6");
-    status.mode = 2;
+    status.operator_mode = 2;
     status.is_paused = true;
     status.settings_hash = 0x89abcdef;
     status.wall_clock_s = 0xfedcba98;
@@ -49,9 +49,9 @@ static struct peer_status make_largest_status(size_t nodes)
             vrid % 2 || nodes == 1 ? PEER_STATUS_MAY_BECOME_ACTIVE : PEER_STATUS_HANDOVER_FORCED;
         status.routers[vrid].handover_target_hash = (uint32_t)(0xd0000000 + vrid % nodes);
     }
-    status.advert_sources[status.advert_source_count++] =
+    status.advert_source_addresses[status.advert_source_count++] =
         (struct address){AF_INET, 32, {192, 0, 2, 11}};
-    status.advert_sources[status.advert_source_count++] =
+    status.advert_source_addresses[status.advert_source_count++] =
         (struct address){AF_INET6, 128, {0xfe, 0x80, [15] = 11}};
     return status;
 }
@@ -69,11 +69,11 @@ static void all_fields_round_trip(void **unused)
                                          UINT64_C(1) << 40,
                                          0xc0000000 + i,
                                          7,
-                                         status.advert_sources[i % 2],
+                                         status.advert_source_addresses[i % 2],
                                          i % 3 == 0,
                                          i == 1,
                                          0xabcdef01};
-    status.probes[1].pull_blocker = 2;
+    status.probes[1].image_pull_error = 2;
     status.lb_ports_not_ready = true;
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
     assert_true(peer_status_decode(bytes, length, &decoded));
@@ -182,8 +182,8 @@ static void decodes_status_of_older_version(void **unused)
     assert_true(peer_status_decode(older, older_length, &decoded));
     assert_int_equal(decoded.registry_count, status.registry_count);
     assert_string_equal(decoded.registries[1].digest, status.registries[1].digest);
-    assert_int_equal(decoded.probes[3].success_age_ns, PEER_STATUS_AGE_NEVER);
-    assert_int_equal(decoded.probes[3].failure_age_ns,
+    assert_int_equal(decoded.probes[3].last_success_age_ns, PEER_STATUS_AGE_NEVER);
+    assert_int_equal(decoded.probes[3].failure_streak_age_ns,
                      PEER_STATUS_AGE_NEVER); /* Not sent, so there is no age. */
     assert_int_equal(decoded.probes[3].name_hash, status.probes[3].name_hash);
     /* A message with a header and no items is valid. */
@@ -220,12 +220,12 @@ static void finds_probe_and_registry_by_name(void **unused)
     status.registries[15].name_hash = peer_status_hash_name("mirror");
     assert_ptr_equal(peer_status_registry(&status, "mirror"), &status.registries[15]);
     assert_null(peer_status_registry(&status, "r"));
-    assert_false(peer_status_digest_differs(&status.registries[1], "0000abcdef01"
-                                                                   "2345"));
-    assert_true(peer_status_digest_differs(&status.registries[1], "0000abcdef02"
-                                                                  "2345"));
+    assert_false(peer_status_config_digest_differs(&status.registries[1], "0000abcdef01"
+                                                                          "2345"));
+    assert_true(peer_status_config_digest_differs(&status.registries[1], "0000abcdef02"
+                                                                         "2345"));
     /* The local digest is unknown. */
-    assert_false(peer_status_digest_differs(&status.registries[1], ""));
+    assert_false(peer_status_config_digest_differs(&status.registries[1], ""));
 }
 
 int main(void)

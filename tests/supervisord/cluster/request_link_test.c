@@ -23,7 +23,7 @@ static const struct request_link_keys old_key = {1, {{{1, 2, 3}}}};
 static const struct request_link_keys new_key = {1, {{{4, 5, 6}}}};
 static const struct request_link_keys old_and_new_keys = {2, {{{1, 2, 3}}, {{4, 5, 6}}}};
 static const struct request_link_keys new_and_old_keys = {2, {{{4, 5, 6}}, {{1, 2, 3}}}};
-static const struct request_crypto_endpoints endpoints = {.client = {AF_INET, 32, {10, 0, 0, 1}},
+static const struct request_crypto_handshake endpoints = {.client = {AF_INET, 32, {10, 0, 0, 1}},
                                                           .server = {AF_INET, 32, {10, 0, 0, 2}}};
 
 /*
@@ -39,7 +39,7 @@ struct pair {
 
 static int open_link(struct request_link *link, bool is_client,
                      const struct request_link_keys *keys,
-                     const struct request_crypto_endpoints *ends)
+                     const struct request_crypto_handshake *ends)
 {
     int fds[2];
 
@@ -51,7 +51,7 @@ static int open_link(struct request_link *link, bool is_client,
 
 static struct pair *pair_new(const struct request_link_keys *client,
                              const struct request_link_keys *server,
-                             const struct request_crypto_endpoints *server_endpoints)
+                             const struct request_crypto_handshake *server_endpoints)
 {
     struct pair *pair = calloc(1, sizeof(*pair));
 
@@ -110,7 +110,7 @@ static enum request_link_event run_until(struct pair *pair, struct request_link 
     return REQUEST_LINK_WOULD_BLOCK;
 }
 
-static const struct request_frame_header request_header = {.kind = REQUEST_FRAME_REQUEST,
+static const struct request_frame_header request_header = {.kind = REQUEST_FRAME_KIND_REQUEST,
                                                            .type = 1,
                                                            .id = "fifteen letters",
                                                            .uid = 1000,
@@ -145,11 +145,11 @@ static void exchange(const struct request_link_keys *client, const struct reques
     assert_int_equal(pair->server.input.body_received_bytes, body_bytes);
     if (body_bytes > 0)
         assert_memory_equal(pair->server.input.body, body, body_bytes);
-    assert_int_equal(request_link_poll_events(&pair->server), 0);
-    reply.kind = REQUEST_FRAME_REPLY;
+    assert_int_equal(request_link_get_poll_events(&pair->server), 0);
+    reply.kind = REQUEST_FRAME_KIND_REPLY;
     reply.result = -6;
     send_body(&pair->server, &reply, body, body_bytes);
-    assert_int_equal(request_link_poll_events(&pair->server), LOOP_WRITE);
+    assert_int_equal(request_link_get_poll_events(&pair->server), LOOP_WRITE);
     assert_int_equal(run_until(pair, &pair->client, REQUEST_LINK_MESSAGE_RECEIVED),
                      REQUEST_LINK_MESSAGE_RECEIVED);
     assert_int_equal(pair->client.input.header.result, -6);
@@ -195,13 +195,13 @@ static void expect_drop(struct pair *pair, struct request_link *link,
 
 static void rejects_wrong_key_or_endpoints(void **unused)
 {
-    struct request_crypto_endpoints other_server = endpoints,
+    struct request_crypto_handshake other_server = endpoints,
                                     swapped = {.client = endpoints.server,
                                                .server = endpoints.client};
-    struct request_crypto_endpoints other_client = endpoints;
+    struct request_crypto_handshake other_client = endpoints;
     const struct {
         const struct request_link_keys *server;
-        const struct request_crypto_endpoints *ends;
+        const struct request_crypto_handshake *ends;
     } rows[] = {{&new_key, &endpoints},
                 {&old_key, &other_server},
                 {&old_key, &swapped},
@@ -228,7 +228,7 @@ static void rejects_replayed_traffic(void **unused)
     send_body(&recorded->client, &request_header, NULL, 0);
     assert_int_equal(run_until(recorded, &recorded->server, REQUEST_LINK_MESSAGE_RECEIVED),
                      REQUEST_LINK_MESSAGE_RECEIVED);
-    reply.kind = REQUEST_FRAME_REPLY;
+    reply.kind = REQUEST_FRAME_KIND_REPLY;
     send_body(&recorded->server, &reply, NULL, 0);
     assert_int_equal(run_until(recorded, &recorded->client, REQUEST_LINK_MESSAGE_RECEIVED),
                      REQUEST_LINK_MESSAGE_RECEIVED);
@@ -272,8 +272,8 @@ static void rejects_request_in_place_of_reply(void **unused)
 static void rejects_any_modified_byte(void **unused)
 {
     const size_t hello = REQUEST_FRAME_HELLO_BYTES;
-    const size_t total_bytes =
-        hello + REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_HEADER_BYTES + REQUEST_CRYPTO_TAG_BYTES;
+    const size_t total_bytes = hello + REQUEST_FRAME_LENGTH_PREFIX_BYTES +
+                               REQUEST_FRAME_HEADER_BYTES + REQUEST_CRYPTO_AUTH_TAG_BYTES;
 
     (void)unused;
     for (size_t i = 0; i < total_bytes; i++) {
@@ -299,7 +299,7 @@ static void rejects_any_modified_byte(void **unused)
          * handles.
          */
         assert_true(pair->server.drop_reason != REQUEST_FRAME_ACCEPTED ||
-                    (i >= hello && i < hello + REQUEST_FRAME_LENGTH_BYTES));
+                    (i >= hello && i < hello + REQUEST_FRAME_LENGTH_PREFIX_BYTES));
         pair_free(pair);
     }
 }
@@ -346,11 +346,11 @@ static void rejects_invalid_record_length(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(lengths); i++) {
         struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
-        uint8_t length[REQUEST_FRAME_LENGTH_BYTES];
+        uint8_t length[REQUEST_FRAME_LENGTH_PREFIX_BYTES];
 
         (void)run_until(pair, &pair->server,
                         REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
-        assert_true(pair->server.input.has_hello);
+        assert_true(pair->server.input.has_peer_hello);
         request_frame_encode_length(lengths[i], length);
         assert_int_equal(send(pair->server_fd, length, sizeof(length), 0), sizeof(length));
         expect_drop(pair, &pair->server, REQUEST_FRAME_BAD_LENGTH);
@@ -360,12 +360,13 @@ static void rejects_invalid_record_length(void **unused)
 static void send_record(const struct pair *pair, uint64_t number, const uint8_t *plain,
                         size_t plain_bytes)
 {
-    uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + 200 + REQUEST_CRYPTO_TAG_BYTES];
-    const size_t total_bytes = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
+    uint8_t bytes[REQUEST_FRAME_LENGTH_PREFIX_BYTES + 200 + REQUEST_CRYPTO_AUTH_TAG_BYTES];
+    const size_t total_bytes =
+        REQUEST_FRAME_LENGTH_PREFIX_BYTES + plain_bytes + REQUEST_CRYPTO_AUTH_TAG_BYTES;
 
     request_frame_encode_length(plain_bytes, bytes);
     request_crypto_encrypt(&pair->client.session_keys.client_to_server_key, number, plain,
-                           plain_bytes, bytes + REQUEST_FRAME_LENGTH_BYTES);
+                           plain_bytes, bytes + REQUEST_FRAME_LENGTH_PREFIX_BYTES);
     assert_int_equal(send(pair->server_fd, bytes, total_bytes, 0), total_bytes);
 }
 
@@ -496,7 +497,7 @@ static void parses_shorter_and_longer_headers(void **unused)
     bytes[1]++;
     assert_int_equal(request_frame_parse_header(bytes, sizeof(bytes), 10, &head),
                      REQUEST_FRAME_BAD_VERSION);
-    const struct request_frame_header odd = {.kind = REQUEST_FRAME_REPLY, .result = INT32_MIN};
+    const struct request_frame_header odd = {.kind = REQUEST_FRAME_KIND_REPLY, .result = INT32_MIN};
     request_frame_encode_header(&odd, bytes);
     assert_int_equal(request_frame_parse_header(bytes, REQUEST_FRAME_HEADER_BYTES, 10, &head),
                      REQUEST_FRAME_MALFORMED);

@@ -201,7 +201,8 @@ static int send_and_wait(struct fixture *fixture, size_t from, size_t to, int ty
 static const uint64_t *rejected_counter(const struct fixture *fixture, size_t node,
                                         enum request_frame_drop_reason drop)
 {
-    return &request_transport_get_counters(fixture->nodes[node].requests)->rejected_counts[drop];
+    return &request_transport_get_counters(fixture->nodes[node].requests)
+                ->rejected_connection_counts[drop];
 }
 
 static void request_and_reply_between_nodes(void **unused)
@@ -365,15 +366,15 @@ static void idle_connections_do_not_block_peers(void **unused)
 static int send_raw_request(struct fixture *fixture, const char *id, uint32_t timeout_ms)
 {
     const struct request_link_keys keys_of_link = {1, {request_crypto_derive_subkey(key[0])}};
-    const struct request_crypto_endpoints ends = {
+    const struct request_crypto_handshake ends = {
         fixture->node_settings[0].address, fixture->node_settings[1].address, {0}, {0}};
     struct request_frame_header head = {
-        .kind = REQUEST_FRAME_REQUEST, .type = REQUEST_TYPE_COMMAND, .timeout_ms = timeout_ms};
+        .kind = REQUEST_FRAME_KIND_REQUEST, .type = REQUEST_TYPE_COMMAND, .timeout_ms = timeout_ms};
     struct request_link *link = calloc(1, sizeof(*link));
     const size_t before = fixture->nodes[1].calls;
     const uint64_t *repeated =
         &request_transport_get_counters(fixture->nodes[1].requests)
-             ->incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_FROM_CACHE];
+             ->incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_ANSWERED_FROM_CACHE];
     const uint64_t repeated_before = *repeated;
     enum request_link_event event = REQUEST_LINK_WOULD_BLOCK;
     int result;

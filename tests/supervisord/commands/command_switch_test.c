@@ -87,11 +87,11 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "its last news are too old");
     n1->status_received_at = fixture->now;
-    n1->status.mode = OPERATOR_MODE_MAINTENANCE;
+    n1->status.operator_mode = OPERATOR_MODE_MAINTENANCE;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is in maintenance");
     expect("failover registry to n1 --force x", WORLD_RESULT_PRECONDITION_UNMET,
            "it is in maintenance");
-    n1->status.mode = OPERATOR_MODE_READY;
+    n1->status.operator_mode = OPERATOR_MODE_READY;
     n1->status.routers[vrid].flags = 0;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "it does not say that it is eligible");
@@ -105,7 +105,7 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "its registry failed there");
     n1->status.routers[51].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
-    snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_BYTES, "another");
+    snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_PREFIX_BYTES, "another");
     snprintf(fixture->registries[0].status.local_config_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,

@@ -445,7 +445,7 @@ static void test_reports_what_blocks_pulls(void **state)
                                    0, -1, PROBE_PULL_ERROR_REDIRECT_FAILED};
     expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_HEALTH_DOWN;
-    fixture.peers[0].status.probes[0].pull_blocker = UINT8_MAX;
+    fixture.peers[0].status.probes[0].image_pull_error = UINT8_MAX;
     expect_issue(2, "registry fail at its virtual address: see its probe");
 }
 

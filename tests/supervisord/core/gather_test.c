@@ -262,7 +262,7 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     struct world_node *other = &fixture.peers[0];
 
     other->is_reachable = false;
-    other->status.mode = OPERATOR_MODE_MAINTENANCE;
+    other->status.operator_mode = OPERATOR_MODE_MAINTENANCE;
     status->state = VRRP_BACKUP;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.peers[0].is_active);

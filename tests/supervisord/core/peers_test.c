@@ -264,7 +264,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     assert_true(world_candidate_has_ready_registries(&n2->core.world, n2->core.world.routers[0],
                                                      &n2->nodes[0]));
     const struct peer_status *status = &n2->nodes[0].status;
-    assert_int_equal(status->mode, OPERATOR_MODE_DRAINED);
+    assert_int_equal(status->operator_mode, OPERATOR_MODE_DRAINED);
     assert_int_equal(status->routers[51].flags, 0); /* The router has no link yet. */
     n1->router.has_vrrp_status = n1->router.status.is_regha_net_connected = true;
     n1->router.status.state = VRRP_BACKUP;
@@ -273,7 +273,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     assert_int_equal(peer_status_registry(status, "registry")->last_failure_age_ns, 7 * NS_PER_S);
     assert_int_equal(n2->nodes[0].status_received_at.ns, now.ns);
     /* The local node has a status in the same format. */
-    assert_int_equal(n2->nodes[1].status.mode, OPERATOR_MODE_READY);
+    assert_int_equal(n2->nodes[1].status.operator_mode, OPERATOR_MODE_READY);
     free(n1);
     free(n2);
 }
