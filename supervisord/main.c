@@ -231,7 +231,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
     };
     r = remote_executor_new(&daemon->command_context, &daemon->remote_command_executor, err);
     if (r == 0)
-        r = control_open(daemon->loop, &params, &daemon->control_server, err);
+        r = control_server_open(daemon->loop, &params, &daemon->control_server, err);
     if (r < 0)
         return r;
     daemon->core.on_settings_changed = handle_settings_change;
@@ -280,10 +280,10 @@ static int run_daemon(const struct options *options)
         log_info("stopped", "status=%d", status);
     }
     http_server_close(daemon->http_server);
-    control_close(daemon->control_server);
+    control_server_close(daemon->control_server);
     remote_executor_free(daemon->remote_command_executor);
     core_close(&daemon->core);
-    fields_errors_free_snapshot(daemon->command_context.error_baseline);
+    fields_errors_free_snapshot(daemon->command_context.error_counts_at_last_clear);
     loop_free(daemon->loop);
     free(daemon);
     return status;

@@ -6,7 +6,7 @@
 #include "supervisord/commands/table.h"
 #include "supervisord/core/state/launcher.h"
 
-#define PUBLISH_TIMEOUT_NS (20 * NS_PER_S)
+#define CONFIG_PUBLISH_TIMEOUT_NS (20 * NS_PER_S)
 /*
  * Timeout for rereading a registry's configuration files. regha-launcher allows 2 s per read, and
  * first waits for a read in progress.
@@ -18,7 +18,7 @@ static struct world_registry *find_registry_from_argument(struct command_call *c
     return command_call_find_registry(call, call->argument_count > 0 ? call->arguments[0] : NULL);
 }
 
-static const char *registry_name(const struct world_registry *registry)
+static const char *get_registry_name(const struct world_registry *registry)
 {
     return registry->settings.params.name;
 }
@@ -30,38 +30,38 @@ static int request_config_file_read(struct command_call *call, command_handler *
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
-    if (launcher_request_file_reread(call->context->core, registry, &call->file_read_serial, &err) <
-        0)
+    if (launcher_request_file_reread(call->context->core, registry,
+                                     &call->config_read_request_serial, &err) < 0)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     return command_call_set_pending(call, on_files_read, CONFIG_FILE_READ_TIMEOUT_NS,
                                     "regha-launcher reads the files of registry %s",
-                                    registry_name(registry));
+                                    get_registry_name(registry));
 }
 
 /*
  * Returns the command's registry if regha-launcher has finished rereading its configuration files.
  * Otherwise returns NULL and sets `ret_result` to COMMAND_PENDING or an error result.
  */
-static struct world_registry *get_registry_after_file_read(struct command_call *call,
-                                                           int *ret_result)
+static struct world_registry *get_registry_if_config_read_done(struct command_call *call,
+                                                               int *ret_result)
 {
     struct world_registry *registry = find_registry_from_argument(call);
 
-    *ret_result = registry ? COMMAND_PENDING : WORLD_RESULT_FAILED;
-    if (!registry || registry->status.config_read_request_id < call->file_read_serial)
+    *ret_result = registry ? COMMAND_RESULT_PENDING : WORLD_RESULT_FAILED;
+    if (!registry || registry->status.config_read_request_id < call->config_read_request_serial)
         return NULL;
     if (registry->status.config_read_error[0] == '\0')
         return registry;
-    *ret_result = command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                      "the files of registry %s cannot be read: %s",
-                                      registry_name(registry), registry->status.config_read_error);
+    *ret_result = command_call_finish(
+        call, WORLD_RESULT_PRECONDITION_UNMET, "the files of registry %s cannot be read: %s",
+        get_registry_name(registry), registry->status.config_read_error);
     return NULL;
 }
 
 static int write_config_diff(struct command_call *call)
 {
     int result;
-    const struct world_registry *registry = get_registry_after_file_read(call, &result);
+    const struct world_registry *registry = get_registry_if_config_read_done(call, &result);
     struct err err;
 
     if (!registry)
@@ -71,7 +71,7 @@ static int write_config_diff(struct command_call *call)
     return WORLD_RESULT_DONE;
 }
 
-static int poll_publish_result(struct command_call *call)
+static int poll_config_publish_result(struct command_call *call)
 {
     const struct world_registry *registry = find_registry_from_argument(call);
 
@@ -80,7 +80,7 @@ static int poll_publish_result(struct command_call *call)
     const struct world_bundle_publish_attempt *publish_attempt = &registry->bundle.publish_attempt;
     const unsigned long long generation = publish_attempt->generation;
     if (publish_attempt->is_running)
-        return COMMAND_PENDING;
+        return COMMAND_RESULT_PENDING;
     if (!publish_attempt->succeeded)
         return command_call_finish(call, WORLD_RESULT_FAILED,
                                    "generation %llu is not published: %s", generation,
@@ -88,8 +88,8 @@ static int poll_publish_result(struct command_call *call)
     return command_call_finish(call, WORLD_RESULT_DONE, "generation %llu is current", generation);
 }
 
-static int start_publish(struct command_call *call, struct world_registry *registry,
-                         uint64_t generation)
+static int start_publishing_config(struct command_call *call, struct world_registry *registry,
+                                   uint64_t generation)
 {
     struct err err;
     const int r = bundle_publish_begin(registry, generation, call->uid, &err);
@@ -99,16 +99,16 @@ static int start_publish(struct command_call *call, struct world_registry *regis
     if (r < 0)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "not published: %s",
                                    err.text);
-    return command_call_set_pending(call, poll_publish_result, PUBLISH_TIMEOUT_NS,
+    return command_call_set_pending(call, poll_config_publish_result, CONFIG_PUBLISH_TIMEOUT_NS,
                                     "the nodes agree on it");
 }
 
 static int publish_local_config_files(struct command_call *call)
 {
     int result;
-    struct world_registry *registry = get_registry_after_file_read(call, &result);
+    struct world_registry *registry = get_registry_if_config_read_done(call, &result);
 
-    return registry ? start_publish(call, registry, 0) : result;
+    return registry ? start_publishing_config(call, registry, 0) : result;
 }
 
 /*
@@ -122,29 +122,29 @@ static int request_second_config_file_read(struct command_call *call,
 
     if (!registry)
         return WORLD_RESULT_FAILED;
-    return registry->status.config_read_request_id < call->file_read_serial
-               ? COMMAND_PENDING
+    return registry->status.config_read_request_id < call->config_read_request_serial
+               ? COMMAND_RESULT_PENDING
                : request_config_file_read(call, on_files_read);
 }
 
-static int reread_files_then_diff(struct command_call *call)
+static int reread_config_files_then_diff(struct command_call *call)
 {
     return request_second_config_file_read(call, write_config_diff);
 }
 
-static int reread_files_then_publish(struct command_call *call)
+static int reread_config_files_then_publish(struct command_call *call)
 {
     return request_second_config_file_read(call, publish_local_config_files);
 }
 
 int command_bundle_diff(struct command_call *call)
 {
-    return request_config_file_read(call, reread_files_then_diff);
+    return request_config_file_read(call, reread_config_files_then_diff);
 }
 
 int command_bundle_publish(struct command_call *call)
 {
-    return request_config_file_read(call, reread_files_then_publish);
+    return request_config_file_read(call, reread_config_files_then_publish);
 }
 
 int command_bundle_rollback(struct command_call *call)
@@ -159,7 +159,7 @@ int command_bundle_rollback(struct command_call *call)
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "\"%.40s\" is no generation; see bundle history",
                                    call->arguments[1]);
-    return start_publish(call, registry, generation);
+    return start_publishing_config(call, registry, generation);
 }
 
 int command_bundle_resume_voting(struct command_call *call)

@@ -10,12 +10,13 @@ int command_call_set_pending(struct command_call *call, command_handler *poll_ha
 {
     va_list args;
 
-    call->pending.poll_handler = poll_handler;
-    call->pending.deadline = monotime_add(call->now, timeout_ns);
+    call->pending_state.poll_handler = poll_handler;
+    call->pending_state.deadline = monotime_add(call->now, timeout_ns);
     va_start(args, format);
-    vsnprintf(call->pending.description, sizeof(call->pending.description), format, args);
+    vsnprintf(call->pending_state.description, sizeof(call->pending_state.description), format,
+              args);
     va_end(args);
-    return COMMAND_PENDING;
+    return COMMAND_RESULT_PENDING;
 }
 
 int command_call_finish(struct command_call *call, int result, const char *format, ...)

@@ -22,11 +22,11 @@
 #include "supervisord/core/core.h"
 
 enum command_permission_level {
-    COMMAND_LEVEL_NONE,
-    COMMAND_LEVEL_USER, /* May run read-only commands such as `show`. */
+    COMMAND_PERMISSION_NONE,
+    COMMAND_PERMISSION_USER, /* May run read-only commands such as `show`. */
     /* May also change the runtime state, for example drain a node or restart a registry. */
-    COMMAND_LEVEL_OPERATOR,
-    COMMAND_LEVEL_ADMIN, /* May also change the configuration. */
+    COMMAND_PERMISSION_OPERATOR,
+    COMMAND_PERMISSION_ADMIN, /* May also change the configuration. */
 };
 
 #define COMMAND_USER_UNIX_GROUP     PROCESS_SOCKET_GROUP
@@ -35,15 +35,15 @@ enum command_permission_level {
 struct command_context {
     struct core *core;
     /* Counter values at the last `clear counters`; NULL if there was none. */
-    struct error_count_snapshot *error_baseline;
-    struct log_limit denial_log_limit;
-    int pending_forward_count; /* Number of commands pending on other nodes. */
+    struct error_count_snapshot *error_counts_at_last_clear;
+    struct log_limit denied_command_log_limit;
+    int forwarded_command_count; /* Number of commands pending on other nodes. */
 };
 
 /* Handler result: the command has not finished yet and must be polled. */
-#define COMMAND_PENDING (-1)
+#define COMMAND_RESULT_PENDING (-1)
 /* Handler result: the command has finished, and no reply is to be sent. */
-#define COMMAND_NO_REPLY (-2)
+#define COMMAND_RESULT_NO_REPLY (-2)
 
 struct command_call;
 struct forwarded_command;
@@ -71,10 +71,10 @@ struct command_definition {
     const char
         *argument_synopsis;    /* Synopsis of the arguments, for example "[NAME]"; may be empty. */
     size_t min_args, max_args; /* Allowed number of arguments. */
-    enum command_permission_level required_level;
+    enum command_permission_level required_permission;
     /* The command changes state. Such commands are logged and may not be abbreviated. */
     bool is_mutating;
-    enum command_target_node runs_on;
+    enum command_target_node target_node;
     /*
      * The command's handler. NULL for a `show` command, which prints `topic` and accepts -j for
      * JSON.
@@ -106,19 +106,19 @@ struct command_call {
     /* The running command. Its arguments point into the connection's line buffer. */
     const struct command_definition *definition;
     char line_text[COMMAND_LINE_TEXT_BYTES]; /* The whole command as one string, for the journal. */
-    struct parsed_command command;
+    struct parsed_command parsed_command;
     size_t argument_count; /* Number of arguments after the command's name. */
     char **arguments;
     bool wants_json;
     struct monotime started_at, now;
-    struct command_pending_state pending;
+    struct command_pending_state pending_state;
 
     /* State that some handlers keep while they are pending. */
     /*
      * For `bundle` commands: serial number of the request to regha-launcher to reread the
      * registry's configuration files.
      */
-    uint32_t file_read_serial;
+    uint32_t config_read_request_serial;
     /* For "drain" and "maint": the node's mode and flags to restore if the command fails. */
     enum operator_mode previous_node_mode;
     unsigned previous_mode_flags;

@@ -18,7 +18,7 @@
  * With `require_exact`, abbreviations do not match.
  */
 static size_t match_command_name(const char *command_name, const struct parsed_command *command,
-                                 bool require_exact)
+                                 bool require_full_words)
 {
     size_t count = 0;
 
@@ -31,7 +31,7 @@ static size_t match_command_name(const char *command_name, const struct parsed_c
          * "show gc".
          */
         if (input_length == 0 || input_length > length ||
-            ((require_exact || length <= 2) && input_length < length) ||
+            ((require_full_words || length <= 2) && input_length < length) ||
             strncmp(command_name, command->args[count], input_length) != 0)
             return 0;
         count++;
@@ -91,7 +91,7 @@ static int report_unknown_command(struct command_call *call)
     for (size_t i = 0; i < command_table_entry_count; i++) {
         const char *words = command_table_entries[i].name;
         const size_t name_distance = edit_distance_compute(
-            join_words(&call->command, count_words(words), input_words), words);
+            join_words(&call->parsed_command, count_words(words), input_words), words);
 
         /*
          * Suggest a command only if the edit distance is at most a third of the length of its name.
@@ -115,7 +115,7 @@ static bool list_subcommands(struct command_call *call)
     const size_t input_length = strlen(call->line_text);
     int count = 0;
 
-    for (size_t i = 0; call->command.count == 1 && i < command_table_entry_count; i++) {
+    for (size_t i = 0; call->parsed_command.count == 1 && i < command_table_entry_count; i++) {
         const char *words = command_table_entries[i].name;
 
         if (input_length > 0 && strncmp(words, call->line_text, input_length) == 0 &&
@@ -140,7 +140,7 @@ static const struct command_definition *find_command_by_abbreviation(struct comm
     size_t used_bytes = 0, count = 0;
 
     for (size_t i = 0; i < command_table_entry_count; i++) {
-        if (match_command_name(command_table_entries[i].name, &call->command, false) == 0)
+        if (match_command_name(command_table_entries[i].name, &call->parsed_command, false) == 0)
             continue;
         matching_command = &command_table_entries[i];
         if (used_bytes < sizeof(names))
@@ -181,7 +181,7 @@ void command_count_invalid_input(struct command_context *context)
     count_command_result(context, WORLD_COMMANDS_MAX - 1, WORLD_RESULT_USAGE_ERROR);
 }
 
-static int deny_permission(struct command_call *call)
+static int report_permission_denied(struct command_call *call)
 {
     static const char *const level_descriptions[] = {"none of them", "at level user",
                                                      "at level operator", "at level admin"};
@@ -191,7 +191,7 @@ static int deny_permission(struct command_call *call)
 
     return command_call_finish(
         call, WORLD_RESULT_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
-        call->definition->name, allowed_users[call->definition->required_level],
+        call->definition->name, allowed_users[call->definition->required_permission],
         (unsigned)call->uid, level_descriptions[call->permission_level]);
 }
 
@@ -218,16 +218,16 @@ static int validate_and_dispatch_command(struct command_call *call)
     const struct command_definition *definition = call->definition;
     const struct world *world = &call->context->core->world;
 
-    if (call->is_from_other_node && definition->runs_on == COMMAND_RUNS_LOCALLY)
+    if (call->is_from_other_node && definition->target_node == COMMAND_RUNS_LOCALLY)
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "that is not done for other nodes");
-    if (call->permission_level < definition->required_level)
-        return deny_permission(call);
+    if (call->permission_level < definition->required_permission)
+        return report_permission_denied(call);
     const int node =
-        definition->runs_on == COMMAND_RUNS_ON_NAMED_NODE ? extract_node_argument(call) : -1;
+        definition->target_node == COMMAND_RUNS_ON_NAMED_NODE ? extract_node_argument(call) : -1;
     if (node >= 0 && !world->nodes[node]->is_local && !call->is_from_other_node)
         return command_remote_forward(call, node);
-    if (definition->runs_on == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
+    if (definition->target_node == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
         call->argument_count > definition->max_args && call->arguments[0][0] != '-')
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "there is no node \"%.40s\"; see show nodes",
@@ -248,8 +248,8 @@ static void log_command(struct command_call *call, int result)
     char quoted_line[2 * COMMAND_LINE_TEXT_BYTES];
 
     log_quote(call->line_text, quoted_line, sizeof(quoted_line));
-    if (result == WORLD_RESULT_DENIED &&
-        log_limit_allows(&call->context->denial_log_limit, NS_PER_S, call->now, &suppressed_count))
+    if (result == WORLD_RESULT_DENIED && log_limit_allows(&call->context->denied_command_log_limit,
+                                                          NS_PER_S, call->now, &suppressed_count))
         log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
                     (unsigned)call->uid, quoted_line, (unsigned long long)suppressed_count);
     if (result != WORLD_RESULT_DENIED && call->definition->is_mutating)
@@ -258,19 +258,19 @@ static void log_command(struct command_call *call, int result)
 }
 
 /* Finishes the command, unless it is still pending and has time left. */
-static int finish_command(struct command_call *call, int result)
+static int finish_command_unless_pending(struct command_call *call, int result)
 {
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (result == COMMAND_PENDING &&
-        !monotime_is_deadline_reached(call->pending.deadline, call->now))
+    if (result == COMMAND_RESULT_PENDING &&
+        !monotime_is_deadline_reached(call->pending_state.deadline, call->now))
         return result;
-    if (result == COMMAND_PENDING)
+    if (result == COMMAND_RESULT_PENDING)
         result = command_call_finish(
             call, WORLD_RESULT_TIMEOUT, "not done after %s: %s; see show history",
-            command_call_format_elapsed(call, duration), call->pending.description);
-    const int result_for_metrics = result == COMMAND_NO_REPLY ? WORLD_RESULT_DONE : result;
-    call->pending.poll_handler = NULL;
+            command_call_format_elapsed(call, duration), call->pending_state.description);
+    const int result_for_metrics = result == COMMAND_RESULT_NO_REPLY ? WORLD_RESULT_DONE : result;
+    call->pending_state.poll_handler = NULL;
     if (fclose(call->out) != 0)
         call->output_bytes = 0; /* Out of memory: discard the incomplete output. */
     call->out = NULL;
@@ -290,15 +290,16 @@ static int finish_command(struct command_call *call, int result)
  */
 static void copy_arguments(struct command_call *call, const struct parsed_command *command)
 {
-    call->command.count = 0;
+    call->parsed_command.count = 0;
     call->wants_json = false;
     for (size_t i = 0; i < command->count; i++) {
         if (strcmp(command->args[i], "-j") == 0)
             call->wants_json = true;
         else
-            call->command.args[call->command.count++] = display_sanitize(command->args[i]);
+            call->parsed_command.args[call->parsed_command.count++] =
+                display_sanitize(command->args[i]);
     }
-    join_words(&call->command, CONTROL_LINE_MAX_ARGS, call->line_text);
+    join_words(&call->parsed_command, CONTROL_LINE_MAX_ARGS, call->line_text);
 }
 
 int command_run(struct command_call *call, const struct parsed_command *command,
@@ -310,27 +311,27 @@ int command_run(struct command_call *call, const struct parsed_command *command,
     if (!call->out)
         return WORLD_RESULT_FAILED;
     copy_arguments(call, command);
-    call->definition = find_command_by_full_name(&call->command);
+    call->definition = find_command_by_full_name(&call->parsed_command);
     if (!call->definition)
         call->definition = find_command_by_abbreviation(call);
     if (!call->definition)
-        return finish_command(call, WORLD_RESULT_USAGE_ERROR);
+        return finish_command_unless_pending(call, WORLD_RESULT_USAGE_ERROR);
     const size_t name_word_count = count_words(call->definition->name);
-    call->argument_count = call->command.count - name_word_count;
-    call->arguments = call->command.args + name_word_count;
-    return finish_command(call, validate_and_dispatch_command(call));
+    call->argument_count = call->parsed_command.count - name_word_count;
+    call->arguments = call->parsed_command.args + name_word_count;
+    return finish_command_unless_pending(call, validate_and_dispatch_command(call));
 }
 
 int command_poll(struct command_call *call, struct monotime now)
 {
     call->now = now;
-    return finish_command(call, call->pending.poll_handler(call));
+    return finish_command_unless_pending(call, call->pending_state.poll_handler(call));
 }
 
 void command_cleanup(struct command_call *call)
 {
     command_remote_discard_reply(call);
-    call->pending.poll_handler = NULL;
+    call->pending_state.poll_handler = NULL;
     if (call->out)
         fclose(call->out);
     call->out = NULL;

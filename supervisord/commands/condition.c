@@ -16,70 +16,72 @@
  * current state, or NULL if it does not exist.
  */
 typedef const char *condition_check_fn(const struct world *world, const char *name,
-                                       bool *ret_is_met);
+                                       bool *ret_is_condition_met);
 
 /*
  * A dual-stack virtual router meets the condition only if both its IPv4 and IPv6 instances are in
  * `state`.
  */
-static const char *check_router_state(const struct world *world, const char *name,
-                                      enum vrrp_state state, bool *ret_is_met)
+static const char *check_router_is_in_state(const struct world *world, const char *name,
+                                            enum vrrp_state state, bool *ret_is_condition_met)
 {
     const char *current_state = NULL;
 
-    *ret_is_met = true;
+    *ret_is_condition_met = true;
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
 
-        if (strcmp(router->settings.params.name, name) != 0 || !*ret_is_met)
+        if (strcmp(router->settings.params.name, name) != 0 || !*ret_is_condition_met)
             continue;
         current_state =
             router->has_vrrp_status ? vrrp_message_state_name(router->status.state) : "unknown";
-        *ret_is_met = router->has_vrrp_status && router->status.state == state;
+        *ret_is_condition_met = router->has_vrrp_status && router->status.state == state;
     }
     return current_state;
 }
 
-static const char *check_router_active(const struct world *world, const char *name,
-                                       bool *ret_is_met)
+static const char *check_router_is_active(const struct world *world, const char *name,
+                                          bool *ret_is_condition_met)
 {
-    return check_router_state(world, name, VRRP_ACTIVE, ret_is_met);
+    return check_router_is_in_state(world, name, VRRP_ACTIVE, ret_is_condition_met);
 }
 
-static const char *check_router_backup(const struct world *world, const char *name,
-                                       bool *ret_is_met)
+static const char *check_router_is_backup(const struct world *world, const char *name,
+                                          bool *ret_is_condition_met)
 {
-    return check_router_state(world, name, VRRP_BACKUP, ret_is_met);
+    return check_router_is_in_state(world, name, VRRP_BACKUP, ret_is_condition_met);
 }
 
-static const char *check_registry_ready(const struct world *world, const char *name,
-                                        bool *ret_is_met)
+static const char *check_registry_is_ready(const struct world *world, const char *name,
+                                           bool *ret_is_condition_met)
 {
     const struct world_registry *registry = world_find_registry(world, name);
 
     if (!registry)
         return NULL;
-    *ret_is_met = registry->has_launcher_status && world_readiness_is_registry_alive(registry) &&
-                  world_readiness_has_passed_probe(world, registry);
+    *ret_is_condition_met = registry->has_launcher_status &&
+                            world_readiness_is_registry_alive(registry) &&
+                            world_readiness_has_passed_probe(world, registry);
     return registry->has_launcher_status ? registry_message_state_name(registry->status.state)
                                          : "unknown";
 }
 
-static const char *check_probe_up(const struct world *world, const char *name, bool *ret_is_met)
+static const char *check_probe_is_up(const struct world *world, const char *name,
+                                     bool *ret_is_condition_met)
 {
     const struct probe_state *probe =
         world->probes ? probe_set_find_state(world->probes, name) : NULL;
 
-    *ret_is_met = probe && probe->health == PROBE_HEALTH_UP;
+    *ret_is_condition_met = probe && probe->health == PROBE_HEALTH_UP;
     return probe ? world_readiness_probe_health_name(world, probe) : NULL;
 }
 
-static const char *check_node_reachable(const struct world *world, const char *name,
-                                        bool *ret_is_met)
+static const char *check_node_is_reachable(const struct world *world, const char *name,
+                                           bool *ret_is_condition_met)
 {
     const struct world_node *node = world_find_node(world, name);
 
-    *ret_is_met = node && (node->is_local || node->is_reachable);
+    *ret_is_condition_met = node && (node->is_local || node->is_reachable);
     return node ? "silent" : NULL;
 }
 
@@ -87,11 +89,11 @@ static const struct wait_condition {
     const char *keyword, *object_kind, *show_topic_name;
     condition_check_fn *check;
 } wait_conditions[] = {
-    {"active", "virtual router", "routers", check_router_active},
-    {"backup", "virtual router", "routers", check_router_backup},
-    {"ready", "registry", "registries", check_registry_ready},
-    {"up", "probe", "probes", check_probe_up},
-    {"heard", "node", "nodes", check_node_reachable},
+    {"active", "virtual router", "routers", check_router_is_active},
+    {"backup", "virtual router", "routers", check_router_is_backup},
+    {"ready", "registry", "registries", check_registry_is_ready},
+    {"up", "probe", "probes", check_probe_is_up},
+    {"heard", "node", "nodes", check_node_is_reachable},
     {NULL, NULL, NULL, NULL},
 };
 
@@ -117,9 +119,9 @@ static int poll_wait_condition(struct command_call *call)
         return command_call_finish(call, WORLD_RESULT_DONE, "%s %s is %s after %s",
                                    condition->object_kind, name, keyword,
                                    command_call_format_elapsed(call, duration));
-    snprintf(call->pending.description, sizeof(call->pending.description), "%s %.40s is %s, not %s",
-             condition->object_kind, name, current_state, keyword);
-    return COMMAND_PENDING;
+    snprintf(call->pending_state.description, sizeof(call->pending_state.description),
+             "%s %.40s is %s, not %s", condition->object_kind, name, current_state, keyword);
+    return COMMAND_RESULT_PENDING;
 }
 
 int command_condition_wait(struct command_call *call)

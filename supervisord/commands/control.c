@@ -22,8 +22,8 @@
 /*
  * Maximum number of groups read for a client. NGROUPS_MAX is 65536, but no real user has that many.
  */
-#define CLIENT_GROUPS_MAX 512
-#define LISTEN_BACKLOG    64
+#define MAX_UNIX_GROUPS_PER_CLIENT 512
+#define LISTEN_BACKLOG             64
 
 static gid_t lookup_group_id(const char *name)
 {
@@ -176,20 +176,20 @@ static void control_socket_close(struct control_socket *socket)
 }
 
 enum command_permission_level
-control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
-                              const struct control_socket_groups *privileged_groups)
+control_get_user_permission_level(uid_t uid, const gid_t *groups, size_t count,
+                                  const struct control_socket_groups *privileged_groups)
 {
-    enum command_permission_level level = COMMAND_LEVEL_NONE;
+    enum command_permission_level level = COMMAND_PERMISSION_NONE;
 
     if (uid == 0)
-        return COMMAND_LEVEL_ADMIN;
+        return COMMAND_PERMISSION_ADMIN;
     for (size_t i = 0; i < count; i++) {
         if (groups[i] == INVALID_GID)
             continue;
         if (groups[i] == privileged_groups->operator_gid)
-            return COMMAND_LEVEL_OPERATOR;
+            return COMMAND_PERMISSION_OPERATOR;
         if (groups[i] == privileged_groups->user_gid)
-            level = COMMAND_LEVEL_USER;
+            level = COMMAND_PERMISSION_USER;
     }
     return level;
 }
@@ -203,12 +203,12 @@ get_client_permission_level(int fd, const struct control_socket_groups *groups, 
 {
     struct ucred peer_credentials = {.uid = (uid_t)-1};
     socklen_t bytes = sizeof(peer_credentials);
-    gid_t group_ids[CLIENT_GROUPS_MAX];
+    gid_t group_ids[MAX_UNIX_GROUPS_PER_CLIENT];
     size_t count = 0;
 
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer_credentials, &bytes) < 0) {
         *ret_uid = (uid_t)-1;
-        return COMMAND_LEVEL_NONE;
+        return COMMAND_PERMISSION_NONE;
     }
     *ret_uid = peer_credentials.uid;
     bytes = sizeof(group_ids) - sizeof(group_ids[0]);
@@ -217,7 +217,7 @@ get_client_permission_level(int fd, const struct control_socket_groups *groups, 
     group_ids[count++] =
         peer_credentials
             .gid; /* The supplementary groups do not always include the primary group. */
-    return control_socket_level_for_user(peer_credentials.uid, group_ids, count, groups);
+    return control_get_user_permission_level(peer_credentials.uid, group_ids, count, groups);
 }
 
 /* Accepting and limiting sessions. */
@@ -233,9 +233,9 @@ struct control_server {
     struct control_socket socket;
     struct loop_io listener;
     struct loop_timer accept_retry_timer;
-    const struct session_timeouts *limits;
+    const struct session_timeouts *timeouts;
     struct log_limit refusal_log_limit;
-    struct session_pool session_pool;
+    struct session_rate_limiter rate_limiter;
     struct session *clients[CONTROL_CLIENTS_MAX];
 };
 
@@ -243,10 +243,10 @@ static void remove_session(void *owner, struct session *session)
 {
     struct control_server *control = owner;
 
-    for (size_t i = 0; i < control->session_pool.session_count; i++) {
+    for (size_t i = 0; i < control->rate_limiter.session_count; i++) {
         if (control->clients[i] != session)
             continue;
-        control->clients[i] = control->clients[--control->session_pool.session_count];
+        control->clients[i] = control->clients[--control->rate_limiter.session_count];
         return;
     }
 }
@@ -271,13 +271,13 @@ static void refuse_client(struct control_server *control, int fd, struct monotim
  * Returns how many connections may exist before a client of this permission level is refused. The
  * last slots are reserved, so that other users cannot lock out root.
  */
-static size_t max_clients_for_level(enum command_permission_level level)
+static size_t get_client_limit_for_permission(enum command_permission_level level)
 {
     static const size_t reserved_slots[] = {
-        [COMMAND_LEVEL_NONE] = 2 * CONTROL_RESERVED_CLIENT_SLOTS,
-        [COMMAND_LEVEL_USER] = 2 * CONTROL_RESERVED_CLIENT_SLOTS,
-        [COMMAND_LEVEL_OPERATOR] = CONTROL_RESERVED_CLIENT_SLOTS,
-        [COMMAND_LEVEL_ADMIN] = 0};
+        [COMMAND_PERMISSION_NONE] = 2 * CONTROL_RESERVED_CLIENT_SLOTS,
+        [COMMAND_PERMISSION_USER] = 2 * CONTROL_RESERVED_CLIENT_SLOTS,
+        [COMMAND_PERMISSION_OPERATOR] = CONTROL_RESERVED_CLIENT_SLOTS,
+        [COMMAND_PERMISSION_ADMIN] = 0};
 
     return CONTROL_CLIENTS_MAX - reserved_slots[level];
 }
@@ -288,7 +288,7 @@ static void accept_client(struct control_server *control, int fd, struct monotim
     const enum command_permission_level level =
         get_client_permission_level(fd, &control->groups, &uid);
 
-    if (control->session_pool.session_count >= max_clients_for_level(level)) {
+    if (control->rate_limiter.session_count >= get_client_limit_for_permission(level)) {
         refuse_client(control, fd, now);
         return;
     }
@@ -296,16 +296,16 @@ static void accept_client(struct control_server *control, int fd, struct monotim
         .context = control->context,
         .fd = fd,
         .uid = uid,
-        .level = level,
-        .limits = control->limits,
-        .pool = &control->session_pool,
-        .on_end = remove_session,
+        .permission_level = level,
+        .timeouts = control->timeouts,
+        .rate_limiter = &control->rate_limiter,
+        .on_session_end = remove_session,
         .owner = control,
     };
     struct session *session = session_new(control->loop, &params, now);
 
     if (session)
-        control->clients[control->session_pool.session_count++] = session;
+        control->clients[control->rate_limiter.session_count++] = session;
     else
         close(fd);
 }
@@ -353,8 +353,8 @@ static void handle_accept_retry_timer(struct loop_timer *timer, struct monotime 
         (void)loop_timer_set(control->loop, timer, monotime_add(now, ACCEPT_RETRY_DELAY_NS));
 }
 
-int control_open(struct loop *loop, const struct control_params *params,
-                 struct control_server **ret_control, struct err *err)
+int control_server_open(struct loop *loop, const struct control_params *params,
+                        struct control_server **ret_control, struct err *err)
 {
     struct control_server *control = calloc(1, sizeof(*control));
     int result;
@@ -364,7 +364,7 @@ int control_open(struct loop *loop, const struct control_params *params,
     control->loop = loop;
     control->context = params->context;
     command_register_names_for_metrics(&params->context->core->world);
-    control->limits = params->limits ? params->limits : &session_default_timeouts;
+    control->timeouts = params->timeouts ? params->timeouts : &session_default_timeouts;
     control->socket.fd = -1;
     loop_timer_init(&control->accept_retry_timer, "control pause", handle_accept_retry_timer,
                     control);
@@ -376,19 +376,19 @@ int control_open(struct loop *loop, const struct control_params *params,
             err_set(err, -result, "cannot watch the control socket");
     }
     if (result < 0) {
-        control_close(control);
+        control_server_close(control);
         return result;
     }
     *ret_control = control;
     return 0;
 }
 
-void control_close(struct control_server *control)
+void control_server_close(struct control_server *control)
 {
     if (!control)
         return;
-    while (control->session_pool.session_count > 0)
-        session_free(control->clients[--control->session_pool.session_count]);
+    while (control->rate_limiter.session_count > 0)
+        session_free(control->clients[--control->rate_limiter.session_count]);
     loop_timer_cancel(control->loop, &control->accept_retry_timer);
     loop_io_stop(control->loop, &control->listener);
     control_socket_close(&control->socket);
@@ -414,7 +414,7 @@ int control_apply_socket_path(struct control_server *control, const char *path, 
     return result < 0 ? err_set(err, -result, "cannot watch the control socket") : 0;
 }
 
-size_t control_client_count(const struct control_server *control)
+size_t control_get_client_count(const struct control_server *control)
 {
-    return control->session_pool.session_count;
+    return control->rate_limiter.session_count;
 }

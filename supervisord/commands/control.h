@@ -37,8 +37,8 @@ struct control_socket_groups control_socket_groups(void);
 
 /* Returns the permission level for a user ID and its groups. */
 enum command_permission_level
-control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
-                              const struct control_socket_groups *privileged_groups);
+control_get_user_permission_level(uid_t uid, const gid_t *groups, size_t count,
+                                  const struct control_socket_groups *privileged_groups);
 
 #define CONTROL_CLIENTS_MAX 32
 /*
@@ -51,9 +51,9 @@ struct control_server;
 struct session_timeouts;
 
 struct control_params {
-    struct command_context *context;       /* Must outlive the control server. */
-    const char *path;                      /* Path of the socket, or of a symlink to it. */
-    const struct session_timeouts *limits; /* NULL selects the defaults. */
+    struct command_context *context;         /* Must outlive the control server. */
+    const char *path;                        /* Path of the socket, or of a symlink to it. */
+    const struct session_timeouts *timeouts; /* NULL selects the defaults. */
 };
 
 /*
@@ -61,14 +61,14 @@ struct control_params {
  * another reghad and is an error. Group names are resolved only once, by this call. Returns 0 or a
  * negative errno.
  */
-int control_open(struct loop *loop, const struct control_params *params,
-                 struct control_server **ret_control, struct err *err);
+int control_server_open(struct loop *loop, const struct control_params *params,
+                        struct control_server **ret_control, struct err *err);
 
 /*
  * Closes all connections immediately, and removes the socket file unless another process has
  * replaced it. Accepts NULL.
  */
-void control_close(struct control_server *control);
+void control_server_close(struct control_server *control);
 
 /*
  * Moves the socket if a reload has changed `path`. Connections stay open, so this may be called
@@ -76,6 +76,6 @@ void control_close(struct control_server *control);
  */
 int control_apply_socket_path(struct control_server *control, const char *path, struct err *err);
 
-size_t control_client_count(const struct control_server *control);
+size_t control_get_client_count(const struct control_server *control);
 
 #endif

@@ -12,12 +12,12 @@
 struct gc_options {
     /* Name of the registry; NULL if omitted, which is allowed if there is only one. */
     const char *registry_name;
-    bool dry_run, readonly, remove_dangling_tags, should_stop;
+    bool dry_run, readonly, remove_dangling_tags, should_abort_collection;
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
     int64_t untagged_min_age_ns;
 };
 
-static bool parse_options(const struct command_call *call, struct gc_options *options)
+static bool parse_gc_options(const struct command_call *call, struct gc_options *options)
 {
     bool is_valid = true;
 
@@ -31,7 +31,7 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
         else if (strcmp(argument, "--remove-dangling-tags") == 0)
             options->remove_dangling_tags = true;
         else if (strcmp(argument, "--stop") == 0)
-            options->should_stop = true;
+            options->should_abort_collection = true;
         else if (strcmp(argument, "--untagged") == 0)
             is_valid = ++i < call->argument_count &&
                        duration_parse(call->arguments[i], &options->untagged_min_age_ns) == 0 &&
@@ -41,7 +41,7 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
         else
             is_valid = false;
     }
-    return is_valid && !(options->should_stop &&
+    return is_valid && !(options->should_abort_collection &&
                          (options->dry_run || options->readonly || options->remove_dangling_tags ||
                           options->untagged_min_age_ns));
 }
@@ -107,19 +107,21 @@ static int poll_gc_result(struct command_call *call)
     struct gc_options options = {.registry_name = NULL};
     char summary[WORLD_GC_SUMMARY_BYTES];
 
-    (void)parse_options(call, &options);
+    (void)parse_gc_options(call, &options);
     const struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
         return WORLD_RESULT_FAILED;
     world_gc_format_summary(&registry->gc, summary);
     if (registry->gc.is_running) {
-        snprintf(call->pending.description, sizeof(call->pending.description), "%.127s", summary);
-        return COMMAND_PENDING;
+        snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.127s",
+                 summary);
+        return COMMAND_RESULT_PENDING;
     }
     return write_gc_result(
         call,
-        options.should_stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_RESULT_DONE
-                                                                          : WORLD_RESULT_FAILED,
+        options.should_abort_collection || registry->gc.report.phase == GC_PHASE_DONE
+            ? WORLD_RESULT_DONE
+            : WORLD_RESULT_FAILED,
         summary,
         gc_coordinator_storage_problems(call->context->core, registry->settings.params.name));
 }
@@ -130,7 +132,7 @@ int command_gc_run(struct command_call *call)
     struct gc_options options = {.registry_name = NULL};
     struct err err;
 
-    if (!parse_options(call, &options))
+    if (!parse_gc_options(call, &options))
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "usage: gc %s; AGE is as 720h, at least 1s",
                                    call->definition->argument_synopsis);
@@ -143,10 +145,10 @@ int command_gc_run(struct command_call *call)
                          .remove_dangling_tags = options.remove_dangling_tags};
     if (options.untagged_min_age_ns > 0)
         job.settings.untagged_retention_ns = options.untagged_min_age_ns;
-    if (options.should_stop && !registry->gc.is_running)
+    if (options.should_abort_collection && !registry->gc.is_running)
         return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET,
                                "no collection runs on this node", NULL);
-    if (options.should_stop) {
+    if (options.should_abort_collection) {
         gc_coordinator_abort_collection(core);
     } else if (gc_coordinator_start_collection(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_SUMMARY_BYTES];

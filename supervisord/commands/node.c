@@ -8,9 +8,9 @@
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
 
-#define STATE_SAVE_TIMEOUT_NS   (3 * NS_PER_S)
-#define MINIO_QUERY_TIMEOUT_NS  (15 * NS_PER_S)
-#define DRAIN_TIMEOUT_MARGIN_NS (30 * NS_PER_S)
+#define OPERATOR_STATE_SAVE_TIMEOUT_NS     (3 * NS_PER_S)
+#define MINIO_MAINTENANCE_QUERY_TIMEOUT_NS (15 * NS_PER_S)
+#define DRAIN_TIMEOUT_MARGIN_NS            (30 * NS_PER_S)
 
 /*
  * Waits until the operator's change is saved on disk, so that it survives a restart. The change is
@@ -20,15 +20,15 @@ static int poll_operator_state_saved(struct command_call *call)
 {
     if (!call->context->core->world.has_unsaved_overrides)
         return WORLD_RESULT_DONE;
-    if (!monotime_is_deadline_reached(call->pending.deadline, call->now))
-        return COMMAND_PENDING;
+    if (!monotime_is_deadline_reached(call->pending_state.deadline, call->now))
+        return COMMAND_RESULT_PENDING;
     return command_call_finish(call, WORLD_RESULT_FAILED,
                                "it is not on the disk, and would be forgotten at a restart");
 }
 
 static int wait_until_operator_state_saved(struct command_call *call)
 {
-    return command_call_set_pending(call, poll_operator_state_saved, STATE_SAVE_TIMEOUT_NS,
+    return command_call_set_pending(call, poll_operator_state_saved, OPERATOR_STATE_SAVE_TIMEOUT_NS,
                                     "it is written to the disk");
 }
 
@@ -116,7 +116,7 @@ static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
  * Whether every virtual router that is Active on this node has another node that could take it
  * over.
  */
-static bool can_drain(struct command_call *call)
+static bool can_peers_take_over_all_routers(struct command_call *call)
 {
     const struct core *core = call->context->core;
 
@@ -155,12 +155,12 @@ static const struct world_registry *find_running_registry(const struct world *wo
     return NULL;
 }
 
-static const struct world_router *find_failed_handover(const struct world *world,
-                                                       struct monotime not_before)
+static const struct world_router *find_router_with_failed_handover(const struct world *world,
+                                                                   struct monotime failed_since)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->handover.phase == HANDOVER_FAILED &&
-            world->routers[i]->handover.phase_started_at.ns >= not_before.ns &&
+            world->routers[i]->handover.phase_started_at.ns >= failed_since.ns &&
             world->routers[i]->status.state == VRRP_ACTIVE)
             return world->routers[i];
     return NULL;
@@ -187,7 +187,8 @@ static int report_drain_complete(struct command_call *call)
 static int poll_drain_progress(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_router *failed_router = find_failed_handover(world, call->started_at);
+    const struct world_router *failed_router =
+        find_router_with_failed_handover(world, call->started_at);
     const struct world_router *active_router = find_active_router(world);
     const struct world_registry *running_registry = find_running_registry(world);
     const struct world_lb_port *draining_port = lb_ports_find_draining_port(world, NULL);
@@ -203,20 +204,20 @@ static int poll_drain_progress(struct command_call *call)
                                    operator_mode_name(call->previous_node_mode));
     }
     if (!active_router && draining_port) {
-        snprintf(call->pending.description, sizeof(call->pending.description),
+        snprintf(call->pending_state.description, sizeof(call->pending_state.description),
                  "connections at port %u go on", draining_port->settings.port);
-        return COMMAND_PENDING;
+        return COMMAND_RESULT_PENDING;
     }
     if (!active_router && !running_registry && !world->has_unsaved_overrides)
         return report_drain_complete(call);
-    snprintf(call->pending.description, sizeof(call->pending.description), "%s %s",
+    snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%s %s",
              active_router      ? active_router->settings.params.name
              : running_registry ? running_registry->settings.params.name
                                 : "state",
              active_router      ? handover_phase_name(active_router->handover.phase)
              : running_registry ? "drains"
                                 : "is written to the disk");
-    return COMMAND_PENDING;
+    return COMMAND_RESULT_PENDING;
 }
 
 static int wait_until_drained(struct command_call *call)
@@ -240,9 +241,9 @@ static int wait_until_drained(struct command_call *call)
         call, poll_drain_progress, longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS, "it is handed over");
 }
 
-static int start_drain(struct command_call *call, enum operator_mode mode, unsigned flags)
+static int start_draining_node(struct command_call *call, enum operator_mode mode, unsigned flags)
 {
-    if (!(flags & CORE_OPERATOR_MODE_FORCED) && !can_drain(call))
+    if (!(flags & CORE_OPERATOR_MODE_FORCED) && !can_peers_take_over_all_routers(call))
         return WORLD_RESULT_PRECONDITION_UNMET;
     const int result = wait_until_drained(call);
     core_operator_set_mode(call->context->core, mode, call->uid, flags, call->now);
@@ -258,7 +259,7 @@ int command_node_drain(struct command_call *call)
     if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
     if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_MODE_READY)
-        return start_drain(call, OPERATOR_MODE_DRAINED, flags);
+        return start_draining_node(call, OPERATOR_MODE_DRAINED, flags);
     /*
      * "drain --once" runs before shutdown and lasts only until the next restart. It must not
      * replace an existing drain or maintenance mode, so just wait for that one to complete.
@@ -275,8 +276,8 @@ static int poll_minio_maintenance_query(struct command_call *call)
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
     if (reply->kind == MINIO_MAINT_PENDING &&
-        !monotime_is_deadline_reached(call->pending.deadline, call->now))
-        return COMMAND_PENDING;
+        !monotime_is_deadline_reached(call->pending_state.deadline, call->now))
+        return COMMAND_RESULT_PENDING;
     if (reply->kind == MINIO_MAINT_WOULD_LOSE_QUORUM)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "MinIO needs this node for its quorum (%s); --force goes on",
@@ -297,7 +298,7 @@ static int poll_minio_maintenance_query(struct command_call *call)
         return command_call_finish(
             call, WORLD_RESULT_PRECONDITION_UNMET,
             "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
-    return start_drain(call, OPERATOR_MODE_MAINTENANCE, 0);
+    return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, 0);
 }
 
 int command_node_enter_maintenance(struct command_call *call)
@@ -308,10 +309,10 @@ int command_node_enter_maintenance(struct command_call *call)
     if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
     if (flags & CORE_OPERATOR_MODE_FORCED)
-        return start_drain(call, OPERATOR_MODE_MAINTENANCE, flags);
-    if (!can_drain(call))
+        return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, flags);
+    if (!can_peers_take_over_all_routers(call))
         return WORLD_RESULT_PRECONDITION_UNMET;
     maintenance_query_start(&core->maintenance_query, core->world.settings, call->now);
-    return command_call_set_pending(call, poll_minio_maintenance_query, MINIO_QUERY_TIMEOUT_NS,
-                                    "MinIO is asked");
+    return command_call_set_pending(call, poll_minio_maintenance_query,
+                                    MINIO_MAINTENANCE_QUERY_TIMEOUT_NS, "MinIO is asked");
 }

@@ -17,13 +17,14 @@ static int wait_for_registry(struct command_call *call, const struct world_regis
                                     "registry %s is told", registry->settings.params.name);
 }
 
-static int report_progress(struct command_call *call, const struct world_registry *registry)
+static int update_progress_description(struct command_call *call,
+                                       const struct world_registry *registry)
 {
-    snprintf(call->pending.description, sizeof(call->pending.description), "registry %s is %s%s",
-             registry->settings.params.name,
+    snprintf(call->pending_state.description, sizeof(call->pending_state.description),
+             "registry %s is %s%s", registry->settings.params.name,
              registry_message_state_name((enum registry_state)registry->status.state),
              registry->should_run ? ", not ready" : "");
-    return COMMAND_PENDING;
+    return COMMAND_RESULT_PENDING;
 }
 
 static int poll_restart_progress(struct command_call *call)
@@ -41,7 +42,7 @@ static int poll_restart_progress(struct command_call *call)
                                    registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_readiness_has_passed_probe(world, registry))
-        return report_progress(call, registry);
+        return update_progress_description(call, registry);
     return command_call_finish(
         call, WORLD_RESULT_DONE, "registry %s runs again as process %lld, ready after %s", name,
         (long long)registry->status.pid, command_call_format_elapsed(call, duration));
@@ -65,7 +66,7 @@ static int restart_registry(struct command_call *call, const struct world_regist
 }
 
 /* Waits until the registry is in its desired state and the operator's change is saved on disk. */
-static int poll_state_change(struct command_call *call)
+static int poll_registry_state_change(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const struct world_registry *registry = world_find_registry(world, call->arguments[0]);
@@ -80,7 +81,7 @@ static int poll_state_change(struct command_call *call)
                                    world_readiness_has_passed_probe(world, registry)
                              : registry->status.pid == 0;
     if (!is_in_desired_state || world->has_unsaved_overrides)
-        return report_progress(call, registry);
+        return update_progress_description(call, registry);
     return command_call_finish(
         call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
         registry->settings.params.name, registry->should_run ? "running" : "stopped",
@@ -116,7 +117,8 @@ int command_registry_run_action(struct command_call *call)
                                    action);
     if (r < 0)
         return command_call_finish(call, WORLD_RESULT_FAILED, "%s", err.text);
-    return wait_for_registry(call, registry, poll_state_change, STATE_CHANGE_TIMEOUT_MARGIN_NS);
+    return wait_for_registry(call, registry, poll_registry_state_change,
+                             STATE_CHANGE_TIMEOUT_MARGIN_NS);
 }
 
 int command_registry_clear_failures(struct command_call *call)

@@ -59,20 +59,21 @@ static void copy_reply_text(const struct request_reply *reply, FILE *out)
         fputc('\n', out);
 }
 
-static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
+static void handle_forwarded_command_reply(void *owner, const struct request_reply *reply,
+                                           struct monotime now)
 {
-    struct forwarded_command *forward = owner;
+    struct forwarded_command *forwarded = owner;
 
     (void)now;
-    forward->context->pending_forward_count--;
-    if (!forward->call) {
-        free(forward);
+    forwarded->context->forwarded_command_count--;
+    if (!forwarded->call) {
+        free(forwarded);
         return;
     }
-    forward->is_answered = true;
-    forward->result = reply->result < WORLD_RESULT_COUNT ? reply->result : WORLD_RESULT_FAILED;
+    forwarded->is_answered = true;
+    forwarded->result = reply->result < WORLD_RESULT_COUNT ? reply->result : WORLD_RESULT_FAILED;
     if (reply->result >= 0)
-        copy_reply_text(reply, forward->call->out);
+        copy_reply_text(reply, forwarded->call->out);
 }
 
 static int report_forwarding_failure(struct command_call *call, const char *name, int error_number)
@@ -102,26 +103,26 @@ static int report_forwarding_failure(struct command_call *call, const char *name
     }
 }
 
-static int poll_forwarded_reply(struct command_call *call)
+static int poll_forwarded_command_reply(struct command_call *call)
 {
-    struct forwarded_command *forward = call->forwarded_command;
+    struct forwarded_command *forwarded = call->forwarded_command;
 
-    if (!forward->is_answered)
-        return COMMAND_PENDING;
-    const int result = forward->result < 0
-                           ? report_forwarding_failure(call, forward->node_name, -forward->result)
-                           : forward->result;
-    free(forward);
+    if (!forwarded->is_answered)
+        return COMMAND_RESULT_PENDING;
+    const int result = forwarded->result < 0 ? report_forwarding_failure(call, forwarded->node_name,
+                                                                         -forwarded->result)
+                                             : forwarded->result;
+    free(forwarded);
     call->forwarded_command = NULL;
     return result;
 }
 
-static int send_command_line(struct forwarded_command *forward, int node)
+static int send_command_line(struct forwarded_command *forwarded, int node)
 {
-    struct command_call *call = forward->call;
+    struct command_call *call = forwarded->call;
     char line[CONTROL_LINE_MAX_BYTES];
 
-    if (call->context->pending_forward_count == COMMAND_REMOTE_PENDING_MAX)
+    if (call->context->forwarded_command_count == COMMAND_REMOTE_MAX_PENDING_COMMANDS)
         return -EBUSY;
     format_command_line(call, line);
     const struct outgoing_request request = {
@@ -131,8 +132,8 @@ static int send_command_line(struct forwarded_command *forward, int node)
         .body = (const uint8_t *)line,
         .body_bytes = strlen(line),
         .deadline = monotime_add(call->now, COMMAND_REMOTE_TIMEOUT_NS),
-        .on_reply = handle_reply,
-        .owner = forward,
+        .on_reply = handle_forwarded_command_reply,
+        .owner = forwarded,
     };
     return request_transport_send(call->context->core->requests, &request);
 }
@@ -140,21 +141,22 @@ static int send_command_line(struct forwarded_command *forward, int node)
 int command_remote_forward(struct command_call *call, int node)
 {
     const char *name = call->context->core->world.nodes[node]->settings.name;
-    struct forwarded_command *forward = calloc(1, sizeof(*forward));
+    struct forwarded_command *forwarded = calloc(1, sizeof(*forwarded));
 
-    if (!forward)
+    if (!forwarded)
         return report_forwarding_failure(call, name, ENOMEM);
-    forward->context = call->context;
-    forward->call = call;
-    snprintf(forward->node_name, sizeof(forward->node_name), "%s", name);
-    const int r = send_command_line(forward, node);
+    forwarded->context = call->context;
+    forwarded->call = call;
+    snprintf(forwarded->node_name, sizeof(forwarded->node_name), "%s", name);
+    const int r = send_command_line(forwarded, node);
     if (r < 0) {
-        free(forward);
+        free(forwarded);
         return report_forwarding_failure(call, name, -r);
     }
-    call->context->pending_forward_count++;
-    call->forwarded_command = forward;
-    return command_call_set_pending(call, poll_forwarded_reply, INT64_MAX, "%s does it", name);
+    call->context->forwarded_command_count++;
+    call->forwarded_command = forwarded;
+    return command_call_set_pending(call, poll_forwarded_command_reply, INT64_MAX, "%s does it",
+                                    name);
 }
 
 void command_remote_discard_reply(struct command_call *call)

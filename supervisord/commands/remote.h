@@ -15,8 +15,8 @@
  * Timeout of a forwarded command. It exceeds the longest command, a drain, so that the other node
  * times out first.
  */
-#define COMMAND_REMOTE_TIMEOUT_NS  (280 * NS_PER_S)
-#define COMMAND_REMOTE_PENDING_MAX 16 /* Maximum number of forwarded commands at a time. */
+#define COMMAND_REMOTE_TIMEOUT_NS           (280 * NS_PER_S)
+#define COMMAND_REMOTE_MAX_PENDING_COMMANDS 16 /* Maximum number of forwarded commands at a time. */
 
 /*
  * Forwards the command to the node with index `node`. Returns the result for the command handler to

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define POLL_INTERVAL_NS    (20 * NS_PER_MS)
-#define REMOTE_COMMANDS_MAX 8 /* Maximum number of concurrent remote commands. */
+#define PENDING_COMMAND_POLL_INTERVAL_NS (20 * NS_PER_MS)
+#define MAX_CONCURRENT_REMOTE_COMMANDS   8 /* Maximum number of concurrent remote commands. */
 
 /* One running command from another node. */
-struct command_slot {
+struct remote_command_slot {
     uint64_t call_id; /* Identifies the incoming request; 0 marks a free slot. */
     struct command_call call;
     char line[CONTROL_LINE_MAX_BYTES + 1];
@@ -18,7 +18,7 @@ struct command_slot {
 struct remote_executor {
     struct command_context *context;
     struct loop_timer poll_timer;
-    struct command_slot slots[REMOTE_COMMANDS_MAX];
+    struct remote_command_slot slots[MAX_CONCURRENT_REMOTE_COMMANDS];
 };
 
 static void send_reply(struct remote_executor *executor, uint64_t call_id, int result,
@@ -29,9 +29,10 @@ static void send_reply(struct remote_executor *executor, uint64_t call_id, int r
 }
 
 /* Sends the reply if the command has finished. Returns whether it is still pending. */
-static bool finish_command(struct remote_executor *executor, struct command_slot *slot, int result)
+static bool reply_unless_command_pending(struct remote_executor *executor,
+                                         struct remote_command_slot *slot, int result)
 {
-    if (result == COMMAND_PENDING)
+    if (result == COMMAND_RESULT_PENDING)
         return true;
     send_reply(executor, slot->call_id, result < 0 ? WORLD_RESULT_DONE : result,
                slot->call.output_text ? slot->call.output_text : "");
@@ -45,15 +46,16 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
     struct remote_executor *executor = timer->owner;
     bool any_pending = false;
 
-    for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++) {
-        struct command_slot *slot = &executor->slots[i];
+    for (size_t i = 0; i < MAX_CONCURRENT_REMOTE_COMMANDS; i++) {
+        struct remote_command_slot *slot = &executor->slots[i];
 
         if (slot->call_id != 0)
-            any_pending |= finish_command(executor, slot, command_poll(&slot->call, now));
+            any_pending |=
+                reply_unless_command_pending(executor, slot, command_poll(&slot->call, now));
     }
     if (any_pending)
         (void)loop_timer_set(executor->context->core->loop, timer,
-                             monotime_add(now, POLL_INTERVAL_NS));
+                             monotime_add(now, PENDING_COMMAND_POLL_INTERVAL_NS));
 }
 
 static void log_command(const struct remote_executor *executor,
@@ -66,9 +68,9 @@ static void log_command(const struct remote_executor *executor,
              (unsigned)request->uid, log_quote(line, quoted_line, sizeof(quoted_line)));
 }
 
-static struct command_slot *find_free_slot(struct remote_executor *executor)
+static struct remote_command_slot *find_free_slot(struct remote_executor *executor)
 {
-    for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++)
+    for (size_t i = 0; i < MAX_CONCURRENT_REMOTE_COMMANDS; i++)
         if (executor->slots[i].call_id == 0)
             return &executor->slots[i];
     return NULL;
@@ -77,7 +79,7 @@ static struct command_slot *find_free_slot(struct remote_executor *executor)
 static void handle_request(void *owner, const struct incoming_request *request, struct monotime now)
 {
     struct remote_executor *executor = owner;
-    struct command_slot *slot = find_free_slot(executor);
+    struct remote_command_slot *slot = find_free_slot(executor);
     struct parsed_command command = {0};
     size_t offset = 0;
 
@@ -104,11 +106,11 @@ static void handle_request(void *owner, const struct incoming_request *request, 
     slot->call_id = request->call_id;
     slot->call = (struct command_call){.context = executor->context,
                                        .uid = request->uid,
-                                       .permission_level = COMMAND_LEVEL_OPERATOR,
+                                       .permission_level = COMMAND_PERMISSION_OPERATOR,
                                        .is_from_other_node = true};
-    if (finish_command(executor, slot, command_run(&slot->call, &command, now)))
+    if (reply_unless_command_pending(executor, slot, command_run(&slot->call, &command, now)))
         (void)loop_timer_set(executor->context->core->loop, &executor->poll_timer,
-                             monotime_add(now, POLL_INTERVAL_NS));
+                             monotime_add(now, PENDING_COMMAND_POLL_INTERVAL_NS));
 }
 
 int remote_executor_new(struct command_context *context, struct remote_executor **ret_executor,
@@ -133,7 +135,7 @@ void remote_executor_free(struct remote_executor *executor)
     executor->context->core->request_handlers[REQUEST_TYPE_COMMAND] =
         (struct core_request_handler){NULL, NULL};
     loop_timer_cancel(executor->context->core->loop, &executor->poll_timer);
-    for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++)
+    for (size_t i = 0; i < MAX_CONCURRENT_REMOTE_COMMANDS; i++)
         command_cleanup(&executor->slots[i].call);
     free(executor);
 }

@@ -28,9 +28,9 @@ struct session {
     size_t line_offset; /* Number of bytes of the current line that have been executed. */
     char *output;
     size_t output_bytes, output_sent_bytes;
-    bool should_close;                /* Close the connection once the output is written. */
-    bool is_input_closed;             /* The client has closed its sending side. */
-    struct monotime next_progress_at; /* When to send the next progress message. */
+    bool should_close;                        /* Close the connection once the output is written. */
+    bool is_input_closed;                     /* The client has closed its sending side. */
+    struct monotime next_progress_message_at; /* When to send the next progress message. */
     /* Rate limit: this session runs no command before this time. */
     struct monotime throttled_until;
     enum phase phase;
@@ -38,16 +38,16 @@ struct session {
     struct monotime deadline;
 };
 
-#define SESSION_PROGRESS_INTERVAL_NS NS_PER_S
+#define PROGRESS_MESSAGE_INTERVAL_NS NS_PER_S
 /*
  * Rate limit: after a command, its session pauses for (run time of the command * number of clients
  * * this factor).
  */
-#define SESSION_THROTTLE_FACTOR 2
+#define SESSION_PAUSE_TO_RUN_TIME_RATIO 2
 
 const struct session_timeouts session_default_timeouts = {
-    .line_timeout_ns = 10 * NS_PER_S,
-    .prompt_timeout_ns = 300 * NS_PER_S,
+    .line_read_timeout_ns = 10 * NS_PER_S,
+    .interactive_idle_timeout_ns = 300 * NS_PER_S,
     .write_timeout_ns = 10 * NS_PER_S,
     .poll_interval_ns = 50 * NS_PER_MS,
 };
@@ -71,7 +71,7 @@ void session_free(struct session *session)
 
 static void end_session(struct session *session)
 {
-    session->params.on_end(session->params.owner, session);
+    session->params.on_session_end(session->params.owner, session);
     session_free(session);
 }
 
@@ -132,13 +132,13 @@ static void queue_error_reply(struct session *session, const char *message)
 }
 
 /* Queues the command's reply. Does nothing for COMMAND_PENDING and COMMAND_NO_REPLY. */
-static void reply_if_done(struct session *session, int result)
+static void queue_reply_if_command_done(struct session *session, int result)
 {
     if (result >= 0)
         queue_reply(session, session->call.output_text, session->call.output_bytes, result);
 }
 
-static void finish_line(struct session *session)
+static void finish_input_line(struct session *session)
 {
     memmove(session->input, session->input + session->line_bytes,
             session->input_bytes - session->line_bytes);
@@ -153,7 +153,7 @@ static void finish_line(struct session *session)
 
 static bool has_pending_command(const struct session *session)
 {
-    return session->call.pending.poll_handler;
+    return session->call.pending_state.poll_handler;
 }
 
 /* Finishes a command. After the last command of a line, the next line can be read. */
@@ -163,7 +163,7 @@ static void finish_command(struct session *session)
     session->phase = SESSION_PHASE_NONE;
     if (session->line_offset >= session->line_bytes - 1 || session->call.should_quit ||
         session->should_close)
-        finish_line(session);
+        finish_input_line(session);
 }
 
 /*
@@ -172,25 +172,25 @@ static void finish_command(struct session *session)
  */
 static void throttle_session(struct session *session, struct monotime started_at)
 {
-    struct session_pool *pool = session->params.pool;
+    struct session_rate_limiter *rate_limiter = session->params.rate_limiter;
     const struct monotime now = monotime_now();
     const int64_t run_time_ns = monotime_since(started_at, now);
 
-    pool->next_command_at = monotime_add(now, run_time_ns);
-    session->throttled_until =
-        monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->session_count * run_time_ns);
+    rate_limiter->next_command_at = monotime_add(now, run_time_ns);
+    session->throttled_until = monotime_add(
+        now, SESSION_PAUSE_TO_RUN_TIME_RATIO * (int64_t)rate_limiter->session_count * run_time_ns);
 }
 
 /*
  * Returns when this session may run its next command. After each command, all sessions pause for as
  * long as it ran, so commands use at most half of reghad's time.
  */
-static struct monotime next_allowed_run_time(const struct session *session)
+static struct monotime get_earliest_next_command_time(const struct session *session)
 {
-    const struct monotime pool_next_command_at = session->params.pool->next_command_at;
+    const struct monotime global_next_command_at = session->params.rate_limiter->next_command_at;
 
-    return monotime_is_deadline_reached(session->throttled_until, pool_next_command_at)
-               ? pool_next_command_at
+    return monotime_is_deadline_reached(session->throttled_until, global_next_command_at)
+               ? global_next_command_at
                : session->throttled_until;
 }
 
@@ -203,7 +203,7 @@ static void run_next_command(struct session *session, struct monotime now)
     if (error != LINE_PARSE_OK)
         queue_error_reply(session, line_error_text(error));
     if (command.count > 0)
-        reply_if_done(session, command_run(&session->call, &command, now));
+        queue_reply_if_command_done(session, command_run(&session->call, &command, now));
     if (!has_pending_command(session))
         finish_command(session);
     throttle_session(session, now);
@@ -253,7 +253,7 @@ static bool has_unexecuted_input(const struct session *session)
     return session->line_bytes > 0 || memchr(session->input, '\n', session->input_bytes);
 }
 
-static enum phase determine_phase(const struct session *session)
+static enum phase determine_session_phase(const struct session *session)
 {
     if (has_output(session))
         return SESSION_PHASE_WRITING;
@@ -264,25 +264,25 @@ static enum phase determine_phase(const struct session *session)
 
 static struct monotime compute_phase_deadline(const struct session *session, struct monotime now)
 {
-    const struct session_timeouts *limits = session->params.limits;
+    const struct session_timeouts *timeouts = session->params.timeouts;
 
     switch (session->phase) {
     case SESSION_PHASE_WRITING:
-        return monotime_add(now, limits->write_timeout_ns);
+        return monotime_add(now, timeouts->write_timeout_ns);
     case SESSION_PHASE_COMMAND_PENDING:
-        return monotime_add(now, limits->poll_interval_ns);
+        return monotime_add(now, timeouts->poll_interval_ns);
     case SESSION_PHASE_THROTTLED:
-        return next_allowed_run_time(session);
+        return get_earliest_next_command_time(session);
     case SESSION_PHASE_NONE:
     case SESSION_PHASE_READING:
         break;
     }
-    return monotime_add(now, session->call.is_interactive ? limits->prompt_timeout_ns
-                                                          : limits->line_timeout_ns);
+    return monotime_add(now, session->call.is_interactive ? timeouts->interactive_idle_timeout_ns
+                                                          : timeouts->line_read_timeout_ns);
 }
 
 /* Registers the I/O events and the deadline of the next phase. */
-static void enter_next_phase(struct session *session, struct monotime now)
+static void update_session_phase(struct session *session, struct monotime now)
 {
     static const unsigned events[] = {
         [SESSION_PHASE_NONE] = 0,
@@ -291,7 +291,7 @@ static void enter_next_phase(struct session *session, struct monotime now)
         [SESSION_PHASE_COMMAND_PENDING] = 0,
         [SESSION_PHASE_THROTTLED] = 0,
     };
-    const enum phase phase = determine_phase(session);
+    const enum phase phase = determine_session_phase(session);
 
     if (phase != session->phase || phase == SESSION_PHASE_COMMAND_PENDING ||
         phase == SESSION_PHASE_THROTTLED) {
@@ -307,13 +307,13 @@ static void enter_next_phase(struct session *session, struct monotime now)
  * Runs the next command if all earlier replies are written and the rate limit allows it. Only one
  * command runs per call, because each client may send hundreds of commands in one line.
  */
-static void advance_session(struct session *session, struct monotime now)
+static void flush_and_run_next_command(struct session *session, struct monotime now)
 {
     bool is_open = write_until_blocked(session);
 
     if (is_open && !has_output(session) && !has_pending_command(session) &&
         !session->should_close &&
-        monotime_is_deadline_reached(next_allowed_run_time(session), now) &&
+        monotime_is_deadline_reached(get_earliest_next_command_time(session), now) &&
         (session->line_bytes > 0 || find_next_input_line(session))) {
         run_next_command(session, now);
         is_open = write_until_blocked(session);
@@ -327,10 +327,10 @@ static void advance_session(struct session *session, struct monotime now)
         end_session(session);
         return;
     }
-    enter_next_phase(session, now);
+    update_session_phase(session, now);
 }
 
-static void refuse_long_line(struct session *session)
+static void reject_overlong_line(struct session *session)
 {
     queue_error_reply(session, "the line is longer than 4095 characters");
     session->should_close = true;
@@ -350,11 +350,11 @@ static bool read_available_input(struct session *session)
     session->input_bytes += (size_t)received_bytes;
     if (session->input_bytes == CONTROL_LINE_MAX_BYTES &&
         !memchr(session->input, '\n', CONTROL_LINE_MAX_BYTES))
-        refuse_long_line(session);
+        reject_overlong_line(session);
     return true;
 }
 
-static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_session_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct session *session = io->owner;
 
@@ -362,46 +362,46 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
         end_session(session);
         return;
     }
-    advance_session(session, now);
+    flush_and_run_next_command(session, now);
 }
 
 /*
  * Sends a "# ..." progress line for a pending command. Only clients that enabled the exit status
  * line get these; reghactl displays them.
  */
-static void send_progress(struct session *session, struct monotime now)
+static void send_progress_message(struct session *session, struct monotime now)
 {
     const int64_t elapsed_ns = monotime_since(session->call.started_at, now);
     char text[256];
 
     if (!session->call.prints_exit_status ||
-        !monotime_is_deadline_reached(session->next_progress_at, now))
+        !monotime_is_deadline_reached(session->next_progress_message_at, now))
         return;
-    session->next_progress_at = monotime_add(now, SESSION_PROGRESS_INTERVAL_NS);
+    session->next_progress_message_at = monotime_add(now, PROGRESS_MESSAGE_INTERVAL_NS);
     snprintf(text, sizeof(text), "# at work for %d s: %s\n", (int)(elapsed_ns / NS_PER_S),
-             session->call.pending.description);
-    if (elapsed_ns >= SESSION_PROGRESS_INTERVAL_NS)
+             session->call.pending_state.description);
+    if (elapsed_ns >= PROGRESS_MESSAGE_INTERVAL_NS)
         append_text(session, text);
 }
 
-static void handle_timer(struct loop_timer *timer, struct monotime now)
+static void handle_session_timer(struct loop_timer *timer, struct monotime now)
 {
     struct session *session = timer->owner;
 
     if (session->phase == SESSION_PHASE_THROTTLED) {
-        advance_session(session, now);
+        flush_and_run_next_command(session, now);
         return;
     }
     if (has_output(session) || !has_pending_command(session)) {
         end_session(session); /* Timeout: the client does not read or sends nothing. */
         return;
     }
-    reply_if_done(session, command_poll(&session->call, now));
+    queue_reply_if_command_done(session, command_poll(&session->call, now));
     if (has_pending_command(session))
-        send_progress(session, now);
+        send_progress_message(session, now);
     else
         finish_command(session);
-    advance_session(session, now);
+    flush_and_run_next_command(session, now);
 }
 
 struct session *session_new(struct loop *loop, const struct session_params *params,
@@ -413,17 +413,18 @@ struct session *session_new(struct loop *loop, const struct session_params *para
         return NULL;
     session->loop = loop;
     session->params = *params;
-    session->call = (struct command_call){
-        .context = params->context, .uid = params->uid, .permission_level = params->level};
+    session->call = (struct command_call){.context = params->context,
+                                          .uid = params->uid,
+                                          .permission_level = params->permission_level};
     session->io = (struct loop_io){
         .name = "control client",
         .fd = params->fd,
-        .handler = handle_io,
+        .handler = handle_session_io,
         .owner = session,
     };
-    loop_timer_init(&session->timer, "control client", handle_timer, session);
+    loop_timer_init(&session->timer, "control client", handle_session_timer, session);
     session->phase = SESSION_PHASE_READING;
-    session->deadline = monotime_add(now, params->limits->line_timeout_ns);
+    session->deadline = monotime_add(now, params->timeouts->line_read_timeout_ns);
     if (loop_io_start(loop, &session->io, LOOP_READ) < 0)
         goto fail;
     if (loop_timer_set(loop, &session->timer, session->deadline) < 0)

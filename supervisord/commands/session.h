@@ -17,16 +17,16 @@
 
 /* Timeouts and intervals of a control socket session. */
 struct session_timeouts {
-    int64_t line_timeout_ns;   /* Timeout for receiving a line. */
-    int64_t prompt_timeout_ns; /* Timeout for receiving a line in `prompt` mode. */
-    int64_t write_timeout_ns;  /* Timeout for the client to read a reply. */
-    int64_t poll_interval_ns;  /* Polling interval for a pending command. */
+    int64_t line_read_timeout_ns;        /* Timeout for receiving a line. */
+    int64_t interactive_idle_timeout_ns; /* Timeout for receiving a line in `prompt` mode. */
+    int64_t write_timeout_ns;            /* Timeout for the client to read a reply. */
+    int64_t poll_interval_ns;            /* Polling interval for a pending command. */
 };
 
 extern const struct session_timeouts session_default_timeouts;
 
 /* Rate limiting state shared by all sessions. */
-struct session_pool {
+struct session_rate_limiter {
     size_t session_count;
     struct monotime
         next_command_at; /* Earliest time at which any session may run its next command. */
@@ -38,11 +38,11 @@ struct session_params {
     struct command_context *context;
     int fd; /* The client's socket. The session owns it once session_new() has succeeded. */
     uid_t uid;
-    enum command_permission_level level;
-    const struct session_timeouts *limits;
-    struct session_pool *pool;
+    enum command_permission_level permission_level;
+    const struct session_timeouts *timeouts;
+    struct session_rate_limiter *rate_limiter;
     /* Called when the connection ends. The session frees itself afterwards. */
-    void (*on_end)(void *owner, struct session *session);
+    void (*on_session_end)(void *owner, struct session *session);
     void *owner;
 };
 

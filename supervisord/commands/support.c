@@ -7,18 +7,19 @@
 #include "supervisord/world/event.h"
 #include "supervisord/world/redact.h"
 
-static void write_show_table(const struct command_call *call,
-                             const struct command_definition *command, const char *argument,
-                             FILE *out)
+static void write_show_command_output(const struct command_call *call,
+                                      const struct command_definition *command,
+                                      const char *argument, FILE *out)
 {
-    const struct show_request show = {.world = &call->context->core->world,
-                                      .now = call->now,
-                                      .argument = argument,
-                                      .error_baseline = call->context->error_baseline};
+    const struct show_request request = {.world = &call->context->core->world,
+                                         .now = call->now,
+                                         .argument = argument,
+                                         .error_baseline =
+                                             call->context->error_counts_at_last_clear};
     struct err err;
 
     fprintf(out, "== %s%s%s\n", command->name, argument ? " " : "", argument ? argument : "");
-    if (show_write(&show, command->show_topic, false, out, &err) < 0)
+    if (show_write(&request, command->show_topic, false, out, &err) < 0)
         fprintf(out, "%s\n", err.text);
 }
 
@@ -26,18 +27,18 @@ static void write_show_table(const struct command_call *call,
  * Writes the output of one `show` command. For events, all retained events are included; for
  * probes, the details of each probe follow.
  */
-static void write_table_with_details(const struct command_call *call,
-                                     const struct command_definition *command, FILE *out)
+static void write_show_output_with_details(const struct command_call *call,
+                                           const struct command_definition *command, FILE *out)
 {
     const struct probe_set *probes = call->context->core->world.probes;
     char event_limit[16];
 
     snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS_MAX);
-    write_show_table(call, command, command->show_topic == SHOW_TOPIC_EVENTS ? event_limit : NULL,
-                     out);
+    write_show_command_output(call, command,
+                              command->show_topic == SHOW_TOPIC_EVENTS ? event_limit : NULL, out);
     for (size_t i = 0;
          command->show_topic == SHOW_TOPIC_PROBES && probes && i < probe_set_count(probes); i++)
-        write_show_table(call, command, probe_set_get_state(probes, i)->params.name, out);
+        write_show_command_output(call, command, probe_set_get_state(probes, i)->params.name, out);
 }
 
 static void write_support_dump(const struct command_call *call,
@@ -57,7 +58,7 @@ static void write_support_dump(const struct command_call *call,
         if (commands[i].handler || is_topic_written[commands[i].show_topic])
             continue;
         is_topic_written[commands[i].show_topic] = true;
-        write_table_with_details(call, &commands[i], out);
+        write_show_output_with_details(call, &commands[i], out);
     }
     /* The JSON status also contains the fields that the text tables omit. */
     fputs("== status\n", out);

@@ -12,7 +12,7 @@
 /* After a handover, the target node has this long to report that its registries are ready. */
 #define TAKEOVER_CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
 
-#define SYNC_GROUP_PHRASE_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
+#define SYNC_GROUP_SUFFIX_TEXT_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
 
 struct switchover_options {
     const char *router_name;
@@ -27,25 +27,25 @@ static int report_usage_error(struct command_call *call)
                                call->definition->name, call->definition->argument_synopsis);
 }
 
-static int parse_switchover_options(struct command_call *call, struct switchover_options *request)
+static int parse_switchover_options(struct command_call *call, struct switchover_options *options)
 {
     const struct world *world = &call->context->core->world;
 
-    *request = (struct switchover_options){.router_name = call->arguments[0],
+    *options = (struct switchover_options){.router_name = call->arguments[0],
                                            .target_node = HANDOVER_ANY_NODE};
     for (size_t i = 1; i < call->argument_count; i++) {
         const char *argument = call->arguments[i];
         const bool has_next_argument = i + 1 < call->argument_count;
 
         if (strcmp(argument, "--dry-run") == 0) {
-            request->is_dry_run = true;
+            options->is_dry_run = true;
         } else if (strcmp(argument, "--force") == 0 && has_next_argument) {
-            request->is_forced = true;
-            request->force_reason_args = call->arguments + i + 1;
+            options->is_forced = true;
+            options->force_reason_args = call->arguments + i + 1;
             return WORLD_RESULT_DONE; /* All remaining arguments are the reason. */
         } else if (strcmp(argument, "to") == 0 && has_next_argument) {
-            request->target_node = command_remote_find_node(world, call->arguments[++i]);
-            if (request->target_node < 0)
+            options->target_node = command_remote_find_node(world, call->arguments[++i]);
+            if (options->target_node < 0)
                 return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                            "there is no node \"%.40s\"; see show nodes",
                                            call->arguments[i]);
@@ -71,9 +71,9 @@ static struct world_router *find_sync_group_leader(const struct world *world, co
  * Formats the phrase ", with its group NAME," that follows a virtual router's name in messages.
  * Returns "" if its sync group has no other members.
  */
-static const char *format_sync_group_phrase(const struct world *world,
+static const char *format_sync_group_suffix(const struct world *world,
                                             const struct world_router *router,
-                                            char text[SYNC_GROUP_PHRASE_BYTES])
+                                            char text[SYNC_GROUP_SUFFIX_TEXT_BYTES])
 {
     const struct vrrp_params *params = &router->settings.params;
 
@@ -81,7 +81,7 @@ static const char *format_sync_group_phrase(const struct world *world,
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->group_leader == router &&
             strcmp(world->routers[i]->settings.params.name, params->name) != 0)
-            snprintf(text, SYNC_GROUP_PHRASE_BYTES, ", with its group %s,", params->group);
+            snprintf(text, SYNC_GROUP_SUFFIX_TEXT_BYTES, ", with its group %s,", params->group);
     return text;
 }
 
@@ -133,7 +133,7 @@ static const char *get_handover_blocked_reason(const struct command_call *call,
                : reason;
 }
 
-static int node_priority(const struct world_router *router, const struct world_node *node)
+static int get_node_vrrp_priority(const struct world_router *router, const struct world_node *node)
 {
     return *router_family_node_priority(&router->settings, &node->settings);
 }
@@ -143,23 +143,23 @@ static int node_priority(const struct world_router *router, const struct world_n
  * priority. Returns -1 if no node is eligible.
  */
 static int choose_handover_target(struct command_call *call, const struct world_router *router,
-                                  const struct switchover_options *request)
+                                  const struct switchover_options *options)
 {
     const struct world *world = &call->context->core->world;
     int best_node = -1;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
-        const char *reason = get_handover_blocked_reason(call, router, node, request->is_forced);
+        const char *reason = get_handover_blocked_reason(call, router, node, options->is_forced);
 
         if (node->is_local ||
-            (request->target_node != HANDOVER_ANY_NODE && request->target_node != (int)i))
+            (options->target_node != HANDOVER_ANY_NODE && options->target_node != (int)i))
             continue;
         if (reason)
             fprintf(call->out, "%s cannot take virtual router %s over: %s\n", node->settings.name,
-                    request->router_name, reason);
-        else if (best_node < 0 ||
-                 node_priority(router, node) > node_priority(router, world->nodes[best_node]))
+                    options->router_name, reason);
+        else if (best_node < 0 || get_node_vrrp_priority(router, node) >
+                                      get_node_vrrp_priority(router, world->nodes[best_node]))
             best_node = (int)i;
     }
     return best_node;
@@ -171,7 +171,7 @@ static bool would_preempt_after_handover(const struct world *world,
     int64_t delay_ns;
 
     return world_sync_group_may_preempt(world, router, &delay_ns) &&
-           router->settings.params.priority > node_priority(router, world->nodes[target]);
+           router->settings.params.priority > get_node_vrrp_priority(router, world->nodes[target]);
 }
 
 /*
@@ -179,110 +179,110 @@ static bool would_preempt_after_handover(const struct world *world,
  * no longer available when the reply is sent.
  */
 static void log_forced_failover(const struct command_call *call,
-                                const struct switchover_options *request, int target)
+                                const struct switchover_options *options, int target)
 {
     char reason[256] = "", quoted_reason[512];
     size_t used_bytes = 0;
 
-    for (char **argument = request->force_reason_args;
+    for (char **argument = options->force_reason_args;
          argument < call->arguments + call->argument_count; argument++)
         if (used_bytes < sizeof(reason))
             used_bytes += (size_t)snprintf(reason + used_bytes, sizeof(reason) - used_bytes, "%s%s",
                                            used_bytes > 0 ? " " : "", *argument);
     log_warning("a failover is forced", "vrouter=%s to=%s uid=%u reason=\"%s\"",
-                request->router_name, call->context->core->world.nodes[target]->settings.name,
+                options->router_name, call->context->core->world.nodes[target]->settings.name,
                 (unsigned)call->uid, log_quote(reason, quoted_reason, sizeof(quoted_reason)));
 }
 
-static command_handler poll_handover;
+static command_handler poll_handover_progress;
 
 static int start_handover(struct command_call *call, struct world_router *router,
-                          const struct switchover_options *request, int target)
+                          const struct switchover_options *options, int target)
 {
-    const struct core_handover_request handover = {target, request->is_forced};
+    const struct core_handover_request handover = {target, options->is_forced};
     struct err err;
 
     if (core_handover_begin(call->context->core, router, &handover, call->now, &err) < 0)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
-    if (request->is_forced)
-        log_forced_failover(call, request, target);
-    return command_call_set_pending(call, poll_handover, COMMAND_REMOTE_TIMEOUT_NS,
-                                    "%s is handed over", request->router_name);
+    if (options->is_forced)
+        log_forced_failover(call, options, target);
+    return command_call_set_pending(call, poll_handover_progress, COMMAND_REMOTE_TIMEOUT_NS,
+                                    "%s is handed over", options->router_name);
 }
 
 /* Hands a virtual router that is Active on this node over to another node. */
 static int hand_over_active_router(struct command_call *call, struct world_router *router,
-                                   const struct switchover_options *request)
+                                   const struct switchover_options *options)
 {
     const struct world *world = &call->context->core->world;
-    char group[SYNC_GROUP_PHRASE_BYTES];
+    char group[SYNC_GROUP_SUFFIX_TEXT_BYTES];
 
-    if (request->target_node != HANDOVER_ANY_NODE && world->nodes[request->target_node]->is_local)
+    if (options->target_node != HANDOVER_ANY_NODE && world->nodes[options->target_node]->is_local)
         return command_call_finish(call, WORLD_RESULT_DONE, "%s holds virtual router %s already",
-                                   world->nodes[request->target_node]->settings.name,
-                                   request->router_name);
-    if (operator_is_paused(&world->overrides, world->wall_ns) && !request->is_forced)
+                                   world->nodes[options->target_node]->settings.name,
+                                   options->router_name);
+    if (operator_is_paused(&world->overrides, world->wall_ns) && !options->is_forced)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "this node is paused: nothing changes by itself; see resume");
-    const int target = choose_handover_target(call, router, request);
+    const int target = choose_handover_target(call, router, options);
     if (target < 0)
         return WORLD_RESULT_PRECONDITION_UNMET;
     const char *target_name = world->nodes[target]->settings.name;
-    if (would_preempt_after_handover(world, router, target) && !request->is_forced)
+    if (would_preempt_after_handover(world, router, target) && !options->is_forced)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "%s would not keep it: preempt is set, and this node has the "
                                    "higher priority; drain it instead",
                                    target_name);
-    if (request->is_dry_run)
+    if (options->is_dry_run)
         return command_call_finish(
             call, WORLD_RESULT_DONE,
             "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
-            request->router_name, format_sync_group_phrase(world, router, group), target_name,
-            request->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
-    return start_handover(call, router, request, target);
+            options->router_name, format_sync_group_suffix(world, router, group), target_name,
+            options->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
+    return start_handover(call, router, options, target);
 }
 
 static int run_or_forward_switchover(struct command_call *call,
-                                     const struct switchover_options *request)
+                                     const struct switchover_options *options)
 {
     const struct world *world = &call->context->core->world;
-    struct world_router *router = find_sync_group_leader(world, request->router_name);
+    struct world_router *router = find_sync_group_leader(world, options->router_name);
 
     if (!router)
-        return report_unknown_router(call, request->router_name);
+        return report_unknown_router(call, options->router_name);
     const int active_node = find_active_node(world, router);
     if (active_node < 0)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "no node is known to hold virtual router %s; see show routers",
-                                   request->router_name);
+                                   options->router_name);
     if (world->nodes[active_node]->is_local)
-        return hand_over_active_router(call, router, request);
+        return hand_over_active_router(call, router, options);
     if (call->is_from_other_node)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "virtual router %s is not held here any more",
-                                   request->router_name);
+                                   options->router_name);
     return command_remote_forward(call, active_node);
 }
 
 int command_switch_run_switchover(struct command_call *call)
 {
-    struct switchover_options request;
-    const int result = parse_switchover_options(call, &request);
+    struct switchover_options options;
+    const int result = parse_switchover_options(call, &options);
 
-    if (result == WORLD_RESULT_DONE && request.is_forced)
+    if (result == WORLD_RESULT_DONE && options.is_forced)
         return report_usage_error(call);
-    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &request) : result;
+    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &options) : result;
 }
 
 int command_switch_force_failover(struct command_call *call)
 {
-    struct switchover_options request;
-    const int result = parse_switchover_options(call, &request);
+    struct switchover_options options;
+    const int result = parse_switchover_options(call, &options);
 
     if (result == WORLD_RESULT_DONE &&
-        (!request.is_forced || request.force_reason_args[0][0] == '\0' || request.is_dry_run))
+        (!options.is_forced || options.force_reason_args[0][0] == '\0' || options.is_dry_run))
         return report_usage_error(call);
-    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &request) : result;
+    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &options) : result;
 }
 
 /*
@@ -318,7 +318,7 @@ static int report_handover_done(struct command_call *call, const struct world_ro
 {
     const struct world *world = &call->context->core->world;
     const char *target_name = world->nodes[router->handover.successor_node]->settings.name;
-    char duration[DISPLAY_DURATION_TEXT_BYTES], group[SYNC_GROUP_PHRASE_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES], group[SYNC_GROUP_SUFFIX_TEXT_BYTES];
 
     command_call_format_elapsed(call, duration);
     if (!is_confirmed)
@@ -329,12 +329,12 @@ static int report_handover_done(struct command_call *call, const struct world_ro
     return command_call_finish(
         call, WORLD_RESULT_DONE,
         "virtual router %s%s is held by %s after %s, %s; what served here has ended",
-        call->arguments[0], format_sync_group_phrase(world, router, group), target_name, duration,
+        call->arguments[0], format_sync_group_suffix(world, router, group), target_name, duration,
         router->handover.is_verified ? "which answers a read through the address"
                                      : "by its own word");
 }
 
-static int poll_handover(struct command_call *call)
+static int poll_handover_progress(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const struct world_router *router = find_sync_group_leader(world, call->arguments[0]);
@@ -354,7 +354,7 @@ static int poll_handover(struct command_call *call)
         if (is_confirmed || monotime_is_deadline_reached(deadline, call->now))
             return report_handover_done(call, router, is_confirmed);
     }
-    snprintf(call->pending.description, sizeof(call->pending.description), "%s %s",
+    snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%s %s",
              call->arguments[0], handover_phase_name(router->handover.phase));
-    return COMMAND_PENDING;
+    return COMMAND_RESULT_PENDING;
 }

@@ -14,7 +14,7 @@ int command_table_run_show_command(struct command_call *call)
         .world = &call->context->core->world,
         .now = call->now,
         .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
-        .error_baseline = call->context->error_baseline,
+        .error_baseline = call->context->error_counts_at_last_clear,
     };
     struct err err;
     const int r =
@@ -57,7 +57,8 @@ static int run_help(struct command_call *call)
         const struct command_definition *command = &command_table_entries[i];
         char synopsis[128];
 
-        if (command->required_level > call->permission_level || !matches_help_topic(command, call))
+        if (command->required_permission > call->permission_level ||
+            !matches_help_topic(command, call))
             continue;
         count++;
         snprintf(synopsis, sizeof(synopsis), "%s%s%s", command->name,
@@ -77,23 +78,23 @@ static int run_help(struct command_call *call)
 static int enable_interactive_mode(struct command_call *call)
 {
     call->is_interactive = true;
-    return COMMAND_NO_REPLY;
+    return COMMAND_RESULT_NO_REPLY;
 }
 
 static int run_quit(struct command_call *call)
 {
     call->should_quit = true;
-    return COMMAND_NO_REPLY;
+    return COMMAND_RESULT_NO_REPLY;
 }
 
-static int run_set_exit_status(struct command_call *call)
+static int run_set_exit_status_option(struct command_call *call)
 {
     const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
 
     if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off");
     call->prints_exit_status = is_enabled;
-    return COMMAND_NO_REPLY;
+    return COMMAND_RESULT_NO_REPLY;
 }
 
 /*
@@ -133,13 +134,13 @@ static int run_clear_counters(struct command_call *call)
 
     if (!baseline)
         return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
-    fields_errors_free_snapshot(call->context->error_baseline);
-    call->context->error_baseline = baseline;
+    fields_errors_free_snapshot(call->context->error_counts_at_last_clear);
+    call->context->error_counts_at_last_clear = baseline;
     return command_call_finish(call, WORLD_RESULT_DONE,
                                "show errors counts from now on; metrics go on");
 }
 
-static int run_configcheck(struct command_call *call)
+static int run_config_check(struct command_call *call)
 {
     if (core_check_config(call->context->core, call->out) < 0)
         return WORLD_RESULT_FAILED;
@@ -172,115 +173,120 @@ static int run_support_dump(struct command_call *call)
  * Each macro fills in the members of a struct command_definition between its name and its help
  * text, for one kind of command.
  */
-#define SHOW_COMMAND(topic) "", 0, 0, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
-#define SHOW_COMMAND_WITH_ARG(topic, arguments)                                                    \
-    arguments, 0, 1, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
+#define SHOW_COMMAND_ENTRY(topic)                                                                  \
+    "", 0, 0, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
+#define SHOW_COMMAND_ENTRY_WITH_ARG(topic, arguments)                                              \
+    arguments, 0, 1, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
 #define READ_ONLY_COMMAND(arguments, min_args, max_args, level, run)                               \
     arguments, min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
 #define MUTATING_COMMAND(arguments, min_args, max_args, level, run)                                \
     arguments, min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
-#define NAMED_NODE_COMMAND(arguments, max_args, run)                                               \
-    arguments, 0, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run,         \
+#define COMMAND_ON_NAMED_NODE(arguments, max_args, run)                                            \
+    arguments, 0, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run,    \
         SHOW_TOPIC_NODE_INFO
-#define ACTIVE_NODE_COMMAND(arguments, min_args, max_args, run)                                    \
-    arguments, min_args, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, run, \
-        SHOW_TOPIC_NODE_INFO
+#define COMMAND_ON_ACTIVE_NODE(arguments, min_args, max_args, run)                                 \
+    arguments, min_args, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, \
+        run, SHOW_TOPIC_NODE_INFO
 
 const struct command_definition command_table_entries[] = {
-    {"show info", SHOW_COMMAND(SHOW_TOPIC_NODE_INFO), "this node at a glance"},
-    {"show health", SHOW_COMMAND(SHOW_TOPIC_HEALTH), "all that is not as it should be"},
-    {"show nodes", SHOW_COMMAND(SHOW_TOPIC_NODES), "the nodes, and when they were heard"},
-    {"show routers", SHOW_COMMAND(SHOW_TOPIC_ROUTERS), "virtual routers and their states"},
-    {"show vips", SHOW_COMMAND(SHOW_TOPIC_VIPS), "virtual addresses in the kernel"},
-    {"show shares", SHOW_COMMAND(SHOW_TOPIC_LB_PORTS),
+    {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO), "this node at a glance"},
+    {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH), "all that is not as it should be"},
+    {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES), "the nodes, and when they were heard"},
+    {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS), "virtual routers and their states"},
+    {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS), "virtual addresses in the kernel"},
+    {"show shares", SHOW_COMMAND_ENTRY(SHOW_TOPIC_LB_PORTS),
      "ports that all nodes serve, and each node's part"},
-    {"show guard", SHOW_COMMAND(SHOW_TOPIC_FENCING_GUARD), "kernel guard per virtual router"},
-    {"show timers", SHOW_COMMAND(SHOW_TOPIC_TIMERS),
+    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_FENCING_GUARD), "kernel guard per virtual router"},
+    {"show timers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_TIMERS),
      "the longest that takeovers, starts and probes may take"},
-    {"show probes", SHOW_COMMAND_WITH_ARG(SHOW_TOPIC_PROBES, "[NAME]"), "probes, or all about one"},
-    {"show breakers", SHOW_COMMAND(SHOW_TOPIC_BREAKERS), "storage peers, and which are cut off"},
-    {"show bundle", SHOW_COMMAND(SHOW_TOPIC_BUNDLE),
+    {"show probes", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_PROBES, "[NAME]"),
+     "probes, or all about one"},
+    {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BREAKERS),
+     "storage peers, and which are cut off"},
+    {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE),
      "the configuration that the nodes agreed to run"},
-    {"bundle show", SHOW_COMMAND(SHOW_TOPIC_BUNDLE), "the same as show bundle"},
-    {"bundle history", SHOW_COMMAND(SHOW_TOPIC_BUNDLE_HISTORY),
+    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE), "the same as show bundle"},
+    {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY),
      "the last generations, to roll back to"},
-    {"bundle diff", READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_bundle_diff),
+    {"bundle diff",
+     READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_bundle_diff),
      "differences between the files here and the current bundle"},
     {"bundle publish",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_publish),
+     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish),
      "have the nodes agree on the files of this one"},
     {"bundle rollback",
-     MUTATING_COMMAND("NAME GENERATION", 2, 2, COMMAND_LEVEL_ADMIN, command_bundle_rollback),
+     MUTATING_COMMAND("NAME GENERATION", 2, 2, COMMAND_PERMISSION_ADMIN, command_bundle_rollback),
      "have the nodes agree on a former generation again"},
     {"bundle forget",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_resume_voting),
+     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_resume_voting),
      "have a node that lost its memory vote, though not all are heard"},
-    {"show registries", SHOW_COMMAND(SHOW_TOPIC_REGISTRIES), "registries, why they run"},
-    {"show gc", SHOW_COMMAND(SHOW_TOPIC_GC), "the latest collection of garbage on this node"},
-    {"show processes", SHOW_COMMAND(SHOW_TOPIC_PROCESSES), "the processes of regha here"},
-    {"show history", SHOW_COMMAND_WITH_ARG(SHOW_TOPIC_HISTORY, "[N]"),
+    {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES), "registries, why they run"},
+    {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC), "the latest collection of garbage on this node"},
+    {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES), "the processes of regha here"},
+    {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_HISTORY, "[N]"),
      "the last changes and causes"},
-    {"show events", SHOW_COMMAND_WITH_ARG(SHOW_TOPIC_EVENTS, "[N]"),
+    {"show events", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_EVENTS, "[N]"),
      "the last events of every kind"},
-    {"show errors", SHOW_COMMAND(SHOW_TOPIC_ERRORS), "counters of what should not be"},
-    {"show config", SHOW_COMMAND(SHOW_TOPIC_CONFIG), "the configuration in force"},
-    {"show env", "", 0, 0, COMMAND_LEVEL_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
+    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERRORS), "counters of what should not be"},
+    {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG), "the configuration in force"},
+    {"show env", "", 0, 0, COMMAND_PERMISSION_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
      SHOW_TOPIC_ENV, "the environment, without secrets"},
-    {"show version", SHOW_COMMAND(SHOW_TOPIC_VERSION), "versions of the programs"},
-    {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_LEVEL_ADMIN, run_reload),
+    {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION), "versions of the programs"},
+    {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_ADMIN, run_reload),
      "read the configuration again"},
-    {"dump support", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_support_dump),
+    {"dump support", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_support_dump),
      "all that is known here as one text for a report, without secrets"},
-    {"configcheck", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_configcheck),
+    {"configcheck", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check),
      "judge the file, change nothing"},
     {"registry",
-     MUTATING_COMMAND("NAME start|stop|restart|readonly|readwrite", 2, 2, COMMAND_LEVEL_OPERATOR,
-                      command_registry_run_action),
+     MUTATING_COMMAND("NAME start|stop|restart|readonly|readwrite", 2, 2,
+                      COMMAND_PERMISSION_OPERATOR, command_registry_run_action),
      "start, stop or restart a registry on this node, or make it read-only"},
     {"gc",
      MUTATING_COMMAND(
          "[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]", 0, 6,
-         COMMAND_LEVEL_ADMIN, command_gc_run),
+         COMMAND_PERMISSION_ADMIN, command_gc_run),
      "delete from the storage what no image needs"},
     {"switchover",
-     ACTIVE_NODE_COMMAND("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),
+     COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),
      "hand a virtual router over to a node that was made ready"},
     {"failover",
-     ACTIVE_NODE_COMMAND("VROUTER [to NODE] --force REASON", 3, CONTROL_LINE_MAX_ARGS,
-                         command_switch_force_failover),
+     COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] --force REASON", 3, CONTROL_LINE_MAX_ARGS,
+                            command_switch_force_failover),
      "the same at once, whether or not that node is well"},
-    {"drain", NAMED_NODE_COMMAND("[NODE] [--force] [--once]", 2, command_node_drain),
+    {"drain", COMMAND_ON_NAMED_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
      "hand over what this node holds, and hold nothing"},
-    {"maint", NAMED_NODE_COMMAND("[NODE] [--force]", 1, command_node_enter_maintenance),
+    {"maint", COMMAND_ON_NAMED_NODE("[NODE] [--force]", 1, command_node_enter_maintenance),
      "ask MinIO whether this node may leave, then drain it"},
-    {"ready", NAMED_NODE_COMMAND("[NODE]", 0, command_node_return_to_service),
+    {"ready", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_return_to_service),
      "take part again after drain or maint"},
-    {"pause", NAMED_NODE_COMMAND("[NODE] [FOR]", 1, command_node_pause),
+    {"pause", COMMAND_ON_NAMED_NODE("[NODE] [FOR]", 1, command_node_pause),
      "let nothing change by itself, for a while"},
-    {"resume", NAMED_NODE_COMMAND("[NODE]", 0, command_node_resume), "end a pause"},
+    {"resume", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_resume), "end a pause"},
     {"disable probe",
-     MUTATING_COMMAND("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_disable_probe),
+     MUTATING_COMMAND("NAME", 1, 1, COMMAND_PERMISSION_OPERATOR, command_node_disable_probe),
      "neither ask a probe nor count it, until it is enabled"},
     {"enable probe",
-     MUTATING_COMMAND("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_enable_probe),
+     MUTATING_COMMAND("NAME", 1, 1, COMMAND_PERMISSION_OPERATOR, command_node_enable_probe),
      "ask a probe again that was disabled"},
-    {"clear counters", MUTATING_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_clear_counters),
+    {"clear counters", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_clear_counters),
      "count errors from now on"},
     {"clear failures",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_registry_clear_failures),
+     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_registry_clear_failures),
      "let registries that failed here be tried again"},
     {"wait",
-     READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_LEVEL_USER,
+     READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_PERMISSION_USER,
                        command_condition_wait),
      "wait until that is so here, or DELAY is over"},
-    {"nagios", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_USER, run_nagios_check),
+    {"nagios", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_USER, run_nagios_check),
      "one line, and 0, 1 or 2 as result"},
-    {"help", READ_ONLY_COMMAND("[COMMAND]", 0, 3, COMMAND_LEVEL_NONE, run_help),
+    {"help", READ_ONLY_COMMAND("[COMMAND]", 0, 3, COMMAND_PERMISSION_NONE, run_help),
      "these commands, or one of them"},
-    {"prompt", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_NONE, enable_interactive_mode),
+    {"prompt", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, enable_interactive_mode),
      "more than one line, with a prompt"},
-    {"quit", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_NONE, run_quit), "end the connection"},
-    {"set exit-status", READ_ONLY_COMMAND("on|off", 1, 1, COMMAND_LEVEL_NONE, run_set_exit_status),
+    {"quit", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, run_quit), "end the connection"},
+    {"set exit-status",
+     READ_ONLY_COMMAND("on|off", 1, 1, COMMAND_PERMISSION_NONE, run_set_exit_status_option),
      "end each answer with a line # rc=N"},
 };
 

@@ -24,10 +24,10 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 
 static void check_result(const struct command_call *call, int result)
 {
-    assert(result == COMMAND_PENDING || result == COMMAND_NO_REPLY ||
+    assert(result == COMMAND_RESULT_PENDING || result == COMMAND_RESULT_NO_REPLY ||
            (result >= WORLD_RESULT_DONE && result < WORLD_RESULT_COUNT));
-    assert((result == COMMAND_PENDING) == (call->pending.poll_handler != NULL));
-    for (size_t i = 0; result != COMMAND_PENDING && i < call->output_bytes; i++)
+    assert((result == COMMAND_RESULT_PENDING) == (call->pending_state.poll_handler != NULL));
+    for (size_t i = 0; result != COMMAND_RESULT_PENDING && i < call->output_bytes; i++)
         assert((unsigned char)call->output_text[i] >= 0x20 || call->output_text[i] == '\n');
 }
 
@@ -47,7 +47,8 @@ static void complete_remote_command(struct command_call *call, bool is_in_time)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct command_context dispatcher = {.core = &core_fixture.core};
-    struct command_call call = {.context = &dispatcher, .permission_level = COMMAND_LEVEL_ADMIN};
+    struct command_call call = {.context = &dispatcher,
+                                .permission_level = COMMAND_PERMISSION_ADMIN};
     char line[CONTROL_LINE_MAX_BYTES + 1];
     size_t offset = 0;
 
@@ -63,13 +64,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(error == LINE_PARSE_OK || command.count == 0);
         if (command.count > 0)
             check_result(&call, command_run(&call, &command, core_fixture.world.now));
-        if (call.pending.poll_handler)
+        if (call.pending_state.poll_handler)
             check_result(&call, command_poll(&call, core_fixture.world.now));
         if (call.forwarded_command)
             complete_remote_command(&call, offset % 2 == 0);
     } while (offset < size);
     command_cleanup(&call);
-    assert(dispatcher.pending_forward_count == 0);
-    fields_errors_free_snapshot(dispatcher.error_baseline);
+    assert(dispatcher.forwarded_command_count == 0);
+    fields_errors_free_snapshot(dispatcher.error_counts_at_last_clear);
     return 0;
 }

@@ -53,7 +53,7 @@ static struct settings *read_configuration(void)
 static char *dump_support(struct core *core)
 {
     struct command_context desk = {.core = core};
-    struct command_call call = {.context = &desk, .permission_level = COMMAND_LEVEL_OPERATOR};
+    struct command_call call = {.context = &desk, .permission_level = COMMAND_PERMISSION_OPERATOR};
     char line[] = "dump support";
     struct parsed_command command = {0};
     size_t offset = 0;

@@ -28,7 +28,7 @@ static void reset_fixture(void)
     command_cleanup(&call);
     core_fixture_init();
     call = (struct command_call){
-        .context = &desk, .uid = 1000, .permission_level = COMMAND_LEVEL_OPERATOR};
+        .context = &desk, .uid = 1000, .permission_level = COMMAND_PERMISSION_OPERATOR};
     core_fixture_make_peers_eligible();
     for (int i = 0; i < 4; i++)
         fixture->peers[i].settings.priority = 150 - 10 * i;
@@ -51,7 +51,7 @@ static void expect(const char *line, int result, const char *text)
     assert_int_equal(line ? command_run(&call, &command, fixture->now)
                           : command_poll(&call, fixture->now),
                      result);
-    if (result != COMMAND_PENDING && !strstr(call.output_text, text))
+    if (result != COMMAND_RESULT_PENDING && !strstr(call.output_text, text))
         fail_msg("%s: \"%s\" is not in \"%s\"", line ? line : "(poll)", text, call.output_text);
 }
 
@@ -138,22 +138,22 @@ static void switchover_waits_until_successor_serves(void **unused)
 
     (void)unused;
     reset_fixture();
-    expect("switchover registry to n4", COMMAND_PENDING, "");
+    expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     assert_int_equal(fixture->routers[0].handover.successor_node, 3);
     assert_false(fixture->routers[0].handover.is_forced);
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->phase_started_at = fixture->now;
-    expect(NULL, COMMAND_PENDING, ""); /* The successor must confirm the takeover. */
+    expect(NULL, COMMAND_RESULT_PENDING, ""); /* The successor must confirm the takeover. */
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active_address = n4->settings.address;
     n4->status.registry_count = 1;
     n4->status.registries[0].name_hash = peer_status_hash_name("registry");
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     n4->status.registries[0].flags = PEER_STATUS_REGISTRY_READY;
     expect(NULL, WORLD_RESULT_DONE, "virtual router registry is held by n4 after 0 s");
-    assert_null(call.pending.poll_handler);
+    assert_null(call.pending_state.poll_handler);
 }
 
 static void reports_failed_or_timed_out_switchover(void **unused)
@@ -162,19 +162,19 @@ static void reports_failed_or_timed_out_switchover(void **unused)
 
     (void)unused;
     reset_fixture();
-    expect("switchover registry to n4", COMMAND_PENDING, "");
+    expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     handover->phase = HANDOVER_FAILED;
     snprintf(handover->failure_reason, sizeof(handover->failure_reason),
              "the successor did not take over");
     expect(NULL, WORLD_RESULT_FAILED,
            "the hand-over to n4 was rolled back: the successor did not take over; virtual router "
            "registry is held by this node as before");
-    expect("switchover registry to n4", COMMAND_PENDING, "");
+    expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->phase_started_at = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
     expect(NULL, WORLD_RESULT_FAILED, "n4 does not say that it serves");
-    expect("switchover registry to n4", COMMAND_PENDING, "");
-    call.pending.deadline = fixture->now;
+    expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
+    call.pending_state.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_TIMEOUT, "not done after 0 s: registry prepares");
 }
 
@@ -183,7 +183,7 @@ static void forced_failover_skips_eligibility_check(void **unused)
     (void)unused;
     reset_fixture();
     fixture->peers[0].status.routers[0].flags = 0;
-    expect("failover registry --force a fan is loud", COMMAND_PENDING, "");
+    expect("failover registry --force a fan is loud", COMMAND_RESULT_PENDING, "");
     assert_int_equal(fixture->routers[0].handover.successor_node, 0);
     assert_true(fixture->routers[0].handover.is_forced);
 }
@@ -195,11 +195,11 @@ static void switchover_is_forwarded_to_active_node(void **unused)
     reset_fixture();
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active_address = fixture->peers[3].settings.address;
-    expect("switchover registry to n1", COMMAND_PENDING, "");
+    expect("switchover registry to n1", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.last_request.node, 3);
     assert_int_equal(core_fixture.last_request.uid, 1000);
     assert_string_equal(core_fixture.request_body, "switchover \"registry\" \"to\" \"n1\"");
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     core_fixture_reply(WORLD_RESULT_PRECONDITION_UNMET, "said there");
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET, "said there\n");
     call.is_from_other_node = true;
@@ -215,20 +215,21 @@ static void node_commands_are_forwarded(void **unused)
 {
     (void)unused;
     reset_fixture();
-    expect("maint n4 --force", COMMAND_PENDING, "");
+    expect("maint n4 --force", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.last_request.node, 3);
     assert_string_equal(core_fixture.request_body, "maint \"--force\"");
     core_fixture_reply(WORLD_RESULT_DONE, "");
-    expect("pause n4 30m", COMMAND_PENDING, "");
+    expect("pause n4 30m", COMMAND_RESULT_PENDING, "");
     assert_string_equal(core_fixture.request_body, "pause \"30m\"");
     command_cleanup(&call); /* The client has disconnected. */
     core_fixture_reply(WORLD_RESULT_DONE, "");
-    expect("ready n2", COMMAND_PENDING, ""); /* n2 is this node, so the command runs locally. */
+    expect("ready n2", COMMAND_RESULT_PENDING,
+           ""); /* n2 is this node, so the command runs locally. */
     assert_int_equal(core_fixture.requests_sent, 2);
     expect("drain n9", WORLD_RESULT_USAGE_ERROR, "");
     core_fixture.result = -ENOKEY;
     expect("drain n4", WORLD_RESULT_PRECONDITION_UNMET, "there is no cluster key here");
-    call.permission_level = COMMAND_LEVEL_USER;
+    call.permission_level = COMMAND_PERMISSION_USER;
     expect("drain n4", WORLD_RESULT_DENIED, "permission denied");
     assert_int_equal(core_fixture.requests_sent, 3);
 }
@@ -252,7 +253,7 @@ static void switchover_moves_whole_group(void **unused)
     fixture->routers[0].settings.params.preempt = other->settings.params.preempt = true;
     expect("switchover storage", WORLD_RESULT_PRECONDITION_UNMET, "would not keep it");
     other->settings.params.preempt = false; /* Then the whole group does not preempt. */
-    expect("switchover storage", COMMAND_PENDING, "");
+    expect("switchover storage", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     assert_int_equal(fixture->routers[0].handover.phase, HANDOVER_PREPARING);
     assert_int_equal(other->handover.phase, HANDOVER_NONE);

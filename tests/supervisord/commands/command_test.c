@@ -26,7 +26,7 @@ static int set_up(void **state)
     memset(world->command_results, 0, sizeof(world->command_results));
     command_cleanup(&call); /* Needed if a test calls set_up() again. */
     call = (struct command_call){
-        .context = &desk, .uid = 1000, .permission_level = COMMAND_LEVEL_ADMIN};
+        .context = &desk, .uid = 1000, .permission_level = COMMAND_PERMISSION_ADMIN};
     return 0;
 }
 
@@ -34,8 +34,8 @@ static int tear_down(void **state)
 {
     (void)state;
     command_cleanup(&call);
-    fields_errors_free_snapshot(desk.error_baseline);
-    desk.error_baseline = NULL;
+    fields_errors_free_snapshot(desk.error_counts_at_last_clear);
+    desk.error_counts_at_last_clear = NULL;
     return 0;
 }
 
@@ -59,7 +59,7 @@ static void expect(const char *line, int result, const char *text)
     const int code = run_command(line);
 
     print_message("%s\n", line ? line : "(poll)");
-    if (code != COMMAND_PENDING)
+    if (code != COMMAND_RESULT_PENDING)
         assert_string_equal(call.output_text, text);
     assert_int_equal(code, result);
 }
@@ -145,18 +145,18 @@ static void test_rejects_unknown_node(void **state)
 static void test_denial_names_required_group(void **state)
 {
     (void)state;
-    call.permission_level = COMMAND_LEVEL_NONE;
+    call.permission_level = COMMAND_PERMISSION_NONE;
     expect("show info", WORLD_RESULT_DENIED,
            "permission denied: \"show info\" is for members of group "
            "regha, uid 1000 is none of them\n");
-    call.permission_level = COMMAND_LEVEL_USER;
+    call.permission_level = COMMAND_PERMISSION_USER;
     expect("show env", WORLD_RESULT_DENIED,
            "permission denied: \"show env\" is for members of group "
            "regha-operator, uid 1000 is at level user\n");
     expect("registry registry restart", WORLD_RESULT_DENIED,
            "permission denied: \"registry\" is for members of group regha-operator, uid 1000 is "
            "at level user\n");
-    call.permission_level = COMMAND_LEVEL_OPERATOR;
+    call.permission_level = COMMAND_PERMISSION_OPERATOR;
     expect("reload", WORLD_RESULT_DENIED,
            "permission denied: \"reload\" is for root, uid 1000 is at level operator\n");
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
@@ -172,9 +172,9 @@ static void test_every_command_enforces_its_level(void **state)
     for (size_t i = 0; i < command_table_entry_count; i++) {
         const struct command_definition entry = command_table_entries[i];
 
-        if (entry.required_level == COMMAND_LEVEL_NONE)
+        if (entry.required_permission == COMMAND_PERMISSION_NONE)
             continue;
-        call.permission_level = (enum command_permission_level)(entry.required_level - 1);
+        call.permission_level = (enum command_permission_level)(entry.required_permission - 1);
         assert_int_equal(run_command(entry.name), WORLD_RESULT_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
@@ -191,15 +191,15 @@ static void test_every_command_enforces_its_level(void **state)
 static void test_session_commands_set_flags(void **state)
 {
     (void)state;
-    call.permission_level = COMMAND_LEVEL_NONE;
-    expect("prompt", COMMAND_NO_REPLY, "");
+    call.permission_level = COMMAND_PERMISSION_NONE;
+    expect("prompt", COMMAND_RESULT_NO_REPLY, "");
     assert_true(call.is_interactive);
-    expect("set exit-status on", COMMAND_NO_REPLY, "");
+    expect("set exit-status on", COMMAND_RESULT_NO_REPLY, "");
     assert_true(call.prints_exit_status);
-    expect("set exit-status off", COMMAND_NO_REPLY, "");
+    expect("set exit-status off", COMMAND_RESULT_NO_REPLY, "");
     assert_false(call.prints_exit_status);
     expect("set exit-status maybe", WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off\n");
-    expect("quit", COMMAND_NO_REPLY, "");
+    expect("quit", COMMAND_RESULT_NO_REPLY, "");
     assert_true(call.should_quit);
 }
 
@@ -208,7 +208,7 @@ static void test_help_lists_only_permitted_commands(void **state)
     (void)state;
     assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
     golden_check("help.txt", call.output_text);
-    call.permission_level = COMMAND_LEVEL_USER;
+    call.permission_level = COMMAND_PERMISSION_USER;
     assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
     assert_null(strstr(call.output_text, "reload"));
 }
@@ -264,13 +264,13 @@ static void test_registry_restart_waits_until_ready(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("registry registry restart", COMMAND_PENDING, "");
+    expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     assert_int_equal(registry->restart_serial, 1);
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     registry->status.started_ns = fixture->now.ns;
     registry->status.pid = 4300;
     fixture->now = monotime_add(fixture->now, 44 * NS_PER_MS);
-    expect(NULL, COMMAND_PENDING, ""); /* The probe's last success predates the start. */
+    expect(NULL, COMMAND_RESULT_PENDING, ""); /* The probe's last success predates the start. */
     fixture->probes.states[3].last_success_started_at = fixture->now;
     expect(NULL, WORLD_RESULT_DONE,
            "registry registry runs again as process 4300, ready after 44 ms\n");
@@ -281,16 +281,16 @@ static void test_registry_restart_reports_failure(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("registry registry restart", COMMAND_PENDING, "");
+    expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     registry->status.state = REGISTRY_FAILED;
     snprintf(registry->status.detail, sizeof(registry->status.detail), "exec: no such file");
     expect(NULL, WORLD_RESULT_FAILED, "registry registry failed: exec: no such file\n");
     registry->status.state = REGISTRY_STOPPING;
-    expect("registry registry restart", COMMAND_PENDING, "");
+    expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 45 * NS_PER_S);
     expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 45 s: registry registry is stopping, not ready; see show history\n");
-    expect("registry registry restart", COMMAND_PENDING, "");
+    expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     registry->should_run = false;
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "registry registry is no longer to run on this node\n");
@@ -342,28 +342,28 @@ static void test_bundle_commands_reread_files_first(void **state)
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
-    expect("bundle diff", COMMAND_PENDING, "");
-    expect(NULL, COMMAND_PENDING, "");
+    expect("bundle diff", COMMAND_RESULT_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.diffs, 0);
     status->config_read_request_id = 1;
     /* A second read, because the configuration may now refer to other files. */
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     status->config_read_request_id = 2;
     expect(NULL, WORLD_RESULT_DONE, "~ configuration: 7 bytes, were 5\n");
-    expect("bundle publish registry", COMMAND_PENDING, "");
-    expect(NULL, COMMAND_PENDING, "");
+    expect("bundle publish registry", COMMAND_RESULT_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
     status->config_read_request_id = 4; /* Another client has requested a read meanwhile. */
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.published, 1);
     fixture->registries[0].bundle.publish_attempt.is_running = false;
     fixture->registries[0].bundle.publish_attempt.succeeded = true;
     expect(NULL, WORLD_RESULT_DONE, "generation 7 is current\n");
     status->config_read_request_id = 9;
-    expect("bundle publish", COMMAND_PENDING, "");
-    expect(NULL, COMMAND_PENDING, "");
+    expect("bundle publish", COMMAND_RESULT_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     expect(NULL, WORLD_RESULT_DONE, "nothing to publish: generation 7 is current, and the same\n");
 }
 
@@ -372,16 +372,16 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
-    expect("bundle publish", COMMAND_PENDING, "");
+    expect("bundle publish", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(
         NULL, WORLD_RESULT_TIMEOUT,
         "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
-    expect("bundle publish", COMMAND_PENDING, "");
+    expect("bundle publish", COMMAND_RESULT_PENDING, "");
     status->config_read_request_id = 9;
     snprintf(status->config_read_error, sizeof(status->config_read_error),
              "config.yml: no such file");
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "the files of registry registry cannot be read: config.yml: no such file\n");
     core_fixture.result = -ENOTCONN;
@@ -397,7 +397,7 @@ static void test_bundle_rollback_and_forget(void **state)
     (void)state;
     expect("bundle rollback registry last", WORLD_RESULT_USAGE_ERROR,
            "\"last\" is no generation; see bundle history\n");
-    expect("bundle rollback registry 5", COMMAND_PENDING, "");
+    expect("bundle rollback registry 5", COMMAND_RESULT_PENDING, "");
     assert_int_equal(attempt->generation, 5);
     attempt->is_running = false;
     snprintf(attempt->message, sizeof(attempt->message), "no majority");
@@ -423,7 +423,7 @@ static void test_commands_are_counted_by_result(void **state)
            "the file has a mistake\nrefused; the former configuration runs on\n");
     assert_int_equal(world->command_results[reload_index][WORLD_RESULT_FAILED], 1);
     world->has_unsaved_overrides = true;
-    expect("ready", COMMAND_PENDING, "");
+    expect("ready", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->command_counts[0], 1); /* A command is counted when it finishes. */
     expect("what", WORLD_RESULT_USAGE_ERROR, "unknown command \"what\"; try: help\n");
     assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR], 1);
@@ -450,28 +450,29 @@ static void test_drain_waits_for_handover_and_exit(void **state)
            "no other node could take virtual router registry over; see show nodes, or --force\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     core_fixture_make_peers_eligible();
-    expect("drain", COMMAND_PENDING, "");
+    expect("drain", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARING;
-    expect(NULL, COMMAND_PENDING, "");
-    assert_string_equal(call.pending.description, "registry prepares");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
+    assert_string_equal(call.pending_state.description, "registry prepares");
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->registries[0].status.pid = 7;
-    expect(NULL, COMMAND_PENDING, "");
-    assert_string_equal(call.pending.description, "registry drains");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
+    assert_string_equal(call.pending_state.description, "registry drains");
     fixture->registries[0].status.pid = 0;
     expect_output_contains(NULL, "drained after 0 s; reghactl ready ends it\n");
-    assert_null(call.pending.poll_handler);
+    assert_null(call.pending_state.poll_handler);
 }
 
 static void test_failed_drain_restores_previous_mode(void **state)
 {
     (void)state;
-    expect("drain --force", COMMAND_PENDING, ""); /* A forced drain checks no preconditions. */
+    expect("drain --force", COMMAND_RESULT_PENDING,
+           ""); /* A forced drain checks no preconditions. */
     assert_true(world->is_override_forced);
     core_fixture_make_peers_eligible();
-    expect("drain", COMMAND_PENDING, "");
+    expect("drain", COMMAND_RESULT_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
     fixture->routers[0].handover = (struct handover){.phase = HANDOVER_FAILED,
                                                      .phase_started_at = fixture->now,
@@ -481,7 +482,7 @@ static void test_failed_drain_restores_previous_mode(void **state)
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
     world->overrides.mode = OPERATOR_MODE_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
-    expect("drain", COMMAND_PENDING, "");
+    expect("drain", COMMAND_RESULT_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
     expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: ready\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
@@ -489,7 +490,7 @@ static void test_failed_drain_restores_previous_mode(void **state)
     world->overrides.mode = OPERATOR_MODE_MAINTENANCE;
     /* Its handover is still in progress. */
     fixture->routers[0].handover.phase = HANDOVER_QUIESCING;
-    expect("drain --once", COMMAND_PENDING, "");
+    expect("drain --once", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
@@ -503,29 +504,29 @@ static void test_maint_checks_minio_quorum_first(void **state)
 
     core_fixture_make_peers_eligible();
     (void)state;
-    expect("maint", COMMAND_PENDING, "");
-    expect(NULL, COMMAND_PENDING, "");
+    expect("maint", COMMAND_RESULT_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     *minio_reply = (struct minio_maint_check){MINIO_MAINT_WOULD_LOSE_QUORUM, "m: 412"};
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
-    expect("maint", COMMAND_PENDING, "");
+    expect("maint", COMMAND_RESULT_PENDING, "");
     *minio_reply = (struct minio_maint_check){MINIO_MAINT_INCONCLUSIVE, "m: timeout"};
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
-    expect("maint", COMMAND_PENDING, "");
-    call.pending.deadline = fixture->now;
+    expect("maint", COMMAND_RESULT_PENDING, "");
+    call.pending_state.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
-    expect("maint", COMMAND_PENDING, "");
+    expect("maint", COMMAND_RESULT_PENDING, "");
     *minio_reply = (struct minio_maint_check){MINIO_MAINT_ALLOWED, "m: 200"};
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
     *minio_reply = (struct minio_maint_check){MINIO_MAINT_NOT_CHECKED, ""};
-    expect("maint --force", COMMAND_PENDING, ""); /* With --force MinIO is not queried. */
+    expect("maint --force", COMMAND_RESULT_PENDING, ""); /* With --force MinIO is not queried. */
     assert_int_equal(minio_reply->kind, MINIO_MAINT_NOT_CHECKED);
 }
 
@@ -545,9 +546,9 @@ static void test_maint_proceeds_without_minio(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         assert_int_equal(set_up(state), 0);
         core_fixture_make_peers_eligible();
-        expect("maint", COMMAND_PENDING, "");
+        expect("maint", COMMAND_RESULT_PENDING, "");
         world->minio_maint_check = rows[i].answer;
-        expect(NULL, COMMAND_PENDING, "");
+        expect(NULL, COMMAND_RESULT_PENDING, "");
         assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
         simulate_drained();
         expect_output_contains(NULL, rows[i].expected_output);
@@ -558,27 +559,27 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
 {
     (void)state;
     world->overrides.mode = OPERATOR_MODE_DRAINED;
-    expect("ready", COMMAND_PENDING, "");
+    expect("ready", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = true;
-    expect(NULL, COMMAND_PENDING, ""); /* Not saved to disk yet. */
+    expect(NULL, COMMAND_RESULT_PENDING, ""); /* Not saved to disk yet. */
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_RESULT_DONE, "this node takes part again\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("pause soon", WORLD_RESULT_USAGE_ERROR,
            "\"soon\" is neither a node nor a span; write a span as in 30m\n");
-    expect("pause 30m", COMMAND_PENDING, "");
+    expect("pause 30m", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
-    expect("pause", COMMAND_PENDING, "");
+    expect("pause", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
     world->has_unsaved_overrides = true;
-    call.pending.deadline = fixture->now;
+    call.pending_state.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_FAILED,
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
-    expect("pause 30m", COMMAND_PENDING, "");
+    expect("pause 30m", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
-    expect("resume", COMMAND_PENDING, "");
+    expect("resume", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, 0);
 }
 
@@ -588,25 +589,25 @@ static void test_registry_stop_and_readonly_overrides(void **state)
 
     (void)state;
     snprintf(registry->decision_reason, sizeof(registry->decision_reason), "because");
-    expect("registry registry stop", COMMAND_PENDING, "");
+    expect("registry registry stop", COMMAND_RESULT_PENDING, "");
     assert_true(operator_has_stopped_registry(&world->overrides, "registry"));
     registry->should_run = false;
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     registry->status.pid = 0;
     expect(NULL, WORLD_RESULT_DONE, "registry registry is stopped after 0 s (because)\n");
-    expect("registry registry readonly", COMMAND_PENDING, "");
+    expect("registry registry readonly", COMMAND_RESULT_PENDING, "");
     assert_int_equal(operator_registry_override(&world->overrides, "registry")->write_override,
                      OPERATOR_WRITE_OVERRIDE_READONLY);
     registry->should_run = registry->should_be_readonly = true;
     registry->status.state = REGISTRY_RUNNING;
-    expect(NULL, COMMAND_PENDING, ""); /* Running, but not read-only yet. */
+    expect(NULL, COMMAND_RESULT_PENDING, ""); /* Running, but not read-only yet. */
     registry->status.readonly = true;
     registry->status.started_ns = 1;
     expect(NULL, WORLD_RESULT_DONE,
            "registry registry is running, read-only after 0 s (because)\n");
-    expect("registry registry readwrite", COMMAND_PENDING, "");
+    expect("registry registry readwrite", COMMAND_RESULT_PENDING, "");
     registry->should_be_readonly = false;
-    call.pending.deadline = fixture->now;
+    call.pending_state.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 0 s: registry registry is running, not ready; see show history\n");
 }
@@ -616,13 +617,13 @@ static void test_disables_and_enables_probe(void **state)
     (void)state;
     expect("disable probe minio-reed", WORLD_RESULT_USAGE_ERROR,
            "there is no probe \"minio-reed\"; see show probes\n");
-    expect("disable probe minio-read", COMMAND_PENDING, "");
+    expect("disable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_RESULT_DONE,
            "probe minio-read is not asked and counts for nothing until it is enabled\n");
     expect_output_contains("show probes minio-read", "disabled");
     expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
-    expect("enable probe minio-read", COMMAND_PENDING, "");
+    expect("enable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_RESULT_DONE,
            "probe minio-read is asked again, and counts as soon as it has told\n");
@@ -637,19 +638,19 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
     (void)state;
     expect("wait 30s active registry", WORLD_RESULT_DONE,
            "virtual router registry is active after 0 s\n");
-    assert_null(call.pending.poll_handler);
+    assert_null(call.pending_state.poll_handler);
     expect("wait 0s backup storage", WORLD_RESULT_DONE,
            "virtual router storage is backup after 0 s\n");
     expect("wait 0s active storage", WORLD_RESULT_TIMEOUT,
            "not done after 0 s: virtual router storage is backup, not active; see show history\n");
-    expect("wait 30s active storage", COMMAND_PENDING, "");
+    expect("wait 30s active storage", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 2 * NS_PER_S);
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     fixture->routers[1].status.state = VRRP_ACTIVE;
     expect(NULL, WORLD_RESULT_DONE, "virtual router storage is active after 2.0 s\n");
     registry->status.started_ns = fixture->now.ns;
     /* The probe's last success predates the start. */
-    expect("wait 10s ready registry", COMMAND_PENDING, "");
+    expect("wait 10s ready registry", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 10 s: registry registry is running, not ready; see show history\n");
@@ -673,7 +674,7 @@ static void test_wait_rejects_invalid_arguments(void **state)
            "\"great\" is none of active, backup, ready, up, heard\n");
     expect("wait 30s ready registri", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\"; see show registries\n");
-    assert_null(call.pending.poll_handler);
+    assert_null(call.pending_state.poll_handler);
     expect("wait 30s ready", WORLD_RESULT_USAGE_ERROR,
            "usage: wait DELAY active|backup|ready|up|heard NAME\n");
 }
@@ -685,13 +686,13 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
-    expect("registry registry restart", COMMAND_PENDING, "");
+    expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     status->started_ns = fixture->now.ns;
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_string_equal(fixture->registries[0].settings.readiness_probe, override.name);
     assert_true(operator_disable_probe(&world->overrides, &override));
     status->state = REGISTRY_STARTING;
-    expect(NULL, COMMAND_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     status->state = REGISTRY_RUNNING;
     status->pid = 4300;
     expect(NULL, WORLD_RESULT_DONE,
@@ -774,7 +775,7 @@ static void test_manual_matches_command_table(void **state)
 {
     FILE *manual = fopen("../../../man/reghactl.1", "re");
     char line[256] = "", next[256] = "";
-    enum command_permission_level level = COMMAND_LEVEL_NONE;
+    enum command_permission_level level = COMMAND_PERMISSION_NONE;
     bool seen[WORLD_COMMANDS_MAX] = {false}, in_commands_section = false;
 
     (void)state;
@@ -788,7 +789,7 @@ static void test_manual_matches_command_table(void **state)
 
             if (row_index == command_table_entry_count)
                 fail_msg("in the manual, but not in the table: %s%s", line, next);
-            assert_int_equal(command_table_entries[row_index].required_level, level);
+            assert_int_equal(command_table_entries[row_index].required_permission, level);
             seen[row_index] = true;
         }
         memcpy(line, next, sizeof(line));

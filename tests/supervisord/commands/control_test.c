@@ -37,14 +37,14 @@ static struct control_server *control;
 
 /* Only tests that wait to be disconnected use timeouts that a busy machine could reach. */
 static const struct session_timeouts long_timeouts = {
-    .line_timeout_ns = 60 * NS_PER_S,
-    .prompt_timeout_ns = 60 * NS_PER_S,
+    .line_read_timeout_ns = 60 * NS_PER_S,
+    .interactive_idle_timeout_ns = 60 * NS_PER_S,
     .write_timeout_ns = 60 * NS_PER_S,
     .poll_interval_ns = 10 * NS_PER_MS,
 };
 static const struct session_timeouts short_timeouts = {
-    .line_timeout_ns = NS_PER_S,
-    .prompt_timeout_ns = 2 * NS_PER_S,
+    .line_read_timeout_ns = NS_PER_S,
+    .interactive_idle_timeout_ns = 2 * NS_PER_S,
     .write_timeout_ns = NS_PER_S,
     .poll_interval_ns = 10 * NS_PER_MS,
 };
@@ -95,7 +95,8 @@ static int serve(int ready_fd, const struct session_timeouts *limits)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     world_fixture_init(&fixture);
     core.world = fixture.world;
-    if (loop_new(NS_PER_S, &loop, &err) < 0 || control_open(loop, &params, &control, &err) < 0) {
+    if (loop_new(NS_PER_S, &loop, &err) < 0 ||
+        control_server_open(loop, &params, &control, &err) < 0) {
         fprintf(stderr, "%s\n", err.text);
         return 1;
     }
@@ -446,14 +447,14 @@ static void test_open_fails_if_path_is_in_use_or_invalid(void **state)
 
     (void)state;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    assert_int_equal(control_open(loop, &params, &second, &err), -EADDRINUSE);
+    assert_int_equal(control_server_open(loop, &params, &second, &err), -EADDRINUSE);
     snprintf(want, sizeof(want), "another reghad answers on %s/there/real.sock; is one running?",
              dir);
     assert_string_equal(err.text, want);
     params.path = dir;
-    assert_int_equal(control_open(loop, &params, &second, &err), -EEXIST);
+    assert_int_equal(control_server_open(loop, &params, &second, &err), -EEXIST);
     params.path = "/nonexistent/control.sock";
-    assert_int_equal(control_open(loop, &params, &second, &err), -ENOENT);
+    assert_int_equal(control_server_open(loop, &params, &second, &err), -ENOENT);
     assert_string_equal(err.text, "cannot bind the control socket to /nonexistent/control.sock: No "
                                   "such file or directory");
     loop_free(loop);
@@ -497,19 +498,19 @@ static void test_level_follows_uid_and_groups(void **state)
         const struct control_socket_groups *wanted;
         enum command_permission_level level;
     } rows[] = {
-        {"root is admin", 0, {5, 6, 7}, &wanted, COMMAND_LEVEL_ADMIN},
-        {"in no group", 1000, {5, 6, 7}, &wanted, COMMAND_LEVEL_NONE},
-        {"group regha looks", 1000, {5, 100, 7}, &wanted, COMMAND_LEVEL_USER},
-        {"regha-operator operates", 1000, {5, 6, 200}, &wanted, COMMAND_LEVEL_OPERATOR},
-        {"the higher one counts", 1000, {100, 200, 7}, &wanted, COMMAND_LEVEL_OPERATOR},
-        {"group root is nothing", 1000, {0, 0, 0}, &wanted, COMMAND_LEVEL_NONE},
-        {"a missing group is nobody's", 1000, {(gid_t)-1, 1, 2}, &none, COMMAND_LEVEL_NONE},
+        {"root is admin", 0, {5, 6, 7}, &wanted, COMMAND_PERMISSION_ADMIN},
+        {"in no group", 1000, {5, 6, 7}, &wanted, COMMAND_PERMISSION_NONE},
+        {"group regha looks", 1000, {5, 100, 7}, &wanted, COMMAND_PERMISSION_USER},
+        {"regha-operator operates", 1000, {5, 6, 200}, &wanted, COMMAND_PERMISSION_OPERATOR},
+        {"the higher one counts", 1000, {100, 200, 7}, &wanted, COMMAND_PERMISSION_OPERATOR},
+        {"group root is nothing", 1000, {0, 0, 0}, &wanted, COMMAND_PERMISSION_NONE},
+        {"a missing group is nobody's", 1000, {(gid_t)-1, 1, 2}, &none, COMMAND_PERMISSION_NONE},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         assert_int_equal(
-            control_socket_level_for_user(rows[i].uid, rows[i].groups, 3, rows[i].wanted),
+            control_get_user_permission_level(rows[i].uid, rows[i].groups, 3, rows[i].wanted),
             rows[i].level);
 }
 

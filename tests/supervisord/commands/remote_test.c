@@ -102,11 +102,11 @@ static void node_init(struct fixture *fixture, int self, int port)
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
-    bool waits = fixture->nodes[0].desk.pending_forward_count > 0;
+    bool waits = fixture->nodes[0].desk.forwarded_command_count > 0;
 
-    if (fixture->call.pending.poll_handler) {
+    if (fixture->call.pending_state.poll_handler) {
         fixture->result = command_poll(&fixture->call, now);
-        waits = fixture->result == COMMAND_PENDING;
+        waits = fixture->result == COMMAND_RESULT_PENDING;
     }
     if (!waits || monotime_is_deadline_reached(fixture->deadline, now))
         loop_stop(fixture->loop, 0);
@@ -155,7 +155,7 @@ static int start_command(struct fixture *fixture, struct command_call *call, con
     assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_PARSE_OK);
     call->context = &fixture->nodes[0].desk;
     call->uid = 1000;
-    call->permission_level = COMMAND_LEVEL_OPERATOR;
+    call->permission_level = COMMAND_PERMISSION_OPERATOR;
     return command_run(call, &command, monotime_now());
 }
 
@@ -169,7 +169,7 @@ static void run(struct fixture *fixture)
 /* Runs a command on the first node and checks its result and output. */
 static void expect(struct fixture *fixture, const char *line, int result, const char *text)
 {
-    assert_int_equal(start_command(fixture, &fixture->call, line), COMMAND_PENDING);
+    assert_int_equal(start_command(fixture, &fixture->call, line), COMMAND_RESULT_PENDING);
     run(fixture);
     if (!strstr(fixture->call.output_text, text))
         fail_msg("%s: \"%s\" is not in \"%s\"", line, text, fixture->call.output_text);
@@ -268,13 +268,13 @@ static void pending_remote_commands_are_limited(void **unused)
     struct command_call call = {.uid = 1000};
 
     (void)unused;
-    for (int i = 0; i < COMMAND_REMOTE_PENDING_MAX; i++)
-        assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_PENDING);
+    for (int i = 0; i < COMMAND_REMOTE_MAX_PENDING_COMMANDS; i++)
+        assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_RESULT_PENDING);
     assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_RESULT_PRECONDITION_UNMET);
     assert_string_equal(call.output_text, "n2 cannot be asked: Device or resource busy\n");
     command_cleanup(&call);
     run(fixture);
-    assert_int_equal(fixture->nodes[0].desk.pending_forward_count, 0);
+    assert_int_equal(fixture->nodes[0].desk.forwarded_command_count, 0);
     expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again");
     fixture_free(fixture);
 }

@@ -49,8 +49,8 @@ static int serve(int ready_fd)
     fixture.registries[0].settings.params.drain_timeout_ns = 0;
     /* Makes the total timeout 1.5 s. */
     fixture.registries[0].settings.start_timeout_ns = -3500 * NS_PER_MS;
-    if (loop_new(NS_PER_S, &loop, &err) < 0 || control_open(loop, &params, &control, &err) < 0 ||
-        write(ready_fd, "r", 1) != 1)
+    if (loop_new(NS_PER_S, &loop, &err) < 0 ||
+        control_server_open(loop, &params, &control, &err) < 0 || write(ready_fd, "r", 1) != 1)
         return 1;
     return loop_run(loop);
 }
