@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "supervisord/configtest/drain_order.h"
+#include "supervisord/configtest/shutdown_order.h"
 #include "supervisord/configtest/storage.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/settings/host.h"
@@ -15,7 +15,7 @@
  * At most this many virtual addresses are tested for use by another host, because each test may
  * take half a second.
  */
-#define VIP_CONFLICT_CHECKS_MAX 4
+#define MAX_VIPS_CHECKED_FOR_CONFLICT 4
 
 /* Prints each line of `text` as a warning. */
 static void write_warnings(char *text, FILE *err)
@@ -91,8 +91,9 @@ static bool is_any_peer_listening(const struct settings *settings)
 }
 
 /* Whether another host answers on a virtual address that this host does not have. */
-static bool is_address_in_use(const struct settings *settings, const struct settings_host_ops *host,
-                              const struct address *address)
+static bool is_address_used_by_other_host(const struct settings *settings,
+                                          const struct settings_host_ops *host,
+                                          const struct address *address)
 {
     char interface[IFNAMSIZ];
 
@@ -113,9 +114,10 @@ static void warn_if_vip_in_use(const struct settings *settings,
     const struct address *address = NULL;
     char text[ADDRESS_TEXT_BYTES];
 
-    for (size_t i = 0; i < settings->router_count && i < VIP_CONFLICT_CHECKS_MAX && !address; i++) {
+    for (size_t i = 0; i < settings->router_count && i < MAX_VIPS_CHECKED_FOR_CONFLICT && !address;
+         i++) {
         address = vrrp_params_client_address(&settings->routers[i].params);
-        address = is_address_in_use(settings, host, address) ? address : NULL;
+        address = is_address_used_by_other_host(settings, host, address) ? address : NULL;
     }
     if (address && !is_any_peer_listening(settings))
         fprintf(err,
@@ -135,16 +137,16 @@ static void warn_about_host_problems(const struct settings *settings,
         return;
     configtest_storage_check(settings, host, err);
     warn_if_vip_in_use(settings, host, err);
-    drain_order_warn_if_missing(err);
+    shutdown_order_warn_if_minio_stops_early(err);
 }
 
-static int validate_config(const char *path, const struct settings_host_ops *host, bool should_dump,
-                           FILE *streams[2])
+static int validate_config(const char *path, const struct settings_host_ops *host,
+                           bool should_dump_config, FILE *output_streams[2])
 {
     struct settings *settings;
     char *warnings = NULL;
     size_t warnings_bytes = 0;
-    FILE *out = streams[0], *err = streams[1];
+    FILE *out = output_streams[0], *err = output_streams[1];
     FILE *warnings_stream = open_memstream(&warnings, &warnings_bytes);
 
     const int result = settings_read(path, host, err, warnings_stream, &settings);
@@ -155,14 +157,14 @@ static int validate_config(const char *path, const struct settings_host_ops *hos
         return CONFIGTEST_EXIT_INVALID;
     warn_about_other_vrrp_daemon(settings, err);
     warn_about_host_problems(settings, host, err);
-    write_success_summary(path, settings, should_dump ? err : out);
-    if (should_dump)
+    write_success_summary(path, settings, should_dump_config ? err : out);
+    if (should_dump_config)
         settings_dump(settings, out);
     settings_free(settings);
     return CONFIGTEST_EXIT_VALID;
 }
 
-int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err)
+int configtest_run(const char *path, bool should_dump_config, FILE *out, FILE *err)
 {
     struct host *host;
     struct err error;
@@ -172,8 +174,8 @@ int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err)
         return CONFIGTEST_EXIT_INVALID;
     }
     const struct settings_host_ops host_callbacks = host_get_callbacks(host);
-    FILE *streams[2] = {out, err};
-    const int status = validate_config(path, &host_callbacks, should_dump, streams);
+    FILE *output_streams[2] = {out, err};
+    const int status = validate_config(path, &host_callbacks, should_dump_config, output_streams);
     host_free(host);
     return status;
 }

@@ -18,6 +18,6 @@
  * `err`. Normally `out` receives a summary with the ports to open. With `should_dump`, `out`
  * receives the effective configuration and the summary goes to `err`.
  */
-int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err);
+int configtest_run(const char *path, bool should_dump_config, FILE *out, FILE *err);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lines of /proc/PID/cgroup under systemd, Docker and Podman. */
-#include "supervisord/configtest/drain_order.h"
+#include "supervisord/configtest/shutdown_order.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,11 +30,11 @@ static void test_finds_unit_in_cgroup_line(void **state)
         {"0::/\n", NULL},
         {"", NULL},
     };
-    char unit[DRAIN_ORDER_UNIT_NAME_BYTES];
+    char unit[SHUTDOWN_ORDER_UNIT_NAME_BYTES];
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const bool found = drain_order_parse_cgroup_unit(rows[i].line, unit);
+        const bool found = shutdown_order_parse_cgroup_unit(rows[i].line, unit);
 
         if (found != (rows[i].unit != NULL) || (found && strcmp(unit, rows[i].unit) != 0))
             fail_msg("%s: %s", rows[i].line, found ? unit : "none");
@@ -48,15 +48,15 @@ static void test_finds_unit_in_after_directive(void **state)
         "Before=x.service\n\nAfter=docker.service";
 
     (void)state;
-    assert_true(drain_order_has_after_dependency(text, "my-minio.service"));
-    assert_true(drain_order_has_after_dependency(text, "minio@data.service"));
-    assert_true(drain_order_has_after_dependency(text, "docker.service"));
-    assert_false(drain_order_has_after_dependency(text, "minio.service"));
-    assert_false(drain_order_has_after_dependency(text, "minio@data"));
-    assert_false(drain_order_has_after_dependency(text, "x.service"));
-    assert_false(drain_order_has_after_dependency(text, "other.service"));
-    assert_false(drain_order_has_after_dependency("After=", "x.service"));
-    assert_false(drain_order_has_after_dependency("", "x.service"));
+    assert_true(shutdown_order_has_after_dependency(text, "my-minio.service"));
+    assert_true(shutdown_order_has_after_dependency(text, "minio@data.service"));
+    assert_true(shutdown_order_has_after_dependency(text, "docker.service"));
+    assert_false(shutdown_order_has_after_dependency(text, "minio.service"));
+    assert_false(shutdown_order_has_after_dependency(text, "minio@data"));
+    assert_false(shutdown_order_has_after_dependency(text, "x.service"));
+    assert_false(shutdown_order_has_after_dependency(text, "other.service"));
+    assert_false(shutdown_order_has_after_dependency("After=", "x.service"));
+    assert_false(shutdown_order_has_after_dependency("", "x.service"));
 }
 
 int main(void)

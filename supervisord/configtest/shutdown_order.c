@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/configtest/drain_order.h"
+#include "supervisord/configtest/shutdown_order.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -9,10 +9,10 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 
-#define SERVICE_SUFFIX         ".service"
-#define DOCKER_SCOPE_PREFIX    "docker-"
-#define DROP_IN_DIR            "/etc/systemd/system/regha-drain.service.d"
-#define DROP_IN_FILE_MAX_BYTES 65536
+#define SERVICE_SUFFIX            ".service"
+#define DOCKER_SCOPE_PREFIX       "docker-"
+#define DRAIN_SERVICE_DROP_IN_DIR "/etc/systemd/system/regha-drain.service.d"
+#define DROP_IN_FILE_MAX_BYTES    65536
 
 static bool ends_with(const char *text, size_t length, const char *suffix)
 {
@@ -22,7 +22,8 @@ static bool ends_with(const char *text, size_t length, const char *suffix)
            memcmp(text + length - suffix_length, suffix, suffix_length) == 0;
 }
 
-bool drain_order_parse_cgroup_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_NAME_BYTES])
+bool shutdown_order_parse_cgroup_unit(const char *line,
+                                      char ret_unit[SHUTDOWN_ORDER_UNIT_NAME_BYTES])
 {
     for (const char *path_component = strchr(line, '/'); path_component;
          path_component = strchr(path_component, '/')) {
@@ -34,7 +35,7 @@ bool drain_order_parse_cgroup_unit(const char *line, char ret_unit[DRAIN_ORDER_U
             return true;
         }
         if (!ends_with(path_component, length, SERVICE_SUFFIX) ||
-            length >= DRAIN_ORDER_UNIT_NAME_BYTES)
+            length >= SHUTDOWN_ORDER_UNIT_NAME_BYTES)
             continue;
         memcpy(ret_unit, path_component, length);
         ret_unit[length] = '\0';
@@ -43,7 +44,7 @@ bool drain_order_parse_cgroup_unit(const char *line, char ret_unit[DRAIN_ORDER_U
     return false;
 }
 
-bool drain_order_has_after_dependency(const char *text, const char *unit)
+bool shutdown_order_has_after_dependency(const char *text, const char *unit)
 {
     const size_t length = strlen(unit);
 
@@ -69,7 +70,7 @@ static void cleanup_dir(DIR **dir)
 static bool is_drain_service_ordered_after(const char *unit)
 {
     CLEANUP(cleanup_dir)
-    DIR *dir = opendir(DROP_IN_DIR);
+    DIR *dir = opendir(DRAIN_SERVICE_DROP_IN_DIR);
     const struct dirent *entry;
     /* regha-drain.service already has After=minio.service. */
     bool is_ordered = strcmp(unit, "minio.service") == 0;
@@ -77,20 +78,20 @@ static bool is_drain_service_ordered_after(const char *unit)
     while (!is_ordered && dir && (entry = readdir(dir))) {
         CLEANUP(file_free)
         struct file file = {.bytes = NULL};
-        char path[sizeof(DROP_IN_DIR) + NAME_MAX + 1];
+        char path[sizeof(DRAIN_SERVICE_DROP_IN_DIR) + NAME_MAX + 1];
         struct err err;
 
-        snprintf(path, sizeof(path), DROP_IN_DIR "/%s", entry->d_name);
+        snprintf(path, sizeof(path), DRAIN_SERVICE_DROP_IN_DIR "/%s", entry->d_name);
         is_ordered = ends_with(path, strlen(path), ".conf") &&
                      file_read(path, DROP_IN_FILE_MAX_BYTES, &file, &err) == 0 &&
-                     drain_order_has_after_dependency(file.bytes, unit);
+                     shutdown_order_has_after_dependency(file.bytes, unit);
     }
     return is_ordered;
 }
 
 /* Reads the first line of /proc/`pid`/`name`. Returns false if the process has exited. */
 static bool read_proc_line(const char *pid, const char *name,
-                           char line[DRAIN_ORDER_UNIT_NAME_BYTES])
+                           char line[SHUTDOWN_ORDER_UNIT_NAME_BYTES])
 {
     char path[NAME_MAX + 16];
 
@@ -98,17 +99,17 @@ static bool read_proc_line(const char *pid, const char *name,
     FILE *const file = fopen(path, "re");
     if (!file)
         return false;
-    const bool has_line = fgets(line, DRAIN_ORDER_UNIT_NAME_BYTES, file) != NULL;
+    const bool has_line = fgets(line, SHUTDOWN_ORDER_UNIT_NAME_BYTES, file) != NULL;
     fclose(file);
     return has_line;
 }
 
-static void warn_if_minio_lacks_ordering(const char *pid, FILE *err)
+static void warn_if_minio_unit_not_ordered(const char *pid, FILE *err)
 {
-    char line[DRAIN_ORDER_UNIT_NAME_BYTES], unit[DRAIN_ORDER_UNIT_NAME_BYTES];
+    char line[SHUTDOWN_ORDER_UNIT_NAME_BYTES], unit[SHUTDOWN_ORDER_UNIT_NAME_BYTES];
 
     if (!read_proc_line(pid, "comm", line) || strcmp(line, "minio\n") != 0 ||
-        !read_proc_line(pid, "cgroup", line) || !drain_order_parse_cgroup_unit(line, unit) ||
+        !read_proc_line(pid, "cgroup", line) || !shutdown_order_parse_cgroup_unit(line, unit) ||
         is_drain_service_ordered_after(unit))
         return;
     fprintf(
@@ -118,7 +119,7 @@ static void warn_if_minio_lacks_ordering(const char *pid, FILE *err)
         unit);
 }
 
-void drain_order_warn_if_missing(FILE *err)
+void shutdown_order_warn_if_minio_stops_early(FILE *err)
 {
     CLEANUP(cleanup_dir)
     DIR *proc_dir = opendir("/proc");
@@ -126,5 +127,5 @@ void drain_order_warn_if_missing(FILE *err)
 
     while (proc_dir && (entry = readdir(proc_dir)))
         if (isdigit((unsigned char)entry->d_name[0]))
-            warn_if_minio_lacks_ordering(entry->d_name, err);
+            warn_if_minio_unit_not_ordered(entry->d_name, err);
 }
