@@ -18,7 +18,7 @@
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/remote_executor.h"
 #include "supervisord/configtest/configtest.h"
-#include "supervisord/console/fields/errors.h"
+#include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/http/server.h"
 #include "supervisord/core/core.h"
 #include "supervisord/import/import.h"
@@ -283,7 +283,7 @@ static int run_daemon(const struct options *options)
     control_server_close(daemon->control_server);
     remote_executor_free(daemon->remote_command_executor);
     core_close(&daemon->core);
-    fields_errors_free_snapshot(daemon->command_context.error_counts_at_last_clear);
+    error_counters_free_snapshot(daemon->command_context.error_counts_at_last_clear);
     loop_free(daemon->loop);
     free(daemon);
     return status;

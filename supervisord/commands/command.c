@@ -297,7 +297,7 @@ static void copy_arguments(struct command_call *call, const struct parsed_comman
             call->wants_json = true;
         else
             call->parsed_command.args[call->parsed_command.count++] =
-                display_sanitize(command->args[i]);
+                display_sanitize_text(command->args[i]);
     }
     join_words(&call->parsed_command, CONTROL_LINE_MAX_ARGS, call->line_text);
 }

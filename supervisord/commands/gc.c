@@ -153,7 +153,7 @@ int command_gc_run(struct command_call *call)
     } else if (gc_coordinator_start_collection(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_SUMMARY_BYTES];
 
-        snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));
+        snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize_text(err.text));
         return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET, text, NULL);
     }
     return command_call_set_pending(call, poll_gc_result, GC_COMMAND_TIMEOUT_NS,

@@ -14,12 +14,12 @@ static void write_show_command_output(const struct command_call *call,
     const struct show_request request = {.world = &call->context->core->world,
                                          .now = call->now,
                                          .argument = argument,
-                                         .error_baseline =
+                                         .error_counts_at_last_clear =
                                              call->context->error_counts_at_last_clear};
     struct err err;
 
     fprintf(out, "== %s%s%s\n", command->name, argument ? " " : "", argument ? argument : "");
-    if (show_write(&request, command->show_topic, false, out, &err) < 0)
+    if (show_write_topic(&request, command->show_topic, false, out, &err) < 0)
         fprintf(out, "%s\n", err.text);
 }
 

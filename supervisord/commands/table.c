@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/console/fields/errors.h"
+#include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/health/health.h"
 
 int command_table_run_show_command(struct command_call *call)
@@ -14,11 +14,11 @@ int command_table_run_show_command(struct command_call *call)
         .world = &call->context->core->world,
         .now = call->now,
         .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
-        .error_baseline = call->context->error_counts_at_last_clear,
+        .error_counts_at_last_clear = call->context->error_counts_at_last_clear,
     };
     struct err err;
     const int r =
-        show_write(&show, call->definition->show_topic, call->wants_json, call->out, &err);
+        show_write_topic(&show, call->definition->show_topic, call->wants_json, call->out, &err);
 
     if (r < 0)
         return command_call_finish(
@@ -113,11 +113,11 @@ static int run_nagios_check(struct command_call *call)
 {
     static const char *const state_names[] = {"OK", "WARNING", "CRITICAL"};
     const struct world *world = &call->context->core->world;
-    const int health_level = health_write(world, call->now, NULL);
+    const int health_level = health_write_issues(world, call->now, NULL);
     struct health_issue worst_issue = {.message = ""};
     size_t active_count = 0;
 
-    health_list_issues(world, call->now, store_worst_issue, &worst_issue);
+    health_for_each_issue(world, call->now, store_worst_issue, &worst_issue);
     for (size_t i = 0; i < world->router_count; i++)
         active_count +=
             world->routers[i]->has_vrrp_status && world->routers[i]->status.state == VRRP_ACTIVE;
@@ -130,11 +130,11 @@ static int run_nagios_check(struct command_call *call)
 static int run_clear_counters(struct command_call *call)
 {
     struct error_count_snapshot *baseline =
-        fields_errors_take_snapshot(&call->context->core->world);
+        error_counters_take_snapshot(&call->context->core->world);
 
     if (!baseline)
         return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
-    fields_errors_free_snapshot(call->context->error_counts_at_last_clear);
+    error_counters_free_snapshot(call->context->error_counts_at_last_clear);
     call->context->error_counts_at_last_clear = baseline;
     return command_call_finish(call, WORLD_RESULT_DONE,
                                "show errors counts from now on; metrics go on");
@@ -196,16 +196,16 @@ const struct command_definition command_table_entries[] = {
     {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS), "virtual addresses in the kernel"},
     {"show shares", SHOW_COMMAND_ENTRY(SHOW_TOPIC_LB_PORTS),
      "ports that all nodes serve, and each node's part"},
-    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_FENCING_GUARD), "kernel guard per virtual router"},
+    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_SELF_FENCING), "kernel guard per virtual router"},
     {"show timers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_TIMERS),
      "the longest that takeovers, starts and probes may take"},
     {"show probes", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_PROBES, "[NAME]"),
      "probes, or all about one"},
-    {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BREAKERS),
+    {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CIRCUIT_BREAKERS),
      "storage peers, and which are cut off"},
-    {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE),
+    {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE),
      "the configuration that the nodes agreed to run"},
-    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE), "the same as show bundle"},
+    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE), "the same as show bundle"},
     {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY),
      "the last generations, to roll back to"},
     {"bundle diff",
@@ -223,14 +223,15 @@ const struct command_definition command_table_entries[] = {
     {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES), "registries, why they run"},
     {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC), "the latest collection of garbage on this node"},
     {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES), "the processes of regha here"},
-    {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_HISTORY, "[N]"),
+    {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_STATE_CHANGES, "[N]"),
      "the last changes and causes"},
     {"show events", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_EVENTS, "[N]"),
      "the last events of every kind"},
-    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERRORS), "counters of what should not be"},
+    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERROR_COUNTERS),
+     "counters of what should not be"},
     {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG), "the configuration in force"},
     {"show env", "", 0, 0, COMMAND_PERMISSION_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
-     SHOW_TOPIC_ENV, "the environment, without secrets"},
+     SHOW_TOPIC_ENVIRONMENT, "the environment, without secrets"},
     {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION), "versions of the programs"},
     {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_ADMIN, run_reload),
      "read the configuration again"},

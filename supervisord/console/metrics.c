@@ -26,7 +26,7 @@ void metrics_read_fd_usage(struct metrics_input *input)
 }
 
 /* State for writing all series of one metric. */
-struct series_writer {
+struct metric_series_writer {
     struct metric metric;
     const struct field_table *table;
     const struct field *field;
@@ -36,12 +36,13 @@ struct series_writer {
     const char *value_label_name;
 };
 
-static void write_value_sample(struct field_iterator *iterator, const struct series_writer *writer,
+static void write_value_sample(struct field_iterator *iterator,
+                               const struct metric_series_writer *writer,
                                struct metric_labels *labels)
 {
     const struct field *field = writer->field;
     const struct metric *metric = &writer->metric;
-    const struct field_value value = field_read(iterator, field);
+    const struct field_value value = field_read_value(iterator, field);
 
     if (!value.has_value)
         return;
@@ -53,24 +54,24 @@ static void write_value_sample(struct field_iterator *iterator, const struct ser
         metric_write_integer(metric, labels, (uint64_t)value.number);
     for (int state = 0; field->kind == FIELD_KIND_STATE && state < field->enum_end; state++)
         metric_write_integer_with_label(metric, labels, writer->value_label_name,
-                                        field->enum_name(state), state == value.number);
+                                        field->get_enum_name(state), state == value.number);
 }
 
 static void write_enum_counter_samples(const struct field_context *ctx,
-                                       const struct series_writer *writer,
+                                       const struct metric_series_writer *writer,
                                        struct metric_labels *labels)
 {
     const struct field *field = writer->field;
 
     for (int counter_index = field->enum_first; counter_index < field->enum_end; counter_index++)
         metric_write_integer_with_label(&writer->metric, labels, writer->value_label_name,
-                                        field->enum_name(counter_index),
+                                        field->get_enum_name(counter_index),
                                         field_get_counter(ctx, field, counter_index));
 }
 
 static void write_object_samples(struct field_iterator *iterator)
 {
-    const struct series_writer *writer = iterator->owner;
+    const struct metric_series_writer *writer = iterator->owner;
     const struct field *field = writer->field;
     const struct field_condition *metric_condition = &field->metric.export_if;
     const bool has_metric_condition =
@@ -96,7 +97,7 @@ static void write_object_samples(struct field_iterator *iterator)
         write_value_sample(iterator, writer, &labels);
 }
 
-static void write_metric(struct field_iterator *iterator, struct series_writer *writer)
+static void write_metric(struct field_iterator *iterator, struct metric_series_writer *writer)
 {
     const struct field_metric *metric = &writer->field->metric;
     const char *label = metric->label_names ? strrchr(metric->label_names, ' ') : NULL;
@@ -105,8 +106,8 @@ static void write_metric(struct field_iterator *iterator, struct series_writer *
     writer->value_label_name = label ? label + 1 : metric->label_names;
     metric_write_header(&writer->metric, metric->type, writer->field->help);
     writer->table->for_each_object(iterator);
-    if (metric->write_extra_samples)
-        metric->write_extra_samples(&writer->metric, &iterator->ctx);
+    if (metric->write_global_samples)
+        metric->write_global_samples(&writer->metric, &iterator->ctx);
 }
 
 int metrics_write(const struct metrics_input *input, bool use_openmetrics, FILE *out)
@@ -115,12 +116,12 @@ int metrics_write(const struct metrics_input *input, bool use_openmetrics, FILE 
                                       .now = input->now,
                                       .open_fd_count = input->open_fd_count,
                                       .max_open_fds = input->max_open_fds};
-    struct series_writer writer = {.metric = {out, use_openmetrics, NULL}};
+    struct metric_series_writer writer = {.metric = {out, use_openmetrics, NULL}};
     struct field_iterator iterator = {.visit = write_object_samples, .owner = &writer};
 
     if (field_iterator_start(&iterator, &ctx) < 0)
         return -ENOMEM;
-    for (size_t i = 0; (writer.table = fields_get_table(i)) != NULL; i++) {
+    for (size_t i = 0; (writer.table = fields_get_table_by_index(i)) != NULL; i++) {
         if (writer.table->is_keepalived_compat && !input->world->settings->metrics.compat_mode)
             continue;
         for (writer.field = writer.table->fields; writer.field->help; writer.field++)

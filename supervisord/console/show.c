@@ -26,17 +26,17 @@ static int write_config(const struct show_request *request, bool as_json, FILE *
 {
     char *text = NULL;
     size_t bytes = 0;
-    FILE *dump;
+    FILE *dump_stream;
 
     if (!as_json) {
         settings_dump(request->world->settings, out);
         return 0;
     }
-    dump = open_memstream(&text, &bytes);
-    if (!dump)
+    dump_stream = open_memstream(&text, &bytes);
+    if (!dump_stream)
         return set_no_memory_error(err);
-    settings_dump(request->world->settings, dump);
-    if (fclose(dump) != 0) {
+    settings_dump(request->world->settings, dump_stream);
+    if (fclose(dump_stream) != 0) {
         free(text);
         return set_no_memory_error(err);
     }
@@ -46,7 +46,7 @@ static int write_config(const struct show_request *request, bool as_json, FILE *
         if (*end != '\0')
             *end++ = '\0';
         fputs(line == text ? "" : ",\n ", out);
-        field_table_write_json_string(display_sanitize(line), out);
+        field_table_write_json_string(display_sanitize_text(line), out);
     }
     fputs("]}", out);
     free(text);
@@ -60,12 +60,12 @@ static void write_health(const struct show_request *request, FILE *out)
         "degraded: this node serves, or could, with the troubles above\n",
         "down: what this node ought to serve is not served\n",
     };
-    const int worst_level = health_write(request->world, request->now, out);
+    const int worst_level = health_write_issues(request->world, request->now, out);
 
     fputs(health_summaries[worst_level], out);
 }
 
-static int check_probe_name(const struct show_request *request, struct err *err)
+static int check_probe_exists(const struct show_request *request, struct err *err)
 {
     const struct probe_set *probes = request->world->probes;
     const char *nearest_name = NULL;
@@ -113,38 +113,39 @@ static const struct field_table *const tables_by_topic[SHOW_TOPIC_COUNT] = {
     [SHOW_TOPIC_HEALTH] = &health_issue_field_table,
     [SHOW_TOPIC_NODES] = &node_field_table,
     [SHOW_TOPIC_ROUTERS] = &router_field_table,
-    [SHOW_TOPIC_FENCING_GUARD] = &fencing_guard_field_table,
+    [SHOW_TOPIC_SELF_FENCING] = &self_fencing_field_table,
     [SHOW_TOPIC_TIMERS] = &timer_field_table,
     [SHOW_TOPIC_VIPS] = &address_field_table,
     [SHOW_TOPIC_LB_PORTS] = &lb_port_field_table,
     [SHOW_TOPIC_PROBES] = &probe_field_table,
     [SHOW_TOPIC_REGISTRIES] = &registry_field_table,
     [SHOW_TOPIC_GC] = &gc_field_table,
-    [SHOW_TOPIC_BUNDLE] = &bundle_field_table,
+    [SHOW_TOPIC_CONFIG_BUNDLE] = &bundle_field_table,
     [SHOW_TOPIC_BUNDLE_HISTORY] = &bundle_history_field_table,
-    [SHOW_TOPIC_BREAKERS] = &breaker_field_table,
+    [SHOW_TOPIC_CIRCUIT_BREAKERS] = &breaker_field_table,
     [SHOW_TOPIC_PROCESSES] = &process_field_table,
-    [SHOW_TOPIC_HISTORY] = &state_change_field_table,
+    [SHOW_TOPIC_STATE_CHANGES] = &state_change_field_table,
     [SHOW_TOPIC_EVENTS] = &event_field_table,
-    [SHOW_TOPIC_ERRORS] = &error_count_field_table,
-    [SHOW_TOPIC_ENV] = &environment_field_table,
+    [SHOW_TOPIC_ERROR_COUNTERS] = &error_count_field_table,
+    [SHOW_TOPIC_ENVIRONMENT] = &environment_field_table,
     [SHOW_TOPIC_VERSION] = &version_field_table,
 };
 
 static int write_table(const struct show_request *request, enum show_topic topic,
                        enum field_table_format format, FILE *out, struct err *err)
 {
-    struct field_context ctx = {
-        .world = request->world, .now = request->now, .error_baseline = request->error_baseline};
+    struct field_context ctx = {.world = request->world,
+                                .now = request->now,
+                                .error_counts_at_last_clear = request->error_counts_at_last_clear};
     int result = 0;
 
-    if (topic == SHOW_TOPIC_HISTORY || topic == SHOW_TOPIC_EVENTS)
+    if (topic == SHOW_TOPIC_STATE_CHANGES || topic == SHOW_TOPIC_EVENTS)
         result = parse_event_count(request->argument,
-                                   topic == SHOW_TOPIC_HISTORY ? DEFAULT_HISTORY_LINE_COUNT
-                                                               : DEFAULT_EVENT_LINE_COUNT,
+                                   topic == SHOW_TOPIC_STATE_CHANGES ? DEFAULT_HISTORY_LINE_COUNT
+                                                                     : DEFAULT_EVENT_LINE_COUNT,
                                    &ctx.max_events, err);
     if (topic == SHOW_TOPIC_PROBES && request->argument)
-        result = check_probe_name(request, err);
+        result = check_probe_exists(request, err);
     if (result < 0)
         return result;
     ctx.name_filter = topic == SHOW_TOPIC_PROBES ? request->argument : NULL;
@@ -153,8 +154,8 @@ static int write_table(const struct show_request *request, enum show_topic topic
                : 0;
 }
 
-int show_write(const struct show_request *request, enum show_topic topic, bool as_json, FILE *out,
-               struct err *err)
+int show_write_topic(const struct show_request *request, enum show_topic topic, bool as_json,
+                     FILE *out, struct err *err)
 {
     const bool is_single_object = topic == SHOW_TOPIC_NODE_INFO || topic == SHOW_TOPIC_VERSION ||
                                   (topic == SHOW_TOPIC_PROBES && request->argument);
@@ -192,19 +193,25 @@ int show_write_status_json(const struct world *world, struct monotime now, FILE 
         const char *key;
         enum show_topic topic;
     } sections[] = {
-        {"info", SHOW_TOPIC_NODE_INFO},        {"health", SHOW_TOPIC_HEALTH},
-        {"routers", SHOW_TOPIC_ROUTERS},       {"vips", SHOW_TOPIC_VIPS},
-        {"registries", SHOW_TOPIC_REGISTRIES}, {"probes", SHOW_TOPIC_PROBES},
-        {"breakers", SHOW_TOPIC_BREAKERS},     {"bundle", SHOW_TOPIC_BUNDLE},
-        {"nodes", SHOW_TOPIC_NODES},           {"processes", SHOW_TOPIC_PROCESSES},
-        {"history", SHOW_TOPIC_HISTORY},       {"shares", SHOW_TOPIC_LB_PORTS},
+        {"info", SHOW_TOPIC_NODE_INFO},
+        {"health", SHOW_TOPIC_HEALTH},
+        {"routers", SHOW_TOPIC_ROUTERS},
+        {"vips", SHOW_TOPIC_VIPS},
+        {"registries", SHOW_TOPIC_REGISTRIES},
+        {"probes", SHOW_TOPIC_PROBES},
+        {"breakers", SHOW_TOPIC_CIRCUIT_BREAKERS},
+        {"bundle", SHOW_TOPIC_CONFIG_BUNDLE},
+        {"nodes", SHOW_TOPIC_NODES},
+        {"processes", SHOW_TOPIC_PROCESSES},
+        {"history", SHOW_TOPIC_STATE_CHANGES},
+        {"shares", SHOW_TOPIC_LB_PORTS},
     };
     const struct show_request request = {.world = world, .now = now};
     struct err err;
 
     for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
         fprintf(out, "%s\"%s\":", i == 0 ? "{" : ",\n", sections[i].key);
-        if (show_write(&request, sections[i].topic, true, out, &err) < 0)
+        if (show_write_topic(&request, sections[i].topic, true, out, &err) < 0)
             return -ENOMEM;
     }
     fputs("}\n", out);

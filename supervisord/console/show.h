@@ -21,20 +21,20 @@ enum show_topic {
     SHOW_TOPIC_ROUTERS,
     SHOW_TOPIC_VIPS,
     SHOW_TOPIC_LB_PORTS,
-    SHOW_TOPIC_FENCING_GUARD,
+    SHOW_TOPIC_SELF_FENCING,
     SHOW_TOPIC_TIMERS,
     SHOW_TOPIC_PROBES,
-    SHOW_TOPIC_BREAKERS,
-    SHOW_TOPIC_BUNDLE,
+    SHOW_TOPIC_CIRCUIT_BREAKERS,
+    SHOW_TOPIC_CONFIG_BUNDLE,
     SHOW_TOPIC_BUNDLE_HISTORY,
     SHOW_TOPIC_REGISTRIES,
     SHOW_TOPIC_GC,
     SHOW_TOPIC_PROCESSES,
-    SHOW_TOPIC_HISTORY,
+    SHOW_TOPIC_STATE_CHANGES,
     SHOW_TOPIC_EVENTS,
     SHOW_TOPIC_CONFIG,
-    SHOW_TOPIC_ERRORS,
-    SHOW_TOPIC_ENV,
+    SHOW_TOPIC_ERROR_COUNTERS,
+    SHOW_TOPIC_ENVIRONMENT,
     SHOW_TOPIC_VERSION,
     SHOW_TOPIC_COUNT,
 };
@@ -49,7 +49,7 @@ struct show_request {
      * Error counts saved by `clear counters`, which `show errors` subtracts; NULL if the counters
      * were never cleared.
      */
-    const struct error_count_snapshot *error_baseline;
+    const struct error_count_snapshot *error_counts_at_last_clear;
 };
 
 /*
@@ -57,8 +57,8 @@ struct show_request {
  * names no object, -EINVAL if `argument` is not a valid number, or -ENOMEM. On error, `err` has the
  * message and nothing is written.
  */
-int show_write(const struct show_request *request, enum show_topic topic, bool as_json, FILE *out,
-               struct err *err);
+int show_write_topic(const struct show_request *request, enum show_topic topic, bool as_json,
+                     FILE *out, struct err *err);
 
 /* Writes one table as a section of the status page. Returns 0 or -ENOMEM. */
 int show_write_html(const struct show_request *request, enum show_topic topic, FILE *out);

@@ -183,7 +183,7 @@ static void log_address_conflict(struct world *world, const struct vrrp_address_
                 address_format_host(&report->address, address),
                 report->was_local_address ? "is held here" : "no node of ours holds", mac[0],
                 mac[1], mac[2], mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source,
-                report->interface, display_format_occurrences(report->count, count_text));
+                report->interface, display_format_occurrence_count(report->count, count_text));
 }
 
 /*

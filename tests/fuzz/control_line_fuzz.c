@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "supervisord/commands/command.h"
-#include "supervisord/console/fields/errors.h"
+#include "supervisord/console/fields/error_counters.h"
 #include "tests/supervisord/core_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -71,6 +71,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     } while (offset < size);
     command_cleanup(&call);
     assert(dispatcher.forwarded_command_count == 0);
-    fields_errors_free_snapshot(dispatcher.error_counts_at_last_clear);
+    error_counters_free_snapshot(dispatcher.error_counts_at_last_clear);
     return 0;
 }

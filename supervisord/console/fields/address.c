@@ -12,7 +12,7 @@ static void visit_addresses(struct field_iterator *iterator)
                                                        : router->settings.params.address_count;
 
         for (size_t index = 0; index < count; index++)
-            field_visit(iterator, router, index);
+            field_visit_object(iterator, router, index);
     }
 }
 
@@ -35,16 +35,17 @@ static void add_address_labels(const struct field_context *ctx, struct metric_la
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    fields_router_add_labels(ctx, labels);
+    fields_router_add_metric_labels(ctx, labels);
     metric_add_label(labels, "vip", address_format(get_current_address(ctx), address));
 }
 
 /* Like add_address_labels(), without the prefix length. */
-static void add_host_address_labels(const struct field_context *ctx, struct metric_labels *labels)
+static void add_address_labels_without_prefix(const struct field_context *ctx,
+                                              struct metric_labels *labels)
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    fields_router_add_labels(ctx, labels);
+    fields_router_add_metric_labels(ctx, labels);
     metric_add_label(labels, "vip", address_format_host(get_current_address(ctx), address));
 }
 
@@ -52,7 +53,7 @@ static void add_host_address_labels(const struct field_context *ctx, struct metr
  * True for a virtual router's first address. Metrics that describe the whole router are exported
  * only with that address, so that they appear once.
  */
-FIELD_DEFINE_NUMBER_GETTER(is_first_address, world_router,
+FIELD_DEFINE_NUMBER_GETTER(is_first_address_of_router, world_router,
                            ctx->index == 0 && object->has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(is_address_in_kernel, world_router,
                            object->kernel_status.is_address_present[ctx->index])
@@ -65,14 +66,14 @@ FIELD_DEFINE_STRUCT_GETTER(get_address_conflict, world_router,
                                ? world_find_conflicting_host(object, get_current_address(ctx))
                                : NULL)
 
-static int64_t get_conflict_count(const struct field_context *ctx)
+static int64_t get_address_conflict_count(const struct field_context *ctx)
 {
     const struct vrrp_address_conflict *conflict = get_address_conflict(ctx);
 
     return conflict ? (int64_t)conflict->count : 0;
 }
 
-static void write_conflict_mac(const struct field_context *ctx, FILE *out)
+static void write_conflicting_host_mac(const struct field_context *ctx, FILE *out)
 {
     static const uint8_t unknown_mac[KERNEL_MAC_BYTES];
     const struct vrrp_address_conflict *conflict = get_address_conflict(ctx);
@@ -83,64 +84,69 @@ static void write_conflict_mac(const struct field_context *ctx, FILE *out)
         fields_router_write_mac_address(conflict->mac, out);
 }
 
-static const char *errno_text(int error)
+static const char *get_errno_text(int error)
 {
     return error ? strerror(error) : "";
 }
 
-#define ROUTER_MEMBER(kind, member) FIELD_MEMBER(kind, world_router, member)
-#define IF_KERNEL_STATUS_KNOWN      FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN
+#define ROUTER_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world_router, member)
+#define IF_KERNEL_STATUS_KNOWN     FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN
 
 static const struct field address_fields[] = {
-    {"address", "ADDRESS", FIELD_FROM_WRITER(STRING, write_address),
+    {"address", "ADDRESS", FIELD_FROM_TEXT_WRITER(STRING, write_address),
      .help = "The virtual address."},
-    {"router", "ROUTER", ROUTER_MEMBER(STRING, settings.params.name),
+    {"router", "ROUTER", ROUTER_FIELD(STRING, settings.params.name),
      .help = "Name of the virtual router that the address belongs to."},
-    {"interface", "INTERFACE", ROUTER_MEMBER(STRING, kernel_status.interface),
+    {"interface", "INTERFACE", ROUTER_FIELD(STRING, kernel_status.interface),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Interface of the virtual router."},
     {"present", "PRESENT", FIELD_FROM_GETTER(FLAG, is_address_in_kernel),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
-     FIELD_GAUGE("regha_vip_present", "vip", .add_labels = add_address_labels),
+     FIELD_GAUGE_METRIC("regha_vip_present", "vip", .add_labels = add_address_labels),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
-    {"wanted", "WANTED", ROUTER_MEMBER(FLAG, kernel_status.should_own),
+    {"wanted", "WANTED", ROUTER_FIELD(FLAG, kernel_status.should_own),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Whether this node is to hold the address."},
-    {"settled", "SETTLED", ROUTER_MEMBER(FLAG, kernel_status.is_converged),
+    {"settled", "SETTLED", ROUTER_FIELD(FLAG, kernel_status.is_converged),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
-     FIELD_GAUGE("regha_vip_settled", .export_if = FIELD_IF_TRUE(is_first_address)),
+     FIELD_GAUGE_METRIC("regha_vip_settled",
+                        .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Whether the kernel's addresses are those that this node is to hold."},
-    {"settled_seconds", "FOR", ROUTER_MEMBER(ELAPSED, kernel_status.converged_ns),
+    {"settled_seconds", "FOR", ROUTER_FIELD(ELAPSED, kernel_status.converged_ns),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Time since the kernel's addresses last settled."},
-    {"announcements", "ANNOUNCED", ROUTER_MEMBER(NUMBER, kernel_status.announcement_count),
+    {"announcements", "ANNOUNCED", ROUTER_FIELD(NUMBER, kernel_status.announcement_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
-     FIELD_COUNTER("regha_announcements_sent_total", .export_if = FIELD_IF_TRUE(is_first_address)),
+     FIELD_COUNTER_METRIC("regha_announcements_sent_total",
+                          .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
-    {"restored", "RESTORED", ROUTER_MEMBER(NUMBER, kernel_status.restored_count),
+    {"restored", "RESTORED", ROUTER_FIELD(NUMBER, kernel_status.restored_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
-     FIELD_COUNTER("regha_address_restored_total", .export_if = FIELD_IF_TRUE(is_first_address)),
+     FIELD_COUNTER_METRIC("regha_address_restored_total",
+                          .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Virtual addresses added again after another program had removed them."},
-    {"strays_removed", NULL, ROUTER_MEMBER(NUMBER, kernel_status.removed_leftover_count),
+    {"strays_removed", NULL, ROUTER_FIELD(NUMBER, kernel_status.removed_leftover_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
-     FIELD_COUNTER("regha_address_strays_removed_total",
-                   .export_if = FIELD_IF_TRUE(is_first_address)),
+     FIELD_COUNTER_METRIC("regha_address_strays_removed_total",
+                          .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Virtual addresses removed that an earlier run had left behind."},
-    {"conflicts", "CONFLICTS", FIELD_FROM_GETTER(NUMBER, get_conflict_count),
+    {"conflicts", "CONFLICTS", FIELD_FROM_GETTER(NUMBER, get_address_conflict_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
-     FIELD_COUNTER("regha_address_conflicts_total", "vip", .add_labels = add_host_address_labels),
+     FIELD_COUNTER_METRIC("regha_address_conflicts_total", "vip",
+                          .add_labels = add_address_labels_without_prefix),
      .help = "Times that another host was seen to have the virtual address."},
-    {"conflict_mac", "CLAIMED BY", FIELD_FROM_WRITER(OPTIONAL_STRING, write_conflict_mac),
+    {"conflict_mac", "CLAIMED BY",
+     FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_conflicting_host_mac),
      .help = "MAC address of the other host that has the address."},
-    {"conflict_source", NULL, FIELD_MEMBER(ADDRESS, vrrp_address_conflict, source),
-     .get_container = get_address_conflict,
+    {"conflict_source", NULL, FIELD_FROM_MEMBER(ADDRESS, vrrp_address_conflict, source),
+     .get_containing_struct = get_address_conflict,
      .help = "Source of that host's neighbour advertisement; absent with ARP."},
-    {"conflict_seconds", NULL, FIELD_MEMBER(ELAPSED, vrrp_address_conflict, detected_ns),
-     .get_container = get_address_conflict,
+    {"conflict_seconds", NULL, FIELD_FROM_MEMBER(ELAPSED, vrrp_address_conflict, detected_ns),
+     .get_containing_struct = get_address_conflict,
      .help = "Time since that host was last seen with the address."},
-    {"virtual_mac", "VIRTUAL MAC", FIELD_FROM_WRITER(STRING, fields_router_write_virtual_mac),
+    {"virtual_mac", "VIRTUAL MAC", FIELD_FROM_TEXT_WRITER(STRING, fields_router_write_virtual_mac),
      .valid_if = FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC,
      .help = "Virtual MAC address that moves with the address, if it has one."},
-    {"device", "DEVICE", ROUTER_MEMBER(OPTIONAL_STRING, kernel_status.device),
+    {"device", "DEVICE", ROUTER_FIELD(OPTIONAL_STRING, kernel_status.device),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Device that the address is on."},
-    {"error", "ERROR", FIELD_ENUM_MEMBER(world_router, kernel_status.error, errno_text),
+    {"error", "ERROR", FIELD_FROM_ENUM_MEMBER(world_router, kernel_status.error, get_errno_text),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      .help = "Error of the last change that the kernel refused."},
     {.help = NULL},
@@ -148,22 +154,22 @@ static const struct field address_fields[] = {
 
 const struct field_table address_field_table = {
     .title = "Virtual addresses in the kernel",
-    .command = "show vips",
+    .show_command = "show vips",
     .empty_message = "no virtual addresses",
     .fields = address_fields,
     .for_each_object = visit_addresses,
-    .add_labels = fields_router_add_labels,
+    .add_labels = fields_router_add_metric_labels,
     .label_names = FIELDS_ROUTER_METRIC_LABEL_NAMES,
 };
 
-FIELD_DEFINE_NUMBER_GETTER(is_fencing_guard_enabled, world_router,
+FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_enabled, world_router,
                            object->settings.params.guard_ns > 0 && object->has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(should_own_addresses, world_router,
                            object->has_kernel_status && object->kernel_status.should_own)
-FIELD_DEFINE_NUMBER_GETTER(is_fencing_guard_active, world_router,
+FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_active, world_router,
                            object->has_kernel_status && object->kernel_status.has_self_fencing)
 
-static void write_guard_inactive_reason(const struct field_context *ctx, FILE *out)
+static void write_fencing_inactive_reason(const struct field_context *ctx, FILE *out)
 {
     const struct world_router *router = ctx->object;
 
@@ -175,36 +181,37 @@ static void write_guard_inactive_reason(const struct field_context *ctx, FILE *o
         fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);
 }
 
-static const struct field fencing_guard_fields[] = {
-    {"router", "ROUTER", ROUTER_MEMBER(STRING, settings.params.name),
+static const struct field self_fencing_fields[] = {
+    {"router", "ROUTER", ROUTER_FIELD(STRING, settings.params.name),
      .help = "Name of the virtual router."},
-    {"interface", "INTERFACE", ROUTER_MEMBER(STRING, settings.params.interface),
+    {"interface", "INTERFACE", ROUTER_FIELD(STRING, settings.params.interface),
      .help = "Configured interface of the virtual router."},
     {"held", "HELD", FIELD_FROM_GETTER(FLAG, should_own_addresses),
      .help = "Whether this node holds its addresses."},
-    {"guarded", "GUARDED", FIELD_FROM_GETTER(FLAG, is_fencing_guard_active),
-     FIELD_GAUGE("regha_guard_active", .export_if = FIELD_IF_TRUE(is_fencing_guard_enabled)),
+    {"guarded", "GUARDED", FIELD_FROM_GETTER(FLAG, is_self_fencing_active),
+     FIELD_GAUGE_METRIC("regha_guard_active",
+                        .export_if = FIELD_IF_GETTER_NONZERO(is_self_fencing_enabled)),
      .help = "Whether the kernel drops traffic from the addresses when adverts stop."},
-    {"timeout_seconds", "TIMEOUT", ROUTER_MEMBER(DURATION, settings.params.guard_ns),
-     .valid_if = FIELD_IF_SET(world_router, settings.params.guard_ns),
+    {"timeout_seconds", "TIMEOUT", ROUTER_FIELD(DURATION, settings.params.guard_ns),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_router, settings.params.guard_ns),
      .help = "Time after the last advert until the kernel drops this traffic."},
     {"advert_interval_seconds", "ADVERTS EACH",
-     ROUTER_MEMBER(DURATION, settings.params.advert_interval_ns),
+     ROUTER_FIELD(DURATION, settings.params.advert_interval_ns),
      .help = "Configured time from one advert to the next."},
-    {"rebuilt", "REBUILT", ROUTER_MEMBER(NUMBER, kernel_status.fencing_rebuild_count),
-     FIELD_COUNTER("regha_guard_rebuilt_total", .export_if = IF_KERNEL_STATUS_KNOWN),
+    {"rebuilt", "REBUILT", ROUTER_FIELD(NUMBER, kernel_status.fencing_rebuild_count),
+     FIELD_COUNTER_METRIC("regha_guard_rebuilt_total", .export_if = IF_KERNEL_STATUS_KNOWN),
      .help = "Times that the guard's rules were removed by another program and added again."},
-    {"why_not", "WHY NOT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_guard_inactive_reason),
+    {"why_not", "WHY NOT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_fencing_inactive_reason),
      .help = "Why the addresses are not guarded."},
     {.help = NULL},
 };
 
-const struct field_table fencing_guard_field_table = {
+const struct field_table self_fencing_field_table = {
     .title = "Guard",
-    .command = "show guard",
+    .show_command = "show guard",
     .empty_message = "no virtual routers",
-    .fields = fencing_guard_fields,
-    .for_each_object = fields_router_visit_all,
-    .add_labels = fields_router_add_labels,
+    .fields = self_fencing_fields,
+    .for_each_object = fields_router_visit_all_routers,
+    .add_labels = fields_router_add_metric_labels,
     .label_names = FIELDS_ROUTER_METRIC_LABEL_NAMES,
 };

@@ -4,7 +4,7 @@
 static void visit_storage_peers(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->breakers.peer_count; i++)
-        field_visit(iterator, &iterator->ctx.world->breakers.peers[i], i);
+        field_visit_object(iterator, &iterator->ctx.world->breakers.peers[i], i);
 }
 
 static void add_storage_peer_label(const struct field_context *ctx, struct metric_labels *labels)
@@ -14,10 +14,10 @@ static void add_storage_peer_label(const struct field_context *ctx, struct metri
     metric_add_label(labels, "peer", peer->label);
 }
 
-FIELD_DEFINE_ENUM_NAME_FN(state_name, breaker_state_name, breaker_state)
-FIELD_DEFINE_ENUM_NAME_FN(reason_name, breaker_reason_name, breaker_reason)
+FIELD_DEFINE_ENUM_NAME_FN(get_breaker_state_name, breaker_state_name, breaker_state)
+FIELD_DEFINE_ENUM_NAME_FN(get_breaker_reason_name, breaker_reason_name, breaker_reason)
 
-static const char *host_reachability_name(int host)
+static const char *get_host_reachability_name(int host)
 {
     static const char *const names[] = {
         [BREAKER_HOST_UNKNOWN] = "unknown",
@@ -35,7 +35,7 @@ FIELD_DEFINE_TEXT_WRITER(write_probe_result, breaker_view_peer,
                                                          : "unknown")
 FIELD_DEFINE_NUMBER_GETTER(is_breaker_status_known, breaker_view_peer,
                            ctx->world->breakers.has_kernel_status)
-FIELD_DEFINE_NUMBER_GETTER(would_opening_cut_traffic, breaker_view_peer,
+FIELD_DEFINE_NUMBER_GETTER(would_open_breaker_block_traffic, breaker_view_peer,
                            world_breaker_has_effect(&ctx->world->breakers, object))
 FIELD_DEFINE_NUMBER_GETTER(is_peer_answering_probes, breaker_view_peer,
                            object->last_reply_at.ns != 0 && !object->is_refusing_connections &&
@@ -52,63 +52,68 @@ static void write_breaker_reason(const struct field_context *ctx, FILE *out)
         fputs(breakers->disabled_reason, out);
 }
 
-static void write_affected_traffic(const struct field_context *ctx, FILE *out)
+static void write_traffic_blocked_if_open(const struct field_context *ctx, FILE *out)
 {
     const struct breaker_view_peer *peer = ctx->object;
 
     if (!ctx->world->breakers.is_supported)
         fputs("not supported here", out);
-    else if (would_opening_cut_traffic(ctx))
+    else if (would_open_breaker_block_traffic(ctx))
         fputs(peer->kernel_status.has_forwarded_traffic ? "forwarded" : "connections", out);
     else
         fputs("no effect here", out);
 }
 
 static const struct field breaker_fields[] = {
-    {"peer", "PEER", FIELD_MEMBER(STRING, breaker_view_peer, label),
+    {"peer", "PEER", FIELD_FROM_MEMBER(STRING, breaker_view_peer, label),
      .help = "Address and port of the storage peer."},
-    {"node", "NODE", FIELD_MEMBER(OPTIONAL_STRING, breaker_view_peer, node_name),
+    {"node", "NODE", FIELD_FROM_MEMBER(OPTIONAL_STRING, breaker_view_peer, node_name),
      .help = "Node that the storage peer runs on."},
     {"state", "STATE",
-     FIELD_STATE_MEMBER(breaker_view_peer, verdict.state, state_name, BREAKER_STATE_COUNT),
-     FIELD_GAUGE("regha_breaker_state", "state"),
+     FIELD_FROM_STATE_MEMBER(breaker_view_peer, verdict.state, get_breaker_state_name,
+                             BREAKER_STATE_COUNT),
+     FIELD_GAUGE_METRIC("regha_breaker_state", "state"),
      .help = "State of the circuit breaker of the storage peer."},
-    {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, state_entered_at),
+    {"state_seconds", "FOR",
+     FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, state_entered_at),
      .help = "Time since the circuit breaker last changed its state."},
-    {"probe", "PROBE", FIELD_FROM_WRITER(STRING, write_probe_result),
+    {"probe", "PROBE", FIELD_FROM_TEXT_WRITER(STRING, write_probe_result),
      .help = "Result of probing the peer: answers, refuses, silent or unknown."},
-    {FIELD_FROM_GETTER(FLAG, is_peer_answering_probes), FIELD_GAUGE("regha_breaker_peer_answering"),
+    {FIELD_FROM_GETTER(FLAG, is_peer_answering_probes),
+     FIELD_GAUGE_METRIC("regha_breaker_peer_answering"),
      .help = "Whether the storage peer answers its probes."},
     {"answered_seconds", "ANSWERED, AGO",
-     FIELD_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, last_reply_at),
+     FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, last_reply_at),
      .help = "Time since the peer last answered a probe."},
     {"host", "HOST",
-     FIELD_STATE_MEMBER(breaker_view_peer, host_reachability, host_reachability_name,
-                        BREAKER_HOST_SILENT + 1),
+     FIELD_FROM_STATE_MEMBER(breaker_view_peer, host_reachability, get_host_reachability_name,
+                             BREAKER_HOST_SILENT + 1),
      .help = "Whether regha hears the peer's host: heard, silent or unknown."},
-    {"reason", "REASON", FIELD_FROM_WRITER(OPTIONAL_STRING, write_breaker_reason),
+    {"reason", "REASON", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_breaker_reason),
      .help = "Why the peer is cut off, or why a silent peer is not."},
-    {"effect", "A CUT CHANGES", FIELD_FROM_WRITER(STRING, write_affected_traffic),
-     .valid_if = FIELD_IF_TRUE(is_breaker_status_known),
+    {"effect", "A CUT CHANGES", FIELD_FROM_TEXT_WRITER(STRING, write_traffic_blocked_if_open),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_breaker_status_known),
      .help = "Connections that a cut would end: this host's, forwarded ones, or none."},
-    {FIELD_FROM_GETTER(FLAG, would_opening_cut_traffic),
-     .valid_if = FIELD_IF_TRUE(is_breaker_status_known), FIELD_GAUGE("regha_breaker_effective"),
+    {FIELD_FROM_GETTER(FLAG, would_open_breaker_block_traffic),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_breaker_status_known),
+     FIELD_GAUGE_METRIC("regha_breaker_effective"),
      .help = "Whether cutting off the storage peer would end any connection here."},
-    {"sockets", "SOCKETS", FIELD_MEMBER(NUMBER, breaker_view_peer, kernel_status.socket_count),
+    {"sockets", "SOCKETS", FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.socket_count),
      .help = "Open connections from this host to the peer."},
     {"opened", "OPENED",
-     FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, breaker_view_peer, open_counts, reason_name,
-                            BREAKER_REASON_HOST_SILENT, BREAKER_REASON_NO_ANSWER + 1),
-     FIELD_COUNTER("regha_breaker_opened_total", "reason"),
+     FIELD_FROM_COUNTER_ARRAY(COUNTER_SUM, breaker_view_peer, open_counts, get_breaker_reason_name,
+                              BREAKER_REASON_HOST_SILENT, BREAKER_REASON_NO_ANSWER + 1),
+     FIELD_COUNTER_METRIC("regha_breaker_opened_total", "reason"),
      .help = "Times that the storage peer was cut off, by reason."},
-    {"destroyed", NULL, FIELD_MEMBER(NUMBER, breaker_view_peer, kernel_status.destroyed_sockets),
+    {"destroyed", NULL,
+     FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.destroyed_sockets),
      .help = "Connections closed because the peer was cut off."},
     {.help = NULL},
 };
 
 const struct field_table breaker_field_table = {
     .title = "Storage peers",
-    .command = "show breakers",
+    .show_command = "show breakers",
     .empty_message = "no storage peers are watched",
     .fields = breaker_fields,
     .for_each_object = visit_storage_peers,

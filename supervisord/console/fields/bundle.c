@@ -15,11 +15,11 @@ FIELD_DEFINE_NUMBER_GETTER(
     object->bundle.differs_from_local_files &&
         (object->bundle.verification.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
          object->bundle.verification.state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK))
-FIELD_DEFINE_NUMBER_GETTER(can_vote_on_config, world_registry,
+FIELD_DEFINE_NUMBER_GETTER(can_vote_in_config_consensus, world_registry,
                            object->bundle.is_consensus_possible &&
                                !object->bundle.lacks_vote_record)
 
-static void write_publish_attempt(const struct field_context *ctx, FILE *out)
+static void write_last_publish_result(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
     const struct world_bundle_publish_attempt *publish_attempt = &registry->bundle.publish_attempt;
@@ -35,7 +35,7 @@ static void write_publish_attempt(const struct field_context *ctx, FILE *out)
         fprintf(out, "was not: %s", publish_attempt->message);
 }
 
-static void write_rollout_check_state(const struct field_context *ctx, FILE *out)
+static void write_config_trial_state(const struct field_context *ctx, FILE *out)
 {
     static const char *const state_texts[BUNDLE_CONSENSUS_TRIAL_STATE_COUNT] = {
         [BUNDLE_CONSENSUS_TRIAL_NEW] = "has not served yet; else comes back",
@@ -43,24 +43,24 @@ static void write_rollout_check_state(const struct field_context *ctx, FILE *out
         [BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK] = "came back; did not serve",
         [BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED] = "has not served; nor did",
     };
-    const struct bundle_consensus_trial *rollout_check =
+    const struct bundle_consensus_trial *config_trial =
         &((const struct world_registry *)ctx->object)->bundle.verification;
 
-    if (rollout_check->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT &&
-        state_texts[rollout_check->state])
-        fprintf(out, "%s generation %llu%s%s", state_texts[rollout_check->state],
-                (unsigned long long)rollout_check->other_version.generation,
-                rollout_check->reason[0] != '\0' ? ": " : "", rollout_check->reason);
+    if (config_trial->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT &&
+        state_texts[config_trial->state])
+        fprintf(out, "%s generation %llu%s%s", state_texts[config_trial->state],
+                (unsigned long long)config_trial->other_version.generation,
+                config_trial->reason[0] != '\0' ? ": " : "", config_trial->reason);
 }
 
-static const char *offer_result_name(int result)
+static const char *get_bundle_offer_result_name(int result)
 {
     return result == WORLD_BUNDLE_OFFER_FAILED
                ? "failed"
                : bundle_consensus_vote_name((enum bundle_consensus_vote)result);
 }
 
-static const char *corrupt_bundle_source_name(int source)
+static const char *get_corrupt_bundle_origin_name(int source)
 {
     static const char *const names[WORLD_BUNDLE_DAMAGE_SOURCE_COUNT] = {"offered", "fetched",
                                                                         "stored"};
@@ -68,76 +68,79 @@ static const char *corrupt_bundle_source_name(int source)
     return names[source];
 }
 
-#define REGISTRY_MEMBER(kind, member) FIELD_MEMBER(kind, world_registry, member)
-#define IF_STATUS_REPORTED            FIELDS_REGISTRY_IF_STATUS_KNOWN
+#define REGISTRY_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world_registry, member)
+#define IF_REGISTRY_STATUS_KNOWN     FIELDS_REGISTRY_IF_STATUS_KNOWN
 
 static const struct field bundle_fields[] = {
-    {"registry", "REGISTRY", REGISTRY_MEMBER(STRING, settings.params.name),
+    {"registry", "REGISTRY", REGISTRY_FIELD(STRING, settings.params.name),
      .help = "Name of the registry."},
-    {"generation", "GENERATION", REGISTRY_MEMBER(NUMBER, bundle.generation),
+    {"generation", "GENERATION", REGISTRY_FIELD(NUMBER, bundle.generation),
      .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
-    {"state", "STATE", FIELD_FROM_WRITER(STRING, fields_registry_write_bundle_state),
+    {"state", "STATE", FIELD_FROM_TEXT_WRITER(STRING, fields_registry_write_bundle_state),
      .help = "State of the agreement: confirmed, unconfirmed, own files or awaited."},
     {FIELD_FROM_GETTER(FLAG, is_confirmed_by_majority),
-     FIELD_GAUGE("regha_bundle_confirmed", .export_if = IF_STATUS_REPORTED),
+     FIELD_GAUGE_METRIC("regha_bundle_confirmed", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether a majority of the nodes confirms the current generation."},
-    {"digest", "DIGEST", REGISTRY_MEMBER(DIGEST, bundle.digest),
+    {"digest", "DIGEST", REGISTRY_FIELD(DIGEST, bundle.digest),
      .help = "Digest of the bundle that the nodes agreed on."},
-    {"files", "FILES", REGISTRY_MEMBER(DIGEST, bundle.local_files_digest),
+    {"files", "FILES", REGISTRY_FIELD(DIGEST, bundle.local_files_digest),
      .help = "Digest of the configuration files on this node."},
-    {"differs", "DIFFERS", REGISTRY_MEMBER(FLAG, bundle.differs_from_local_files),
+    {"differs", "DIFFERS", REGISTRY_FIELD(FLAG, bundle.differs_from_local_files),
      .help = "Whether the files on this node differ from the agreed bundle."},
-    {"heard", "HEARD", REGISTRY_MEMBER(NUMBER, bundle.reachable_count),
+    {"heard", "HEARD", REGISTRY_FIELD(NUMBER, bundle.reachable_count),
      .help = "Nodes that take part in the agreement now, including this one."},
     {"majority", "DECIDE", FIELD_FROM_GETTER(NUMBER, get_majority_size),
      .help = "Nodes that make a majority."},
-    {"nodes", "NODES", REGISTRY_MEMBER(NUMBER, bundle.node_count),
+    {"nodes", "NODES", REGISTRY_FIELD(NUMBER, bundle.node_count),
      .help = "Nodes in the configuration."},
     {"survives", "MAY BE LOST", FIELD_FROM_GETTER(NUMBER, get_tolerated_node_failures),
      .help = "Nodes that may lose their disks before the agreed bundle is lost."},
-    {"binary", "PROGRAM", REGISTRY_MEMBER(DIGEST, bundle.binary_digest),
-     FIELD_INFO_METRIC("regha_registry_binary_info", "digest", .export_if = IF_STATUS_REPORTED),
+    {"binary", "PROGRAM", REGISTRY_FIELD(DIGEST, bundle.binary_digest),
+     FIELD_INFO_METRIC("regha_registry_binary_info", "digest",
+                       .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Digest of the registry's program on this node."},
-    {"other_binaries", "ELSEWHERE", REGISTRY_MEMBER(NUMBER, bundle.binary_mismatch_count),
-     FIELD_GAUGE("regha_registry_binary_differs", .export_if = IF_STATUS_REPORTED),
+    {"other_binaries", "ELSEWHERE", REGISTRY_FIELD(NUMBER, bundle.binary_mismatch_count),
+     FIELD_GAUGE_METRIC("regha_registry_binary_differs", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Nodes whose registry program differs from the one on this node."},
-    {"undecided", NULL, REGISTRY_MEMBER(NUMBER, bundle.undecided_generation),
+    {"undecided", NULL, REGISTRY_FIELD(NUMBER, bundle.undecided_generation),
      .help = "Generation whose agreement is not known yet; 0 if there is none."},
-    {"blank", NULL, REGISTRY_MEMBER(FLAG, bundle.lacks_vote_record),
+    {"blank", NULL, REGISTRY_FIELD(FLAG, bundle.lacks_vote_record),
      .help = "Whether this node lost its record of former votes, and does not vote yet."},
-    {FIELD_FROM_GETTER(FLAG, can_vote_on_config),
-     FIELD_GAUGE("regha_bundle_votes", .export_if = IF_STATUS_REPORTED),
+    {FIELD_FROM_GETTER(FLAG, can_vote_in_config_consensus),
+     FIELD_GAUGE_METRIC("regha_bundle_votes", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether this node votes on which bundle is current."},
     {FIELD_FROM_GETTER(FLAG, was_rolled_back),
-     FIELD_GAUGE("regha_bundle_returned", .export_if = IF_STATUS_REPORTED),
+     FIELD_GAUGE_METRIC("regha_bundle_returned", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether new files did not serve, and the former ones came back."},
-    {REGISTRY_MEMBER(NUMBER, bundle.node_list_mismatch_count),
-     FIELD_GAUGE("regha_bundle_strangers", .export_if = IF_STATUS_REPORTED),
+    {REGISTRY_FIELD(NUMBER, bundle.node_list_mismatch_count),
+     FIELD_GAUGE_METRIC("regha_bundle_strangers", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Nodes ignored in votes because their configuration lists other nodes."},
-    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, bundle.offer_result_counts,
-                            offer_result_name, 0, WORLD_BUNDLE_OFFER_RESULT_COUNT),
-     FIELD_COUNTER("regha_bundle_offers_total", "result", .export_if = IF_STATUS_REPORTED),
+    {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, bundle.offer_result_counts,
+                              get_bundle_offer_result_name, 0, WORLD_BUNDLE_OFFER_RESULT_COUNT),
+     FIELD_COUNTER_METRIC("regha_bundle_offers_total", "result",
+                          .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Bundles that other nodes offered to this one, by result."},
-    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, bundle.damaged_counts,
-                            corrupt_bundle_source_name, 0, WORLD_BUNDLE_DAMAGE_SOURCE_COUNT),
-     FIELD_COUNTER("regha_bundle_damaged_total", "where", .export_if = IF_STATUS_REPORTED),
+    {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, bundle.damaged_counts,
+                              get_corrupt_bundle_origin_name, 0, WORLD_BUNDLE_DAMAGE_SOURCE_COUNT),
+     FIELD_COUNTER_METRIC("regha_bundle_damaged_total", "where",
+                          .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Bundles refused because their content did not match their digest, by source."},
-    {"attempt", "LAST ATTEMPT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_publish_attempt),
+    {"attempt", "LAST ATTEMPT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_last_publish_result),
      .help = "Result of the last attempt to publish a bundle."},
-    {"trial", "TRIAL", FIELD_FROM_WRITER(OPTIONAL_STRING, write_rollout_check_state),
+    {"trial", "TRIAL", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_config_trial_state),
      .help = "Whether a new configuration has served, and which one comes or came back."},
-    {"trouble", "TROUBLE", REGISTRY_MEMBER(OPTIONAL_STRING, bundle.replication_issue),
+    {"trouble", "TROUBLE", REGISTRY_FIELD(OPTIONAL_STRING, bundle.replication_issue),
      .help = "Why the nodes cannot agree, or why this node cannot store the bundle."},
     {.help = NULL},
 };
 
 const struct field_table bundle_field_table = {
     .title = "Bundles",
-    .command = "show bundle",
+    .show_command = "show bundle",
     .empty_message = "no registries",
     .fields = bundle_fields,
-    .for_each_object = fields_registry_visit_all,
-    .add_labels = fields_registry_add_label,
+    .for_each_object = fields_registry_visit_all_registries,
+    .add_labels = fields_registry_add_metric_label,
     .label_names = "registry",
 };
 
@@ -147,16 +150,16 @@ static void visit_history_entries(struct field_iterator *iterator)
         const struct world_registry *registry = iterator->ctx.world->registries[i];
 
         for (size_t index = 0; index < registry->bundle.history_count; index++)
-            field_visit(iterator, registry, index);
+            field_visit_object(iterator, registry, index);
     }
 }
 
 FIELD_DEFINE_STRUCT_GETTER(get_history_entry, world_registry, &object->bundle.history[ctx->index])
-FIELD_DEFINE_NUMBER_GETTER(is_current_generation, world_registry,
+FIELD_DEFINE_NUMBER_GETTER(is_history_entry_current, world_registry,
                            object->bundle.history[ctx->index].generation ==
                                object->bundle.generation)
 
-static void write_entry_time(const struct field_context *ctx, FILE *out)
+static void write_history_entry_time(const struct field_context *ctx, FILE *out)
 {
     const struct world_bundle_history_entry *entry = get_history_entry(ctx);
     char time[DISPLAY_TIME_TEXT_BYTES];
@@ -164,24 +167,24 @@ static void write_entry_time(const struct field_context *ctx, FILE *out)
     fputs(display_format_local_time(entry->wall_ns, time), out);
 }
 
-static const struct field history_fields[] = {
-    {"registry", "REGISTRY", REGISTRY_MEMBER(STRING, settings.params.name),
+static const struct field bundle_history_fields[] = {
+    {"registry", "REGISTRY", REGISTRY_FIELD(STRING, settings.params.name),
      .help = "Name of the registry."},
-    {"generation", "GENERATION", FIELD_MEMBER(NUMBER, world_bundle_history_entry, generation),
-     .get_container = get_history_entry, .help = "Generation of the former bundle."},
-    {"digest", "DIGEST", FIELD_MEMBER(DIGEST, world_bundle_history_entry, digest),
-     .get_container = get_history_entry, .help = "Digest of the former bundle."},
-    {"since", "SINCE", FIELD_FROM_WRITER(STRING, write_entry_time),
+    {"generation", "GENERATION", FIELD_FROM_MEMBER(NUMBER, world_bundle_history_entry, generation),
+     .get_containing_struct = get_history_entry, .help = "Generation of the former bundle."},
+    {"digest", "DIGEST", FIELD_FROM_MEMBER(DIGEST, world_bundle_history_entry, digest),
+     .get_containing_struct = get_history_entry, .help = "Digest of the former bundle."},
+    {"since", "SINCE", FIELD_FROM_TEXT_WRITER(STRING, write_history_entry_time),
      .help = "Local time when this node learnt of the bundle."},
-    {"in_force", "IN FORCE", FIELD_FROM_GETTER(FLAG, is_current_generation),
+    {"in_force", "IN FORCE", FIELD_FROM_GETTER(FLAG, is_history_entry_current),
      .help = "Whether the bundle is the current one."},
     {.help = NULL},
 };
 
 const struct field_table bundle_history_field_table = {
     .title = "Former bundles",
-    .command = "bundle history",
+    .show_command = "bundle history",
     .empty_message = "nothing was published",
-    .fields = history_fields,
+    .fields = bundle_history_fields,
     .for_each_object = visit_history_entries,
 };

@@ -18,12 +18,12 @@ enum keepalived_state {
 
 static void visit_local_node(struct field_iterator *iterator)
 {
-    field_visit(iterator, iterator->ctx.world, 0);
+    field_visit_object(iterator, iterator->ctx.world, 0);
 }
 
 static const struct field node_fields[] = {
-    {FIELD_MEMBER(FLAG, world, processes[WORLD_PROCESS_VRRP].is_connected),
-     FIELD_GAUGE("keepalived_up"), .help = "Whether reghad is connected to regha-vrrp."},
+    {FIELD_FROM_MEMBER(FLAG, world, processes[WORLD_PROCESS_VRRP].is_connected),
+     FIELD_GAUGE_METRIC("keepalived_up"), .help = "Whether reghad is connected to regha-vrrp."},
     {.help = NULL},
 };
 
@@ -34,11 +34,11 @@ const struct field_table keepalived_node_field_table = {
     .is_keepalived_compat = true,
 };
 
-static void visit_reported_routers(struct field_iterator *iterator)
+static void visit_routers_with_known_status(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->router_count; i++)
         if (iterator->ctx.world->routers[i]->has_vrrp_status)
-            field_visit(iterator, iterator->ctx.world->routers[i], i);
+            field_visit_object(iterator, iterator->ctx.world->routers[i], i);
 }
 
 static void add_keepalived_instance_labels(const struct field_context *ctx,
@@ -76,7 +76,8 @@ static void write_keepalived_state_samples(const struct metric *metric,
             get_keepalived_state(router));
 }
 
-static int64_t count_transitions(const struct world_router *router, int from_state, int to_state)
+static int64_t count_vrrp_state_transitions(const struct world_router *router, int from_state,
+                                            int to_state)
 {
     uint64_t sum = 0;
 
@@ -86,11 +87,11 @@ static int64_t count_transitions(const struct world_router *router, int from_sta
 }
 
 FIELD_DEFINE_NUMBER_GETTER(count_transitions_to_active, world_router,
-                           count_transitions(object, VRRP_INITIALIZE, VRRP_ACTIVE) +
-                               count_transitions(object, VRRP_BACKUP, VRRP_ACTIVE))
+                           count_vrrp_state_transitions(object, VRRP_INITIALIZE, VRRP_ACTIVE) +
+                               count_vrrp_state_transitions(object, VRRP_BACKUP, VRRP_ACTIVE))
 FIELD_DEFINE_NUMBER_GETTER(count_transitions_from_active, world_router,
-                           count_transitions(object, VRRP_ACTIVE, VRRP_BACKUP) +
-                               count_transitions(object, VRRP_ACTIVE, VRRP_INITIALIZE))
+                           count_vrrp_state_transitions(object, VRRP_ACTIVE, VRRP_BACKUP) +
+                               count_vrrp_state_transitions(object, VRRP_ACTIVE, VRRP_INITIALIZE))
 
 #define DISCARDED_ADVERT_COUNT(reason) (int64_t) object->counters.discarded[VRRP_DROP_##reason]
 
@@ -99,20 +100,20 @@ FIELD_DEFINE_NUMBER_GETTER(count_advert_length_errors, world_router,
 FIELD_DEFINE_NUMBER_GETTER(count_advert_interval_errors, world_router,
                            DISCARDED_ADVERT_COUNT(ZERO_INTERVAL) +
                                DISCARDED_ADVERT_COUNT(INTERVAL_MISMATCH))
-FIELD_DEFINE_NUMBER_GETTER(count_address_list_errors, world_router,
+FIELD_DEFINE_NUMBER_GETTER(count_advert_address_list_errors, world_router,
                            DISCARDED_ADVERT_COUNT(NO_ADDRESSES) +
                                DISCARDED_ADVERT_COUNT(MISSING_LINK_LOCAL) +
                                DISCARDED_ADVERT_COUNT(ADDRESS_MISMATCH))
 
-#define KEEPALIVED_COUNTER(metric_name) FIELD_COUNTER("keepalived_" metric_name "_total")
+#define KEEPALIVED_COUNTER(metric_name) FIELD_COUNTER_METRIC("keepalived_" metric_name "_total")
 
 static const struct field router_fields[] = {
-    {FIELD_GAUGE("keepalived_vrrp_state", "ip_address",
-                 .write_samples = write_keepalived_state_samples),
+    {FIELD_GAUGE_METRIC("keepalived_vrrp_state", "ip_address",
+                        .write_samples = write_keepalived_state_samples),
      .help = "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.adverts_received),
+    {FIELD_FROM_MEMBER(NUMBER, world_router, counters.adverts_received),
      KEEPALIVED_COUNTER("advertisements_received"), .help = "Adverts received."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.adverts_sent),
+    {FIELD_FROM_MEMBER(NUMBER, world_router, counters.adverts_sent),
      KEEPALIVED_COUNTER("advertisements_sent"), .help = "Adverts sent."},
     {FIELD_FROM_GETTER(NUMBER, count_transitions_to_active), KEEPALIVED_COUNTER("become_master"),
      .help = "Changes to Active."},
@@ -123,15 +124,15 @@ static const struct field router_fields[] = {
     {FIELD_FROM_GETTER(NUMBER, count_advert_interval_errors),
      KEEPALIVED_COUNTER("advertisements_interval_errors"),
      .help = "Adverts with a wrong interval."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_BAD_TTL]),
+    {FIELD_FROM_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_BAD_TTL]),
      KEEPALIVED_COUNTER("ip_ttl_errors"), .help = "Adverts with a TTL other than 255."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_BAD_TYPE]),
+    {FIELD_FROM_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_BAD_TYPE]),
      KEEPALIVED_COUNTER("invalid_type_received"), .help = "Packets that are no adverts."},
-    {FIELD_FROM_GETTER(NUMBER, count_address_list_errors),
+    {FIELD_FROM_GETTER(NUMBER, count_advert_address_list_errors),
      KEEPALIVED_COUNTER("address_list_errors"), .help = "Adverts with wrong addresses."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.resignations_received),
+    {FIELD_FROM_MEMBER(NUMBER, world_router, counters.resignations_received),
      KEEPALIVED_COUNTER("priority_zero_received"), .help = "Adverts with priority 0 received."},
-    {FIELD_MEMBER(NUMBER, world_router, counters.resignations_sent),
+    {FIELD_FROM_MEMBER(NUMBER, world_router, counters.resignations_sent),
      KEEPALIVED_COUNTER("priority_zero_sent"), .help = "Adverts with priority 0 sent."},
     {.help = NULL},
 };
@@ -139,7 +140,7 @@ static const struct field router_fields[] = {
 const struct field_table keepalived_router_field_table = {
     .title = "Virtual routers as keepalived has them",
     .fields = router_fields,
-    .for_each_object = visit_reported_routers,
+    .for_each_object = visit_routers_with_known_status,
     .add_labels = add_keepalived_instance_labels,
     .label_names = "iname, intf, vrid",
     .is_keepalived_compat = true,

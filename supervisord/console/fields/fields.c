@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 
-const struct field_table *fields_get_table(size_t i)
+const struct field_table *fields_get_table_by_index(size_t i)
 {
     static const struct field_table *const tables[] = {
         &node_info_field_table,
@@ -12,7 +12,7 @@ const struct field_table *fields_get_table(size_t i)
         &router_field_table,
         &address_field_table,
         &lb_port_field_table,
-        &fencing_guard_field_table,
+        &self_fencing_field_table,
         &timer_field_table,
         &probe_field_table,
         &breaker_field_table,

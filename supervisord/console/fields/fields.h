@@ -12,7 +12,7 @@
 
 extern const struct field_table node_info_field_table, version_field_table, environment_field_table;
 extern const struct field_table node_field_table, process_field_table;
-extern const struct field_table router_field_table, address_field_table, fencing_guard_field_table,
+extern const struct field_table router_field_table, address_field_table, self_fencing_field_table,
     timer_field_table;
 extern const struct field_table probe_field_table, registry_field_table, bundle_field_table,
     bundle_history_field_table;
@@ -24,6 +24,6 @@ extern const struct field_table keepalived_node_field_table,
     keepalived_router_field_table; /* Metrics only, compatible with the keepalived exporter. */
 
 /* Returns field table number `i`, in the order of the manual, or NULL past the last table. */
-const struct field_table *fields_get_table(size_t i);
+const struct field_table *fields_get_table_by_index(size_t i);
 
 #endif

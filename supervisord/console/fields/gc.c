@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/registry.h"
 
-#define GC_MEMBER(kind, member) FIELD_MEMBER(kind, world_registry, gc.member)
-#define LAST_GC_RUN_MEMBER(kind, member)                                                           \
-    GC_MEMBER(kind, report.member), .valid_if = FIELD_IF_SET(world_registry, gc.report.phase)
+#define GC_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world_registry, gc.member)
+#define LAST_GC_RUN_FIELD(kind, member)                                                            \
+    GC_FIELD(kind, report.member),                                                                 \
+        .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, gc.report.phase)
 
-FIELD_DEFINE_ENUM_NAME_FN(phase_name, gc_message_phase_name, gc_phase)
+FIELD_DEFINE_ENUM_NAME_FN(get_gc_phase_name, gc_message_phase_name, gc_phase)
 FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
                            world_gc_pause_has_effect(&ctx->world->gc_pause,
                                                      object->settings.params.name,
                                                      WORLD_GC_PAUSE_STOPS_REGISTRY |
                                                          WORLD_GC_PAUSE_READONLY))
-FIELD_DEFINE_NUMBER_GETTER(get_remaining_pause_ns, world_registry,
+FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
                            is_registry_paused_for_gc(ctx)
                                ? monotime_since(ctx->now, ctx->world->gc_pause.expires_at)
                                : FIELD_NO_VALUE)
@@ -25,70 +26,70 @@ static void write_gc_summary(const struct field_context *ctx, FILE *out)
 }
 
 static const struct field gc_fields[] = {
-    {"registry", "REGISTRY", FIELD_MEMBER(STRING, world_registry, settings.params.name),
+    {"registry", "REGISTRY", FIELD_FROM_MEMBER(STRING, world_registry, settings.params.name),
      .help = "Name of the registry."},
-    {"phase", "PHASE", FIELD_ENUM_MEMBER(world_registry, gc.report.phase, phase_name),
+    {"phase", "PHASE", FIELD_FROM_ENUM_MEMBER(world_registry, gc.report.phase, get_gc_phase_name),
      .help = "The latest phase: none, starting, marking, sweeping, done or failed."},
-    {"running", NULL, GC_MEMBER(FLAG, is_running), FIELD_GAUGE("regha_gc_running"),
+    {"running", NULL, GC_FIELD(FLAG, is_running), FIELD_GAUGE_METRIC("regha_gc_running"),
      .help = "Whether a collector runs on this node."},
-    {"dry_run", NULL, GC_MEMBER(FLAG, dry_run),
+    {"dry_run", NULL, GC_FIELD(FLAG, dry_run),
      .help = "Whether the latest collection is a dry run."},
     {"closed", "CLOSED", FIELD_FROM_GETTER(FLAG, is_registry_paused_for_gc),
-     FIELD_GAUGE("regha_gc_closed"),
+     FIELD_GAUGE_METRIC("regha_gc_closed"),
      .help = "Whether the registry is stopped or read-only here for the collector of any node."},
-    {"opens_in_seconds", "OPENS IN", FIELD_FROM_GETTER(DURATION, get_remaining_pause_ns),
+    {"opens_in_seconds", "OPENS IN", FIELD_FROM_GETTER(DURATION, get_remaining_gc_pause_ns),
      .help = "Time until this node opens by itself."},
-    {"stored_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, stored.blobs),
+    {"stored_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, stored.blobs),
      .help = "Blobs that the latest collection found."},
-    {"stored_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, stored.bytes),
-     FIELD_GAUGE("regha_gc_stored_bytes"),
+    {"stored_bytes", NULL, LAST_GC_RUN_FIELD(NUMBER, stored.bytes),
+     FIELD_GAUGE_METRIC("regha_gc_stored_bytes"),
      .help = "Size of the blobs that the latest collection found."},
-    {"garbage_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, garbage.blobs),
+    {"garbage_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, garbage.blobs),
      .help = "Blobs that the latest collection found to be garbage."},
-    {"garbage_manifests", NULL, LAST_GC_RUN_MEMBER(NUMBER, garbage.manifests),
+    {"garbage_manifests", NULL, LAST_GC_RUN_FIELD(NUMBER, garbage.manifests),
      .help = "Untagged manifests among the garbage."},
-    {"garbage_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, garbage.bytes),
-     FIELD_GAUGE("regha_gc_garbage_bytes"),
+    {"garbage_bytes", NULL, LAST_GC_RUN_FIELD(NUMBER, garbage.bytes),
+     FIELD_GAUGE_METRIC("regha_gc_garbage_bytes"),
      .help = "Size of the garbage that the latest collection found."},
-    {"deleted_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, deleted.blobs),
+    {"deleted_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, deleted.blobs),
      .help = "Blobs that the latest collection deleted."},
-    {"deleted_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, deleted.bytes),
+    {"deleted_bytes", NULL, LAST_GC_RUN_FIELD(NUMBER, deleted.bytes),
      .help = "Size of the blobs that the latest collection deleted."},
-    {"spared_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, grace_period_blobs),
+    {"spared_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, grace_period_blobs),
      .help = "Blobs that no manifest names, kept for the grace."},
-    {"untagged_manifests", NULL, LAST_GC_RUN_MEMBER(NUMBER, untagged_manifests),
+    {"untagged_manifests", NULL, LAST_GC_RUN_FIELD(NUMBER, untagged_manifests),
      .help = "Manifests that no tag leads to, and that were kept."},
-    {"requests", NULL, LAST_GC_RUN_MEMBER(NUMBER, request_count),
+    {"requests", NULL, LAST_GC_RUN_FIELD(NUMBER, request_count),
      .help = "Requests of the latest collection to the storage."},
-    {"closes", NULL, LAST_GC_RUN_MEMBER(NUMBER, pause_count),
+    {"closes", NULL, LAST_GC_RUN_FIELD(NUMBER, pause_count),
      .help = "Times that the latest collection closed the nodes."},
-    {"longest_close_seconds", NULL, LAST_GC_RUN_MEMBER(DURATION, longest_pause_ns),
-     FIELD_GAUGE("regha_gc_longest_close_seconds"),
+    {"longest_close_seconds", NULL, LAST_GC_RUN_FIELD(DURATION, longest_pause_ns),
+     FIELD_GAUGE_METRIC("regha_gc_longest_close_seconds"),
      .help = "Longest close of the latest collection, without the start of the registries."},
-    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, gc.outcome_counts, phase_name,
-                            GC_PHASE_DONE, GC_PHASE_COUNT),
-     FIELD_COUNTER("regha_gc_collections_total", "result"),
+    {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, gc.outcome_counts, get_gc_phase_name,
+                              GC_PHASE_DONE, GC_PHASE_COUNT),
+     FIELD_COUNTER_METRIC("regha_gc_collections_total", "result"),
      .help = "Collections on this node without dry runs, by result."},
-    {GC_MEMBER(NUMBER, freed_bytes), FIELD_COUNTER("regha_gc_freed_bytes_total"),
+    {GC_FIELD(NUMBER, freed_bytes), FIELD_COUNTER_METRIC("regha_gc_freed_bytes_total"),
      .help = "Size of the blobs that collections on this node deleted."},
-    {"last_success", "LAST SUCCESS", GC_MEMBER(WALL_TIME, last_success_wall_ns),
-     FIELD_GAUGE("regha_gc_last_success_timestamp_seconds"),
+    {"last_success", "LAST SUCCESS", GC_FIELD(WALL_TIME, last_success_wall_ns),
+     FIELD_GAUGE_METRIC("regha_gc_last_success_timestamp_seconds"),
      .help = "When a collection on this node last went well."},
-    {"next", "NEXT", GC_MEMBER(WALL_TIME, next_run_wall_ns),
+    {"next", "NEXT", GC_FIELD(WALL_TIME, next_run_wall_ns),
      .help = "When the Active node begins the next scheduled collection."},
-    {"postponed", "POSTPONED", GC_MEMBER(OPTIONAL_STRING, postponed_reason),
+    {"postponed", "POSTPONED", GC_FIELD(OPTIONAL_STRING, postponed_reason),
      .help = "Why a collection that is due has not begun."},
-    {"text", "RESULT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_gc_summary),
+    {"text", "RESULT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_gc_summary),
      .help = "Progress or result of the latest collection."},
     {.help = NULL},
 };
 
 const struct field_table gc_field_table = {
     .title = "Garbage collection",
-    .command = "show gc",
+    .show_command = "show gc",
     .empty_message = "no registries",
     .fields = gc_fields,
-    .for_each_object = fields_registry_visit_all,
-    .add_labels = fields_registry_add_label,
+    .for_each_object = fields_registry_visit_all_registries,
+    .add_labels = fields_registry_add_metric_label,
     .label_names = "registry",
 };

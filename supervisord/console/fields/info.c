@@ -10,7 +10,7 @@
 
 static void visit_local_node(struct field_iterator *iterator)
 {
-    field_visit(iterator, iterator->ctx.world, 0);
+    field_visit_object(iterator, iterator->ctx.world, 0);
 }
 
 FIELD_DEFINE_STRUCT_GETTER(get_settings, world, object->settings)
@@ -19,7 +19,7 @@ FIELD_DEFINE_STRUCT_GETTER(get_local_node_settings, world,
                                ? NULL
                                : &object->settings->nodes[object->settings->self_index])
 FIELD_DEFINE_STRUCT_GETTER(get_request_counters, world, object->request_counters)
-FIELD_DEFINE_STRUCT_GETTER(get_probe_delay_histogram, world,
+FIELD_DEFINE_STRUCT_GETTER(get_probe_start_delay_histogram, world,
                            object->probes ? probe_set_get_start_delay_histogram(object->probes)
                                           : NULL)
 FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
@@ -29,15 +29,16 @@ FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
                          object->reload.attempt_count == 0 ? "never asked for"
                          : object->reload.last_succeeded   ? "done"
                                                            : "refused")
-FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world, health_write(object, ctx->now, NULL))
-FIELD_DEFINE_ENUM_NAME_FN(health_name, health_status_name, health_level)
-FIELD_DEFINE_ENUM_NAME_FN(mode_name, operator_mode_name, operator_mode)
-FIELD_DEFINE_ENUM_NAME_FN(request_drop_reason_name, request_frame_drop_reason_name,
+FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world,
+                           health_write_issues(object, ctx->now, NULL))
+FIELD_DEFINE_ENUM_NAME_FN(get_health_status_name, health_status_name, health_level)
+FIELD_DEFINE_ENUM_NAME_FN(get_operator_mode_name, operator_mode_name, operator_mode)
+FIELD_DEFINE_ENUM_NAME_FN(get_request_drop_reason_name, request_frame_drop_reason_name,
                           request_frame_drop_reason)
-FIELD_DEFINE_ENUM_NAME_FN(type_name, request_transport_type_name, request_type)
-FIELD_DEFINE_ENUM_NAME_FN(outcome_name, request_transport_outcome_name, request_outcome)
+FIELD_DEFINE_ENUM_NAME_FN(get_request_type_name, request_transport_type_name, request_type)
+FIELD_DEFINE_ENUM_NAME_FN(get_request_outcome_name, request_transport_outcome_name, request_outcome)
 
-FIELD_DEFINE_NUMBER_GETTER(get_time_in_mode_ns, world,
+FIELD_DEFINE_NUMBER_GETTER(get_time_in_operator_mode_ns, world,
                            object->wall_ns - object->overrides.mode_set_at_wall_ns)
 FIELD_DEFINE_NUMBER_GETTER(is_automation_paused, world,
                            operator_is_paused(&object->overrides, object->wall_ns))
@@ -82,8 +83,8 @@ static void write_connected_process_count(const struct field_context *ctx, FILE 
  * Writes the Prometheus counters of control commands. The series for the result "done" always
  * exists; series for other results appear when they first occur.
  */
-static void write_command_samples(const struct metric *metric, struct metric_labels *labels,
-                                  const struct field_context *ctx)
+static void write_command_counter_samples(const struct metric *metric, struct metric_labels *labels,
+                                          const struct field_context *ctx)
 {
     const struct world *world = ctx->world;
 
@@ -107,7 +108,7 @@ static void write_command_samples(const struct metric *metric, struct metric_lab
  * Writes the Prometheus counters of requests between nodes for one direction, outgoing or incoming.
  * The series for the outcome "done" always exists; others appear when they first occur.
  */
-static void write_request_direction_samples(
+static void write_request_samples_for_direction(
     const struct metric *metric, const char *direction,
     const uint64_t counts[REQUEST_TYPE_COUNT + 1][REQUEST_OUTCOME_COUNT])
 {
@@ -118,119 +119,126 @@ static void write_request_direction_samples(
         if (counts[type][outcome] == 0 && outcome != REQUEST_OUTCOME_SUCCEEDED)
             continue;
         metric_add_label(&labels, "side", direction);
-        metric_add_label(&labels, "type", type_name(type));
-        metric_write_integer_with_label(metric, &labels, "result", outcome_name(outcome),
-                                        counts[type][outcome]);
+        metric_add_label(&labels, "type", get_request_type_name(type));
+        metric_write_integer_with_label(metric, &labels, "result",
+                                        get_request_outcome_name(outcome), counts[type][outcome]);
     }
 }
 
-static void write_request_samples(const struct metric *metric, struct metric_labels *labels,
-                                  const struct field_context *ctx)
+static void write_request_counter_samples(const struct metric *metric, struct metric_labels *labels,
+                                          const struct field_context *ctx)
 {
     (void)labels; /* Unused, because write_request_direction_samples() builds its own labels. */
-    write_request_direction_samples(metric, "asked", ctx->world->request_counters->outgoing_counts);
-    write_request_direction_samples(metric, "served",
-                                    ctx->world->request_counters->incoming_counts);
+    write_request_samples_for_direction(metric, "asked",
+                                        ctx->world->request_counters->outgoing_counts);
+    write_request_samples_for_direction(metric, "served",
+                                        ctx->world->request_counters->incoming_counts);
 }
 
-#define STATE_MEMBER(kind, member) FIELD_MEMBER(kind, world, member)
+#define DAEMON_STATE_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world, member)
 
-static const struct field info_fields[] = {
-    {"node", "node", FIELD_MEMBER(OPTIONAL_STRING, settings_node, name),
-     .get_container = get_local_node_settings, .help = "Name of this node."},
-    {"cluster", "cluster", FIELD_MEMBER(OPTIONAL_STRING, settings, cluster.name),
-     .get_container = get_settings, .help = "Name of the cluster."},
-    {"version", "version", FIELD_FROM_WRITER(STRING, write_version),
+static const struct field node_info_fields[] = {
+    {"node", "node", FIELD_FROM_MEMBER(OPTIONAL_STRING, settings_node, name),
+     .get_containing_struct = get_local_node_settings, .help = "Name of this node."},
+    {"cluster", "cluster", FIELD_FROM_MEMBER(OPTIONAL_STRING, settings, cluster.name),
+     .get_containing_struct = get_settings, .help = "Name of the cluster."},
+    {"version", "version", FIELD_FROM_TEXT_WRITER(STRING, write_version),
      FIELD_INFO_METRIC("regha_build_info", "version"), .help = "Version of reghad."},
-    {"pid", "pid", STATE_MEMBER(NUMBER, processes[WORLD_PROCESS_REGHAD].state.pid),
+    {"pid", "pid", DAEMON_STATE_FIELD(NUMBER, processes[WORLD_PROCESS_REGHAD].state.pid),
      .help = "Process ID of reghad."},
-    {"role", "role", FIELD_FROM_WRITER(STRING, write_overall_vrrp_state),
+    {"role", "role", FIELD_FROM_TEXT_WRITER(STRING, write_overall_vrrp_state),
      .help = "State that all virtual routers here have, or mixed."},
-    {"health", "health", FIELD_FROM_GETTER(STATE, get_node_health_level), .enum_name = health_name,
-     .enum_end = HEALTH_DOWN + 1, FIELD_GAUGE("regha_health", "state"),
+    {"health", "health", FIELD_FROM_GETTER(STATE, get_node_health_level),
+     .get_enum_name = get_health_status_name, .enum_end = HEALTH_DOWN + 1,
+     FIELD_GAUGE_METRIC("regha_health", "state"),
      .help = "Health of this node, as in reghactl show health."},
-    {FIELD_FROM_GETTER(NUMBER, count_configured_peers), FIELD_GAUGE("regha_peers_expected"),
+    {FIELD_FROM_GETTER(NUMBER, count_configured_peers), FIELD_GAUGE_METRIC("regha_peers_expected"),
      .help = "Other nodes in the configuration."},
-    {FIELD_FROM_GETTER(NUMBER, count_reachable_peers), FIELD_GAUGE("regha_peers_reachable"),
+    {FIELD_FROM_GETTER(NUMBER, count_reachable_peers), FIELD_GAUGE_METRIC("regha_peers_reachable"),
      .help = "Other nodes that are heard."},
-    {"mode", "mode", FIELD_STATE_MEMBER(world, overrides.mode, mode_name, OPERATOR_MODE_COUNT),
-     FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
-    {"mode_seconds", "said, ago", FIELD_FROM_GETTER(DURATION, get_time_in_mode_ns),
-     .valid_if = FIELD_IF_SET(world, overrides.mode_set_at_wall_ns),
+    {"mode", "mode",
+     FIELD_FROM_STATE_MEMBER(world, overrides.mode, get_operator_mode_name, OPERATOR_MODE_COUNT),
+     FIELD_GAUGE_METRIC("regha_maintenance", "state"),
+     .help = "Mode that an operator set for this node."},
+    {"mode_seconds", "said, ago", FIELD_FROM_GETTER(DURATION, get_time_in_operator_mode_ns),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world, overrides.mode_set_at_wall_ns),
      .help = "Time since an operator set the mode."},
-    {"mode_uid", "by uid", STATE_MEMBER(NUMBER, overrides.mode_set_by_uid),
-     .valid_if = FIELD_IF_SET(world, overrides.mode_set_at_wall_ns),
+    {"mode_uid", "by uid", DAEMON_STATE_FIELD(NUMBER, overrides.mode_set_by_uid),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world, overrides.mode_set_at_wall_ns),
      .help = "User ID of that operator."},
-    {FIELD_FROM_GETTER(FLAG, is_automation_paused), FIELD_GAUGE("regha_paused"),
+    {FIELD_FROM_GETTER(FLAG, is_automation_paused), FIELD_GAUGE_METRIC("regha_paused"),
      .help = "Whether an operator paused automatic changes."},
-    {"paused_until", "paused until", STATE_MEMBER(WALL_TIME, overrides.paused_until_wall_ns),
-     .valid_if = FIELD_IF_TRUE(is_automation_paused), .infinite_time_text = "resumed",
+    {"paused_until", "paused until", DAEMON_STATE_FIELD(WALL_TIME, overrides.paused_until_wall_ns),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_automation_paused), .infinite_time_text = "resumed",
      .help = "End of the pause, or the word resumed if it lasts until reghactl resume."},
-    {"paused_uid", "paused by uid", STATE_MEMBER(NUMBER, overrides.paused_by_uid),
-     .valid_if = FIELD_IF_TRUE(is_automation_paused),
+    {"paused_uid", "paused by uid", DAEMON_STATE_FIELD(NUMBER, overrides.paused_by_uid),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_automation_paused),
      .help = "User ID of the operator who paused automatic changes."},
-    {"started", "started", STATE_MEMBER(WALL_TIME, started_wall_ns),
-     FIELD_GAUGE("process_start_time_seconds"), .help = "Time when reghad was started."},
-    {"uptime_seconds", "running for", STATE_MEMBER(ELAPSED, started_at),
+    {"started", "started", DAEMON_STATE_FIELD(WALL_TIME, started_wall_ns),
+     FIELD_GAUGE_METRIC("process_start_time_seconds"), .help = "Time when reghad was started."},
+    {"uptime_seconds", "running for", DAEMON_STATE_FIELD(ELAPSED, started_at),
      .help = "Time since reghad was started."},
-    {"configuration", "configuration", STATE_MEMBER(STRING, settings_path),
+    {"configuration", "configuration", DAEMON_STATE_FIELD(STRING, settings_path),
      .help = "Path of the configuration file."},
-    {"last_reload", "last reload", FIELD_FROM_WRITER(STRING, write_reload_result),
+    {"last_reload", "last reload", FIELD_FROM_TEXT_WRITER(STRING, write_reload_result),
      .help = "Result of the last reload of the configuration."},
-    {FIELD_FROM_GETTER(FLAG, did_last_reload_succeed), FIELD_GAUGE("regha_reload_success"),
+    {FIELD_FROM_GETTER(FLAG, did_last_reload_succeed), FIELD_GAUGE_METRIC("regha_reload_success"),
      .help = "Whether the last reload was applied."},
-    {STATE_MEMBER(NUMBER, reload.failure_count), FIELD_COUNTER("regha_reload_failures_total"),
-     .help = "Reloads that were refused."},
-    {"last_reload_time", "at", STATE_MEMBER(WALL_TIME, reload.last_wall_ns),
+    {DAEMON_STATE_FIELD(NUMBER, reload.failure_count),
+     FIELD_COUNTER_METRIC("regha_reload_failures_total"), .help = "Reloads that were refused."},
+    {"last_reload_time", "at", DAEMON_STATE_FIELD(WALL_TIME, reload.last_wall_ns),
      .help = "Time of the last reload."},
-    {"routers", "virtual routers", STATE_MEMBER(NUMBER, router_count),
+    {"routers", "virtual routers", DAEMON_STATE_FIELD(NUMBER, router_count),
      .help = "Virtual routers; one with IPv4 and IPv6 counts twice."},
-    {"registries", "registries", STATE_MEMBER(NUMBER, registry_count), .help = "Registries."},
+    {"registries", "registries", DAEMON_STATE_FIELD(NUMBER, registry_count), .help = "Registries."},
     {"probes", "probes", FIELD_FROM_GETTER(NUMBER, count_probes), .help = "Probes."},
     {"probes_late_p99_seconds", "99 % asked late by", .kind = FIELD_KIND_QUANTILE, .percentile = 99,
-     .get_container = get_probe_delay_histogram,
+     .get_containing_struct = get_probe_start_delay_histogram,
      FIELD_HISTOGRAM_METRIC("regha_probe_lateness_seconds"),
      .help = "Delay of probe attempts after the time they were due."},
-    {FIELD_GAUGE("regha_probe_disabled", "probe", .write_samples = write_disabled_probe_samples),
+    {FIELD_GAUGE_METRIC("regha_probe_disabled", "probe",
+                        .write_samples = write_disabled_probe_samples),
      .help = "Probes that an operator disabled; the others have no series."},
-    {"nodes", "nodes", STATE_MEMBER(NUMBER, node_count),
+    {"nodes", "nodes", DAEMON_STATE_FIELD(NUMBER, node_count),
      .help = "Nodes in the configuration, including this one."},
-    {"processes", "processes here", FIELD_FROM_WRITER(STRING, write_connected_process_count),
+    {"processes", "processes here", FIELD_FROM_TEXT_WRITER(STRING, write_connected_process_count),
      .help = "Processes of regha on this node that run, out of all."},
-    {STATE_MEMBER(NUMBER, breakers.peer_count), FIELD_GAUGE("regha_breaker_peers"),
+    {DAEMON_STATE_FIELD(NUMBER, breakers.peer_count), FIELD_GAUGE_METRIC("regha_breaker_peers"),
      .help = "Storage peers that the circuit breaker watches."},
-    {"events", "events", STATE_MEMBER(NUMBER, event_count), FIELD_COUNTER("regha_events_total"),
-     .help = "Events of every kind."},
-    {"commands_done", "commands done", STATE_MEMBER(NUMBER, command_counts[0]),
-     FIELD_COUNTER("regha_control_commands_total", "verb, result",
-                   .write_samples = write_command_samples),
+    {"events", "events", DAEMON_STATE_FIELD(NUMBER, event_count),
+     FIELD_COUNTER_METRIC("regha_events_total"), .help = "Events of every kind."},
+    {"commands_done", "commands done", DAEMON_STATE_FIELD(NUMBER, command_counts[0]),
+     FIELD_COUNTER_METRIC("regha_control_commands_total", "verb, result",
+                          .write_samples = write_command_counter_samples),
      .help = "Commands on the control socket, by result."},
-    {"commands_refused", "commands refused", STATE_MEMBER(NUMBER, command_counts[1]),
+    {"commands_refused", "commands refused", DAEMON_STATE_FIELD(NUMBER, command_counts[1]),
      .help = "Commands on the control socket that were refused or failed."},
-    {.valid_if = FIELD_IF_SET(world, request_counters),
-     FIELD_COUNTER("regha_requests_total", "side, type, result",
-                   .write_samples = write_request_samples),
+    {.valid_if = FIELD_IF_MEMBER_NONZERO(world, request_counters),
+     FIELD_COUNTER_METRIC("regha_requests_total", "side, type, result",
+                          .write_samples = write_request_counter_samples),
      .help = "Requests between this node and the others, by type and result."},
-    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, request_counters, rejected_connection_counts,
-                            request_drop_reason_name, REQUEST_FRAME_ACCEPTED + 1,
-                            REQUEST_FRAME_DROP_REASON_COUNT),
-     .get_container = get_request_counters,
-     FIELD_COUNTER("regha_requests_rejected_total", "reason"),
+    {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, request_counters, rejected_connection_counts,
+                              get_request_drop_reason_name, REQUEST_FRAME_ACCEPTED + 1,
+                              REQUEST_FRAME_DROP_REASON_COUNT),
+     .get_containing_struct = get_request_counters,
+     FIELD_COUNTER_METRIC("regha_requests_rejected_total", "reason"),
      .help = "Connections between nodes that were closed as invalid, by reason."},
-    {STATE_MEMBER(DURATION, processes[WORLD_PROCESS_REGHAD].state.cpu_time_ns),
-     FIELD_COUNTER("process_cpu_seconds_total"), .help = "User and system time of reghad."},
-    {STATE_MEMBER(NUMBER, processes[WORLD_PROCESS_REGHAD].state.resident_memory_bytes),
-     FIELD_GAUGE("process_resident_memory_bytes"), .help = "Resident memory of reghad."},
-    {FIELD_MEMBER(NUMBER, field_context, open_fd_count), .get_container = get_field_context,
-     FIELD_GAUGE("process_open_fds"), .help = "Files that reghad has open."},
-    {FIELD_MEMBER(NUMBER, field_context, max_open_fds), .get_container = get_field_context,
-     FIELD_GAUGE("process_max_fds"), .help = "Files that reghad may have open."},
+    {DAEMON_STATE_FIELD(DURATION, processes[WORLD_PROCESS_REGHAD].state.cpu_time_ns),
+     FIELD_COUNTER_METRIC("process_cpu_seconds_total"), .help = "User and system time of reghad."},
+    {DAEMON_STATE_FIELD(NUMBER, processes[WORLD_PROCESS_REGHAD].state.resident_memory_bytes),
+     FIELD_GAUGE_METRIC("process_resident_memory_bytes"), .help = "Resident memory of reghad."},
+    {FIELD_FROM_MEMBER(NUMBER, field_context, open_fd_count),
+     .get_containing_struct = get_field_context, FIELD_GAUGE_METRIC("process_open_fds"),
+     .help = "Files that reghad has open."},
+    {FIELD_FROM_MEMBER(NUMBER, field_context, max_open_fds),
+     .get_containing_struct = get_field_context, FIELD_GAUGE_METRIC("process_max_fds"),
+     .help = "Files that reghad may have open."},
     {.help = NULL},
 };
 
 const struct field_table node_info_field_table = {.title = "This node",
-                                                  .command = "show info",
-                                                  .fields = info_fields,
+                                                  .show_command = "show info",
+                                                  .fields = node_info_fields,
                                                   .for_each_object = visit_local_node};
 
 static void write_kernel_version(const struct field_context *ctx, FILE *out)
@@ -245,40 +253,41 @@ static void write_kernel_version(const struct field_context *ctx, FILE *out)
 FIELD_DEFINE_TEXT_WRITER(write_compiler_version, world, __VERSION__)
 
 static const struct field version_fields[] = {
-    {"reghad", "reghad", FIELD_FROM_WRITER(STRING, write_version), .help = "Version of reghad."},
+    {"reghad", "reghad", FIELD_FROM_TEXT_WRITER(STRING, write_version),
+     .help = "Version of reghad."},
     {"regha_vrrp", "regha-vrrp",
-     STATE_MEMBER(OPTIONAL_STRING, processes[WORLD_PROCESS_VRRP].state.version),
+     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_VRRP].state.version),
      .help = "Version of regha-vrrp."},
     {"regha_net", "regha-net",
-     STATE_MEMBER(OPTIONAL_STRING, processes[WORLD_PROCESS_NET].state.version),
+     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_NET].state.version),
      .help = "Version of regha-net."},
     {"regha_launcher", "regha-launcher",
-     STATE_MEMBER(OPTIONAL_STRING, processes[WORLD_PROCESS_LAUNCHER].state.version),
+     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_LAUNCHER].state.version),
      .help = "Version of regha-launcher."},
-    {"kernel", "kernel", FIELD_FROM_WRITER(OPTIONAL_STRING, write_kernel_version),
+    {"kernel", "kernel", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_kernel_version),
      .help = "Name and version of the kernel."},
-    {"compiler", "compiler", FIELD_FROM_WRITER(STRING, write_compiler_version),
+    {"compiler", "compiler", FIELD_FROM_TEXT_WRITER(STRING, write_compiler_version),
      .help = "The compiler that built reghad."},
     {.help = NULL},
 };
 
 const struct field_table version_field_table = {.title = "Versions",
-                                                .command = "show version",
+                                                .show_command = "show version",
                                                 .fields = version_fields,
                                                 .for_each_object = visit_local_node};
 
 static void visit_environment_variables(struct field_iterator *iterator)
 {
     for (char **entry = environ; entry && *entry; entry++)
-        field_visit(iterator, *entry, strcspn(*entry, "="));
+        field_visit_object(iterator, *entry, strcspn(*entry, "="));
 }
 
-static void write_variable_name(const struct field_context *ctx, FILE *out)
+static void write_env_variable_name(const struct field_context *ctx, FILE *out)
 {
     fprintf(out, "%.*s", (int)ctx->index, (const char *)ctx->object);
 }
 
-static void write_variable_value(const struct field_context *ctx, FILE *out)
+static void write_env_variable_value(const struct field_context *ctx, FILE *out)
 {
     const char *entry = ctx->object;
 
@@ -289,15 +298,15 @@ static void write_variable_value(const struct field_context *ctx, FILE *out)
 }
 
 static const struct field environment_fields[] = {
-    {"name", "NAME", FIELD_FROM_WRITER(STRING, write_variable_name),
+    {"name", "NAME", FIELD_FROM_TEXT_WRITER(STRING, write_env_variable_name),
      .help = "Name of the variable."},
-    {"value", "VALUE", FIELD_FROM_WRITER(STRING, write_variable_value),
+    {"value", "VALUE", FIELD_FROM_TEXT_WRITER(STRING, write_env_variable_value),
      .help = "Its value, unless the name says that it may be a secret."},
     {.help = NULL},
 };
 
 const struct field_table environment_field_table = {.title = "Environment of reghad",
-                                                    .command = "show env",
+                                                    .show_command = "show env",
                                                     .empty_message = "the environment is empty",
                                                     .fields = environment_fields,
                                                     .for_each_object = visit_environment_variables};

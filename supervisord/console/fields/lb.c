@@ -12,7 +12,7 @@ static void visit_lb_port_nodes(struct field_iterator *iterator)
     for (size_t port_index = 0; port_index < world->lb_count; port_index++)
         for (size_t i = 0; i < world->lb_ports[port_index].node_count; i++)
             if (!world->lb_ports[port_index].nodes[i].node->settings.is_witness)
-                field_visit(iterator, &world->lb_ports[port_index], i);
+                field_visit_object(iterator, &world->lb_ports[port_index], i);
 }
 
 static void add_port_and_node_labels(const struct field_context *ctx, struct metric_labels *labels)
@@ -22,21 +22,21 @@ static void add_port_and_node_labels(const struct field_context *ctx, struct met
 
     snprintf(port, sizeof(port), "%u", lb_port->settings.port);
     metric_add_label(labels, "vrouter", lb_port->settings.router);
-    metric_add_label(labels, "family", fields_router_family_name(lb_port->settings.family));
+    metric_add_label(labels, "family", fields_router_get_ip_family_name(lb_port->settings.family));
     metric_add_label(labels, "port", port);
     metric_add_label(labels, "node", lb_port->nodes[ctx->index].node->settings.name);
 }
 
-FIELD_DEFINE_ENUM_NAME_FN(state_name, lb_node_state_name, lb_node_state)
+FIELD_DEFINE_ENUM_NAME_FN(get_lb_node_state_name, lb_node_state_name, lb_node_state)
 FIELD_DEFINE_STRUCT_GETTER(get_lb_node_state, world_lb_port, &object->nodes[ctx->index])
 FIELD_DEFINE_STRUCT_GETTER(get_node, world_lb_port, object->nodes[ctx->index].node)
 FIELD_DEFINE_NUMBER_GETTER(is_local_node, world_lb_port, object->nodes[ctx->index].node->is_local)
 FIELD_DEFINE_NUMBER_GETTER(has_node_reported_counters, world_lb_port,
                            object->nodes[ctx->index].report_received_at.ns)
-FIELD_DEFINE_NUMBER_GETTER(has_node_ever_dropped_out, world_lb_port,
+FIELD_DEFINE_NUMBER_GETTER(has_node_ever_left_load_balancing, world_lb_port,
                            object->nodes[ctx->index].left_ring_at.ns)
 
-static int64_t get_percent_of_sent_bytes(const struct field_context *ctx)
+static int64_t get_node_percent_of_sent_bytes(const struct field_context *ctx)
 {
     const struct world_lb_port *lb_port = ctx->object;
     double total_sent_bytes = 0;
@@ -55,54 +55,58 @@ static int64_t get_percent_of_sent_bytes(const struct field_context *ctx)
  * nodes. Each node exports only its own value as a metric, so that a sum over all nodes counts
  * nothing twice.
  */
-#define PER_NODE_COUNTER(kind, member, name)                                                       \
-    FIELD_MEMBER(kind, world_lb_node, report.member),                                              \
-        .get_container = get_lb_node_state, .valid_if = FIELD_IF_TRUE(has_node_reported_counters), \
-        FIELD_COUNTER(name, .export_if = FIELD_IF_TRUE(is_local_node))
+#define PER_NODE_COUNTER_FIELD(kind, member, name)                                                 \
+    FIELD_FROM_MEMBER(kind, world_lb_node, report.member),                                         \
+        .get_containing_struct = get_lb_node_state,                                                \
+        .valid_if = FIELD_IF_GETTER_NONZERO(has_node_reported_counters),                           \
+        FIELD_COUNTER_METRIC(name, .export_if = FIELD_IF_GETTER_NONZERO(is_local_node))
 
 static const struct field lb_port_fields[] = {
-    {"vrouter", "VROUTER", FIELD_MEMBER(STRING, world_lb_port, settings.router),
+    {"vrouter", "VROUTER", FIELD_FROM_MEMBER(STRING, world_lb_port, settings.router),
      .help = "Virtual router at whose addresses the port is shared out."},
     {"family", "FAMILY",
-     FIELD_ENUM_MEMBER(world_lb_port, settings.family, fields_router_family_name),
+     FIELD_FROM_ENUM_MEMBER(world_lb_port, settings.family, fields_router_get_ip_family_name),
      .help = "Family of those addresses."},
-    {"port", "PORT", FIELD_MEMBER(NUMBER, world_lb_port, settings.port), .help = "TCP port."},
-    {"node", "NODE", FIELD_MEMBER(STRING, world_node, settings.name), .get_container = get_node,
-     .help = "Node that may serve the port."},
-    {"state", "STATE", FIELD_STATE_MEMBER(world_lb_node, state, state_name, LB_NODE_STATE_COUNT),
-     .get_container = get_lb_node_state, FIELD_GAUGE("regha_share_state", "state"),
+    {"port", "PORT", FIELD_FROM_MEMBER(NUMBER, world_lb_port, settings.port), .help = "TCP port."},
+    {"node", "NODE", FIELD_FROM_MEMBER(STRING, world_node, settings.name),
+     .get_containing_struct = get_node, .help = "Node that may serve the port."},
+    {"state", "STATE",
+     FIELD_FROM_STATE_MEMBER(world_lb_node, state, get_lb_node_state_name, LB_NODE_STATE_COUNT),
+     .get_containing_struct = get_lb_node_state, FIELD_GAUGE_METRIC("regha_share_state", "state"),
      .help = "Part of the node in a shared port, as this node sees it."},
-    {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, world_lb_node, state_entered_at),
-     .get_container = get_lb_node_state, .help = "Time since that state began."},
-    {"weight", "WEIGHT", FIELD_MEMBER(NUMBER, world_node, settings.lb_weight),
-     .get_container = get_node, .help = "Weight by which the node gets new connections."},
+    {"state_seconds", "FOR", FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, world_lb_node, state_entered_at),
+     .get_containing_struct = get_lb_node_state, .help = "Time since that state began."},
+    {"weight", "WEIGHT", FIELD_FROM_MEMBER(NUMBER, world_node, settings.lb_weight),
+     .get_containing_struct = get_node, .help = "Weight by which the node gets new connections."},
     {"connections", "CONNECTIONS",
-     PER_NODE_COUNTER(NUMBER, connection_count, "regha_share_connections_total"),
+     PER_NODE_COUNTER_FIELD(NUMBER, connection_count, "regha_share_connections_total"),
      .help = "Connections that the node has accepted at a shared port."},
     {"sent_kib", "SENT KIB",
-     PER_NODE_COUNTER(KIBIBYTES, sent_bytes, "regha_share_sent_bytes_total"),
+     PER_NODE_COUNTER_FIELD(KIBIBYTES, sent_bytes, "regha_share_sent_bytes_total"),
      .help = "Data that the node has sent to clients of a shared port."},
-    {"sent_percent", "% OF ALL", FIELD_FROM_GETTER(NUMBER, get_percent_of_sent_bytes),
+    {"sent_percent", "% OF ALL", FIELD_FROM_GETTER(NUMBER, get_node_percent_of_sent_bytes),
      .help = "Its part of the data that all nodes have sent."},
     {"received_kib", "RECEIVED KIB",
-     PER_NODE_COUNTER(KIBIBYTES, received_bytes, "regha_share_received_bytes_total"),
+     PER_NODE_COUNTER_FIELD(KIBIBYTES, received_bytes, "regha_share_received_bytes_total"),
      .help = "Data that the node has received from other hosts at a shared port."},
     {"ended", NULL,
-     PER_NODE_COUNTER(NUMBER, orphaned_connection_reset_count,
-                      "regha_share_ended_connections_total"),
+     PER_NODE_COUNTER_FIELD(NUMBER, orphaned_connection_reset_count,
+                            "regha_share_ended_connections_total"),
      .help = "Connections that no node had, and that this one has ended."},
-    {"lost_seconds", "LOST, AGO", FIELD_MEMBER(OPTIONAL_ELAPSED, world_lb_node, left_ring_at),
-     .get_container = get_lb_node_state, .help = "Time since the node last ceased to take part."},
-    {"lost_connections", "ENDED THEN", FIELD_MEMBER(NUMBER, world_lb_node, lost_connections),
-     .get_container = get_lb_node_state, .valid_if = FIELD_IF_TRUE(has_node_ever_dropped_out),
-     FIELD_GAUGE("regha_share_lost_connections"),
+    {"lost_seconds", "LOST, AGO", FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, world_lb_node, left_ring_at),
+     .get_containing_struct = get_lb_node_state,
+     .help = "Time since the node last ceased to take part."},
+    {"lost_connections", "ENDED THEN", FIELD_FROM_MEMBER(NUMBER, world_lb_node, lost_connections),
+     .get_containing_struct = get_lb_node_state,
+     .valid_if = FIELD_IF_GETTER_NONZERO(has_node_ever_left_load_balancing),
+     FIELD_GAUGE_METRIC("regha_share_lost_connections"),
      .help = "Connections that were ended when the node last ceased to take part."},
     {.help = NULL},
 };
 
 const struct field_table lb_port_field_table = {
     .title = "Shared ports",
-    .command = "show shares",
+    .show_command = "show shares",
     .empty_message = "no port is shared out: the Active node answers all clients",
     .fields = lb_port_fields,
     .for_each_object = visit_lb_port_nodes,

@@ -7,8 +7,8 @@
  * For a state change `event`, returns the previous state change of the same object, which led to
  * the state that `event` leaves. Returns NULL if there is none.
  */
-static const struct world_event *find_previous_change(const struct world *world,
-                                                      const struct world_event *event)
+static const struct world_event *find_previous_state_change(const struct world *world,
+                                                            const struct world_event *event)
 {
     for (uint64_t event_number = event->number - 1; event_number > 0; event_number--) {
         const struct world_event *earlier_event = world_event_find(world, event_number);
@@ -28,7 +28,7 @@ static const struct world_event *find_previous_change(const struct world *world,
  * Returns true for an event of a probe that checks the storage common to all nodes. Other probe
  * events are left out of `show history`.
  */
-static bool is_storage_event(const struct world *world, const struct world_event *event)
+static bool is_storage_probe_event(const struct world *world, const struct world_event *event)
 {
     const struct probe_state *probe = NULL;
 
@@ -41,7 +41,7 @@ static bool is_state_change(const struct world *world, const struct world_event 
 {
     return (event->kind == WORLD_EVENT_ROUTER || event->kind == WORLD_EVENT_REGISTRY ||
             event->kind == WORLD_EVENT_ROLE_DECISION || event->kind == WORLD_EVENT_OPERATOR ||
-            event->kind == WORLD_EVENT_GC || is_storage_event(world, event)) &&
+            event->kind == WORLD_EVENT_GC || is_storage_probe_event(world, event)) &&
            event->to_state[0] != '\0';
 }
 
@@ -69,7 +69,7 @@ static void visit_events(struct field_iterator *iterator, bool only_state_change
         const struct world_event *event = world_event_find(world, event_number);
 
         if (event->number == event_number && (!only_state_changes || is_state_change(world, event)))
-            field_visit(iterator, event, 0);
+            field_visit_object(iterator, event, 0);
     }
 }
 
@@ -86,57 +86,60 @@ static void visit_all_events(struct field_iterator *iterator)
 static int64_t get_previous_state_duration_ns(const struct field_context *ctx)
 {
     const struct world_event *event = ctx->object,
-                             *previous_event = find_previous_change(ctx->world, event);
+                             *previous_event = find_previous_state_change(ctx->world, event);
 
     return previous_event ? monotime_since(previous_event->occurred_at, event->occurred_at)
                           : FIELD_NO_VALUE;
 }
 
-FIELD_DEFINE_ENUM_NAME_FN(kind_name, world_event_kind_name, world_event_kind)
+FIELD_DEFINE_ENUM_NAME_FN(get_event_kind_name, world_event_kind_name, world_event_kind)
 
-static const struct field history_fields[] = {
-    {"time", "TIME", FIELD_MEMBER(WALL_TIME, world_event, wall_ns), .help = "Time of the change."},
-    {"kind", "KIND", FIELD_ENUM_MEMBER(world_event, kind, kind_name),
+static const struct field state_change_fields[] = {
+    {"time", "TIME", FIELD_FROM_MEMBER(WALL_TIME, world_event, wall_ns),
+     .help = "Time of the change."},
+    {"kind", "KIND", FIELD_FROM_ENUM_MEMBER(world_event, kind, get_event_kind_name),
      .help = "Kind of the object."},
-    {"object", "NAME", FIELD_MEMBER(STRING, world_event, object_name),
+    {"object", "NAME", FIELD_FROM_MEMBER(STRING, world_event, object_name),
      .help = "Name of the object."},
-    {"from", "FROM", FIELD_MEMBER(OPTIONAL_STRING, world_event, from_state),
+    {"from", "FROM", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, from_state),
      .help = "The former state."},
-    {"to", "TO", FIELD_MEMBER(STRING, world_event, to_state), .help = "The new state."},
+    {"to", "TO", FIELD_FROM_MEMBER(STRING, world_event, to_state), .help = "The new state."},
     {"former_seconds", "AFTER", FIELD_FROM_GETTER(DURATION, get_previous_state_duration_ns),
      .help = "Duration of the former state."},
-    {"cause", "CAUSE", FIELD_MEMBER(OPTIONAL_STRING, world_event, text),
+    {"cause", "CAUSE", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, text),
      .help = "Cause of the change."},
     {.help = NULL},
 };
 
 const struct field_table state_change_field_table = {
     .title = "Last changes",
-    .command = "show history",
+    .show_command = "show history",
     .empty_message = "nothing has happened yet",
-    .fields = history_fields,
+    .fields = state_change_fields,
     .for_each_object = visit_state_changes,
 };
 
 static const struct field event_fields[] = {
-    {"number", "NUMBER", FIELD_MEMBER(NUMBER, world_event, number),
+    {"number", "NUMBER", FIELD_FROM_MEMBER(NUMBER, world_event, number),
      .help = "Number of the event; reghad starts with 1."},
-    {"time", "TIME", FIELD_MEMBER(WALL_TIME, world_event, wall_ns), .help = "Time of the event."},
-    {"kind", "KIND", FIELD_ENUM_MEMBER(world_event, kind, kind_name),
+    {"time", "TIME", FIELD_FROM_MEMBER(WALL_TIME, world_event, wall_ns),
+     .help = "Time of the event."},
+    {"kind", "KIND", FIELD_FROM_ENUM_MEMBER(world_event, kind, get_event_kind_name),
      .help = "Kind of the object that the event is about."},
-    {"object", "NAME", FIELD_MEMBER(OPTIONAL_STRING, world_event, object_name),
+    {"object", "NAME", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, object_name),
      .help = "Name of the object."},
-    {"from", "FROM", FIELD_MEMBER(OPTIONAL_STRING, world_event, from_state),
+    {"from", "FROM", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, from_state),
      .help = "The former state, if the event is a change of state."},
-    {"to", "TO", FIELD_MEMBER(OPTIONAL_STRING, world_event, to_state), .help = "The new state."},
-    {"text", "TEXT", FIELD_MEMBER(OPTIONAL_STRING, world_event, text),
+    {"to", "TO", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, to_state),
+     .help = "The new state."},
+    {"text", "TEXT", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, text),
      .help = "The event in words, with its cause."},
     {.help = NULL},
 };
 
 const struct field_table event_field_table = {
     .title = "Last events",
-    .command = "show events",
+    .show_command = "show events",
     .empty_message = "nothing has happened yet",
     .fields = event_fields,
     .for_each_object = visit_all_events,

@@ -4,7 +4,7 @@
 static void visit_nodes(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->node_count; i++)
-        field_visit(iterator, iterator->ctx.world->nodes[i], i);
+        field_visit_object(iterator, iterator->ctx.world->nodes[i], i);
 }
 
 static void add_node_label(const struct field_context *ctx, struct metric_labels *labels)
@@ -19,14 +19,14 @@ FIELD_DEFINE_NUMBER_GETTER(is_reachable, world_node, object->is_local || object-
 /* The local node has no last-seen time, because it receives no heartbeats from itself. */
 FIELD_DEFINE_NUMBER_GETTER(get_last_seen_ns, world_node,
                            object->is_local ? 0 : object->last_seen_at.ns)
-FIELD_DEFINE_ENUM_NAME_FN(vrrp_state_text, vrrp_message_state_name, vrrp_state)
-FIELD_DEFINE_ENUM_NAME_FN(registry_state_text, registry_message_state_name, registry_state)
+FIELD_DEFINE_ENUM_NAME_FN(get_vrrp_state_name, vrrp_message_state_name, vrrp_state)
+FIELD_DEFINE_ENUM_NAME_FN(get_registry_state_name, registry_message_state_name, registry_state)
 
 /*
  * A peer's status is known once any heartbeat has arrived, because the first one carries the
  * complete status.
  */
-FIELD_DEFINE_NUMBER_GETTER(is_status_known, world_node,
+FIELD_DEFINE_NUMBER_GETTER(is_node_status_known, world_node,
                            object->is_local || object->last_seen_at.ns != 0)
 
 static void write_operator_mode(const struct field_context *ctx, FILE *out)
@@ -70,40 +70,44 @@ static void write_status_page_url(const struct field_context *ctx, FILE *out)
 }
 
 static const struct field node_fields[] = {
-    {"name", "NAME", FIELD_MEMBER(STRING, world_node, settings.name),
+    {"name", "NAME", FIELD_FROM_MEMBER(STRING, world_node, settings.name),
      .write_url = write_status_page_url, .help = "Name of the node."},
-    {"address", "ADDRESS", FIELD_MEMBER(ADDRESS, world_node, settings.address),
+    {"address", "ADDRESS", FIELD_FROM_MEMBER(ADDRESS, world_node, settings.address),
      .help = "Address of the node."},
-    {"self", "SELF", FIELD_MEMBER(FLAG, world_node, is_local),
+    {"self", "SELF", FIELD_FROM_MEMBER(FLAG, world_node, is_local),
      .help = "Whether this is the node that answers."},
-    {"witness", "WITNESS", FIELD_MEMBER(FLAG, world_node, settings.is_witness),
+    {"witness", "WITNESS", FIELD_FROM_MEMBER(FLAG, world_node, settings.is_witness),
      .help = "Whether the node is a witness, which never holds an address."},
     {"reachable", "REACHED", FIELD_FROM_GETTER(FLAG, is_reachable),
      .help = "Whether frames of the node arrive."},
     {"seen_seconds", "SEEN, AGO", FIELD_FROM_GETTER(OPTIONAL_ELAPSED, get_last_seen_ns),
-     FIELD_GAUGE("regha_peer_last_seen_seconds"), .help = "Time since the last frame of the node."},
-    {FIELD_COUNTER("regha_peer_frames_rejected_total", "reason",
-                   .write_samples = write_rejected_heartbeat_samples),
+     FIELD_GAUGE_METRIC("regha_peer_last_seen_seconds"),
+     .help = "Time since the last frame of the node."},
+    {FIELD_COUNTER_METRIC("regha_peer_frames_rejected_total", "reason",
+                          .write_samples = write_rejected_heartbeat_samples),
      .help = "Rejected frames of the node; for this node, frames from unknown addresses."},
-    {"mode", "MODE", FIELD_FROM_WRITER(STRING, write_operator_mode),
-     .valid_if = FIELD_IF_TRUE(is_status_known),
+    {"mode", "MODE", FIELD_FROM_TEXT_WRITER(STRING, write_operator_mode),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
      .help = "Mode that an operator set for the node, and whether it is paused."},
-    {"role", "ROLE", FIELD_ENUM_MEMBER(world_node, vrrp_state, vrrp_state_text),
-     .valid_if = FIELD_IF_TRUE(is_status_known),
+    {"role", "ROLE", FIELD_FROM_ENUM_MEMBER(world_node, vrrp_state, get_vrrp_state_name),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
      .help = "State of the node's first virtual router."},
-    {"registry", "REGISTRY", FIELD_ENUM_MEMBER(world_node, registry_state, registry_state_text),
-     .valid_if = FIELD_IF_TRUE(is_status_known), .help = "State of the node's first registry."},
-    {"digest", "FILES", FIELD_MEMBER(OPTIONAL_STRING, world_node, config_digest),
-     .valid_if = FIELD_IF_TRUE(is_status_known),
+    {"registry", "REGISTRY",
+     FIELD_FROM_ENUM_MEMBER(world_node, registry_state, get_registry_state_name),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
+     .help = "State of the node's first registry."},
+    {"digest", "FILES", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, config_digest),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
      .help = "Beginning of the digest of that registry's configuration."},
-    {"version", "VERSION", FIELD_MEMBER(OPTIONAL_STRING, world_node, version),
-     .valid_if = FIELD_IF_TRUE(is_status_known), .help = "Version of regha on the node."},
+    {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, version),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
+     .help = "Version of regha on the node."},
     {.help = NULL},
 };
 
 const struct field_table node_field_table = {
     .title = "Nodes",
-    .command = "show nodes",
+    .show_command = "show nodes",
     .empty_message = "no nodes",
     .fields = node_fields,
     .for_each_object = visit_nodes,

@@ -13,7 +13,7 @@ static void visit_probes(struct field_iterator *iterator)
 
         if (!iterator->ctx.name_filter ||
             strcmp(iterator->ctx.name_filter, probe->params.name) == 0)
-            field_visit(iterator, probe, i);
+            field_visit_object(iterator, probe, i);
     }
 }
 
@@ -35,19 +35,20 @@ static void add_probe_labels(const struct field_context *ctx, struct metric_labe
         probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope));
 }
 
-FIELD_DEFINE_ENUM_NAME_FN(type_name, probe_params_type_name, probe_type)
-FIELD_DEFINE_ENUM_NAME_FN(scope_name, probe_params_scope_name, probe_failure_scope)
-FIELD_DEFINE_ENUM_NAME_FN(health_name, probe_health_name, probe_health)
-FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_reason)
+FIELD_DEFINE_ENUM_NAME_FN(get_probe_type_name, probe_params_type_name, probe_type)
+FIELD_DEFINE_ENUM_NAME_FN(get_probe_scope_name, probe_params_scope_name, probe_failure_scope)
+FIELD_DEFINE_ENUM_NAME_FN(get_probe_health_name, probe_health_name, probe_health)
+FIELD_DEFINE_ENUM_NAME_FN(get_probe_failure_reason_name, probe_verdict_reason_name,
+                          probe_failure_reason)
 
-FIELD_DEFINE_TEXT_WRITER(write_health, probe_state,
+FIELD_DEFINE_TEXT_WRITER(write_probe_health, probe_state,
                          world_readiness_probe_health_name(ctx->world, object))
-FIELD_DEFINE_NUMBER_GETTER(is_health_known, probe_state,
+FIELD_DEFINE_NUMBER_GETTER(is_probe_health_known, probe_state,
                            object->health == PROBE_HEALTH_UP || object->health == PROBE_HEALTH_DOWN)
 FIELD_DEFINE_NUMBER_GETTER(is_probe_up, probe_state, object->health == PROBE_HEALTH_UP)
 
 /* Writes the recent attempts, newest last: '+' passed, '!' failed, '?' inconclusive. */
-static void write_attempt_history(const struct field_context *ctx, FILE *out)
+static void write_probe_attempt_history(const struct field_context *ctx, FILE *out)
 {
     static const char outcome_symbols[] = {[PROBE_OUTCOME_UNKNOWN] = '?',
                                            [PROBE_OUTCOME_SUCCESS] = '+',
@@ -62,7 +63,7 @@ static void write_attempt_history(const struct field_context *ctx, FILE *out)
     }
 }
 
-static void write_object_to_read(const struct field_context *ctx, FILE *out)
+static void write_read_test_object_name(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const struct probe_params *params = &probe->params;
@@ -73,7 +74,7 @@ static void write_object_to_read(const struct field_context *ctx, FILE *out)
         fputs(params->image_reference, out);
 }
 
-static void write_object_to_write(const struct field_context *ctx, FILE *out)
+static void write_upload_test_object_name(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const struct probe_params *params = &probe->params;
@@ -120,16 +121,16 @@ static void write_routers_requiring_probe(const struct field_context *ctx, FILE 
     }
 }
 
-static int64_t tristate_to_field_value(enum probe_storage_access value)
+static int64_t convert_access_result_to_field_value(enum probe_storage_access value)
 {
     return value == PROBE_STORAGE_ACCESS_UNKNOWN ? FIELD_NO_VALUE
                                                  : value == PROBE_STORAGE_ACCESS_WORKS;
 }
 
-FIELD_DEFINE_NUMBER_GETTER(did_last_read_succeed, probe_state,
-                           tristate_to_field_value(object->read_access))
-FIELD_DEFINE_NUMBER_GETTER(did_last_write_succeed, probe_state,
-                           tristate_to_field_value(object->write_access))
+FIELD_DEFINE_NUMBER_GETTER(did_last_storage_read_succeed, probe_state,
+                           convert_access_result_to_field_value(object->read_access))
+FIELD_DEFINE_NUMBER_GETTER(did_last_storage_write_succeed, probe_state,
+                           convert_access_result_to_field_value(object->write_access))
 
 /*
  * Returns whether the storage is readable (or writable, for the other caller), or FIELD_NO_VALUE if
@@ -137,14 +138,14 @@ FIELD_DEFINE_NUMBER_GETTER(did_last_write_succeed, probe_state,
  * `direct_result`. A MinIO probe counts only if it queries the health endpoint `check`.
  */
 static int64_t get_storage_access_result(const struct field_context *ctx,
-                                         enum probe_minio_check check, int64_t direct_result)
+                                         enum probe_minio_check check, int64_t last_access_result)
 {
     const struct probe_state *probe = ctx->object;
 
     if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_free_space)
-        return direct_result;
+        return last_access_result;
     return probe->params.type == PROBE_TYPE_MINIO && probe->params.minio_check == check &&
-                   is_health_known(ctx)
+                   is_probe_health_known(ctx)
                ? is_probe_up(ctx)
                : FIELD_NO_VALUE;
 }
@@ -152,117 +153,125 @@ static int64_t get_storage_access_result(const struct field_context *ctx,
 static int64_t is_storage_readable(const struct field_context *ctx)
 {
     return get_storage_access_result(ctx, PROBE_MINIO_CHECK_CLUSTER_READ,
-                                     did_last_read_succeed(ctx));
+                                     did_last_storage_read_succeed(ctx));
 }
 
 static int64_t is_storage_writable(const struct field_context *ctx)
 {
-    return get_storage_access_result(ctx, PROBE_MINIO_CHECK_CLUSTER, did_last_write_succeed(ctx));
+    return get_storage_access_result(ctx, PROBE_MINIO_CHECK_CLUSTER,
+                                     did_last_storage_write_succeed(ctx));
 }
 
-#define PROBE_MEMBER(kind, member) FIELD_MEMBER(kind, probe_state, member)
+#define PROBE_FIELD(kind, member) FIELD_FROM_MEMBER(kind, probe_state, member)
 
 static const struct field probe_fields[] = {
-    {"name", "NAME", "name", PROBE_MEMBER(STRING, params.name), .help = "Name of the probe."},
-    {"type", "TYPE", "type", FIELD_ENUM_MEMBER(probe_state, params.type, type_name),
+    {"name", "NAME", "name", PROBE_FIELD(STRING, params.name), .help = "Name of the probe."},
+    {"type", "TYPE", "type", FIELD_FROM_ENUM_MEMBER(probe_state, params.type, get_probe_type_name),
      .help = "Type of the probe."},
-    {"scope", "SCOPE", "scope", FIELD_ENUM_MEMBER(probe_state, params.failure_scope, scope_name),
+    {"scope", "SCOPE", "scope",
+     FIELD_FROM_ENUM_MEMBER(probe_state, params.failure_scope, get_probe_scope_name),
      .help = "local for a service of this node, shared for the storage of all nodes."},
-    {"health", "HEALTH", "health", FIELD_FROM_WRITER(STRING, write_health),
+    {"health", "HEALTH", "health", FIELD_FROM_TEXT_WRITER(STRING, write_probe_health),
      .help = "Health of the probe: up, down, unknown, disabled or not-applicable."},
-    {FIELD_FROM_GETTER(FLAG, is_probe_up), .valid_if = FIELD_IF_TRUE(is_health_known),
-     FIELD_GAUGE("regha_probe_up"),
+    {FIELD_FROM_GETTER(FLAG, is_probe_up),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_probe_health_known),
+     FIELD_GAUGE_METRIC("regha_probe_up"),
      .help = "Whether the probe is up; absent while that is not known."},
-    {FIELD_STATE_MEMBER(probe_state, health, health_name, PROBE_HEALTH_COUNT),
-     FIELD_GAUGE("regha_probe_state", "state"), .help = "Health of the probe."},
-    {"health_seconds", "FOR", "for", PROBE_MEMBER(OPTIONAL_ELAPSED, health_changed_at),
+    {FIELD_FROM_STATE_MEMBER(probe_state, health, get_probe_health_name, PROBE_HEALTH_COUNT),
+     FIELD_GAUGE_METRIC("regha_probe_state", "state"), .help = "Health of the probe."},
+    {"health_seconds", "FOR", "for", PROBE_FIELD(OPTIONAL_ELAPSED, health_changed_at),
      .help = "Time since the health last changed."},
-    {"age_seconds", "ASKED", "asked, ago", PROBE_MEMBER(OPTIONAL_ELAPSED, attempt_ended_at),
+    {"age_seconds", "ASKED", "asked, ago", PROBE_FIELD(OPTIONAL_ELAPSED, attempt_ended_at),
      .help = "Time since the last attempt ended."},
-    {"duration_seconds", "TOOK", "took", PROBE_MEMBER(DURATION, duration_ns),
-     .valid_if = FIELD_IF_SET(probe_state, attempt_count), .help = "Duration of the last attempt."},
-    {"shallow", "SHALLOW", "shallow", PROBE_MEMBER(FLAG, storage_test_skipped),
-     FIELD_GAUGE("regha_probe_shallow"),
+    {"duration_seconds", "TOOK", "took", PROBE_FIELD(DURATION, duration_ns),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(probe_state, attempt_count),
+     .help = "Duration of the last attempt."},
+    {"shallow", "SHALLOW", "shallow", PROBE_FIELD(FLAG, storage_test_skipped),
+     FIELD_GAUGE_METRIC("regha_probe_shallow"),
      .help = "Whether the registry demanded credentials, so that nothing was read."},
-    {"url", NULL, "url", PROBE_MEMBER(STRING, params.url), .help = "URL that the probe asks."},
-    {"read", NULL, "reads", FIELD_FROM_WRITER(OPTIONAL_STRING, write_object_to_read),
+    {"url", NULL, "url", PROBE_FIELD(STRING, params.url), .help = "URL that the probe asks."},
+    {"read", NULL, "reads", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_read_test_object_name),
      .help = "Image or object that the probe reads."},
-    {"write", NULL, "writes", FIELD_FROM_WRITER(OPTIONAL_STRING, write_object_to_write),
+    {"write", NULL, "writes",
+     FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_upload_test_object_name),
      .help = "Object that the probe writes."},
-    {"wants", NULL, "wants", FIELD_FROM_WRITER(OPTIONAL_STRING, write_expected_response),
+    {"wants", NULL, "wants", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_expected_response),
      .help = "Conditions for the answer beyond those of the type."},
-    {"credentials", NULL, "credentials", PROBE_MEMBER(OPTIONAL_STRING, params.credential_name),
+    {"credentials", NULL, "credentials", PROBE_FIELD(OPTIONAL_STRING, params.credential_name),
      .help = "Name of the credentials that the probe uses."},
-    {"server_name", NULL, "TLS name", PROBE_MEMBER(OPTIONAL_STRING, params.server_name),
+    {"server_name", NULL, "TLS name", PROBE_FIELD(OPTIONAL_STRING, params.server_name),
      .help = "Server name for TLS, if it differs from the host of the URL."},
-    {"cert_file", NULL, "certificate", PROBE_MEMBER(OPTIONAL_STRING, params.cert_file),
+    {"cert_file", NULL, "certificate", PROBE_FIELD(OPTIONAL_STRING, params.cert_file),
      .help = "File of the client certificate for TLS."},
-    {"depends", NULL, "depends on", PROBE_MEMBER(OPTIONAL_STRING, params.storage_probe_name),
+    {"depends", NULL, "depends on", PROBE_FIELD(OPTIONAL_STRING, params.storage_probe_name),
      .help = "Probe of the storage that this service reads from."},
-    {"required_by", NULL, "required by", FIELD_FROM_WRITER(LIST, write_routers_requiring_probe),
+    {"required_by", NULL, "required by",
+     FIELD_FROM_TEXT_WRITER(LIST, write_routers_requiring_probe),
      .help = "Virtual routers that require this probe."},
-    {"interval_seconds", NULL, "interval", PROBE_MEMBER(DURATION, params.interval_ns),
+    {"interval_seconds", NULL, "interval", PROBE_FIELD(DURATION, params.interval_ns),
      .help = "Time from one attempt to the next."},
-    {"timeout_seconds", NULL, "timeout", PROBE_MEMBER(DURATION, params.timeout_ns),
+    {"timeout_seconds", NULL, "timeout", PROBE_FIELD(DURATION, params.timeout_ns),
      .help = "Time after which an attempt without an answer has failed."},
-    {"rise", NULL, "rise", PROBE_MEMBER(NUMBER, params.rise),
+    {"rise", NULL, "rise", PROBE_FIELD(NUMBER, params.rise),
      .help = "Successful attempts in a row after which the probe is up."},
-    {"fall", NULL, "fall", PROBE_MEMBER(NUMBER, params.fall),
+    {"fall", NULL, "fall", PROBE_FIELD(NUMBER, params.fall),
      .help = "Failed attempts in a row after which the probe is down."},
-    {"streak", NULL, "equal in a row", PROBE_MEMBER(NUMBER, streak_length),
+    {"streak", NULL, "equal in a row", PROBE_FIELD(NUMBER, streak_length),
      .help = "Attempts in a row with the same result, up to now."},
-    {"attempts", NULL, "attempts", PROBE_MEMBER(NUMBER, attempt_count),
+    {"attempts", NULL, "attempts", PROBE_FIELD(NUMBER, attempt_count),
      .help = "Attempts since reghad started the probe."},
     {"failures", NULL, "failures",
-     FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failure_counts, reason_name,
-                            PROBE_REASON_NONE + 1, PROBE_REASON_COUNT),
-     FIELD_COUNTER("regha_probe_failures_total", "reason"),
+     FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, probe_state, failure_counts,
+                              get_probe_failure_reason_name, PROBE_REASON_NONE + 1,
+                              PROBE_REASON_COUNT),
+     FIELD_COUNTER_METRIC("regha_probe_failures_total", "reason"),
      .help = "Attempts that failed or had no clear result, by reason."},
     {"duration_p50_seconds", "P50", "half took at most",
-     FIELD_PERCENTILE_MEMBER(probe_state, duration_histogram, 50),
+     FIELD_FROM_HISTOGRAM_MEMBER(probe_state, duration_histogram, 50),
      FIELD_HISTOGRAM_METRIC("regha_probe_duration_seconds"),
      .help = "Duration of attempts; half of them took at most this long."},
     {"duration_p95_seconds", "P95", "95 % took at most",
-     FIELD_PERCENTILE_MEMBER(probe_state, duration_histogram, 95),
+     FIELD_FROM_HISTOGRAM_MEMBER(probe_state, duration_histogram, 95),
      .help = "Duration that 95 of 100 attempts did not exceed."},
     {"duration_p99_seconds", "P99", "99 % took at most",
-     FIELD_PERCENTILE_MEMBER(probe_state, duration_histogram, 99),
+     FIELD_FROM_HISTOGRAM_MEMBER(probe_state, duration_histogram, 99),
      .help = "Duration that 99 of 100 attempts did not exceed."},
-    {"history", "HISTORY", "history", FIELD_FROM_WRITER(OPTIONAL_STRING, write_attempt_history),
+    {"history", "HISTORY", "history",
+     FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_probe_attempt_history),
      .help = "Last attempts, the newest at the right: + passed, ! failed, ? unclear."},
-    {"late_seconds", NULL, "asked late by", PROBE_MEMBER(DURATION, start_delay_ns),
-     .valid_if = FIELD_IF_SET(probe_state, attempt_count),
+    {"late_seconds", NULL, "asked late by", PROBE_FIELD(DURATION, start_delay_ns),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(probe_state, attempt_count),
      .help = "Delay of the last attempt after the time it was due."},
     {"last_success_seconds", NULL, "last success, ago",
-     PROBE_MEMBER(OPTIONAL_ELAPSED, last_success_started_at),
+     PROBE_FIELD(OPTIONAL_ELAPSED, last_success_started_at),
      .help = "Time since the last successful attempt."},
     {"first_failure_seconds", NULL, "failing for",
-     PROBE_MEMBER(OPTIONAL_ELAPSED, first_failure_started_at),
+     PROBE_FIELD(OPTIONAL_ELAPSED, first_failure_started_at),
      .help = "Time since the first failure after that attempt."},
-    {"readable", NULL, "readable", FIELD_FROM_GETTER(FLAG, did_last_read_succeed),
+    {"readable", NULL, "readable", FIELD_FROM_GETTER(FLAG, did_last_storage_read_succeed),
      .help = "Whether the last attempt could read the storage, if the probe tests that."},
     {FIELD_FROM_GETTER(FLAG, is_storage_readable),
-     FIELD_GAUGE("regha_store_readable", .add_labels = add_probe_name_label),
+     FIELD_GAUGE_METRIC("regha_store_readable", .add_labels = add_probe_name_label),
      .help = "Whether the storage can be read; its only label is probe."},
-    {"writable", NULL, "writable", FIELD_FROM_GETTER(FLAG, did_last_write_succeed),
+    {"writable", NULL, "writable", FIELD_FROM_GETTER(FLAG, did_last_storage_write_succeed),
      .help = "Whether the last attempt could write to the storage, if the probe tests that."},
     {FIELD_FROM_GETTER(FLAG, is_storage_writable),
-     FIELD_GAUGE("regha_store_writable", .add_labels = add_probe_name_label),
+     FIELD_GAUGE_METRIC("regha_store_writable", .add_labels = add_probe_name_label),
      .help = "Whether the storage can be written to; its only label is probe."},
-    {"write_quorum", NULL, "write quorum", PROBE_MEMBER(NONZERO_NUMBER, write_quorum),
+    {"write_quorum", NULL, "write quorum", PROBE_FIELD(NONZERO_NUMBER, write_quorum),
      .help = "Drives that MinIO needs for writing."},
-    {"read_quorum", NULL, "read quorum", PROBE_MEMBER(NONZERO_NUMBER, read_quorum),
+    {"read_quorum", NULL, "read quorum", PROBE_FIELD(NONZERO_NUMBER, read_quorum),
      .help = "Drives that MinIO needs for reading."},
-    {"server_status", NULL, "server status", PROBE_MEMBER(OPTIONAL_STRING, minio_server_status),
+    {"server_status", NULL, "server status", PROBE_FIELD(OPTIONAL_STRING, minio_server_status),
      .help = "Status that MinIO reports."},
-    {"last_result", "LAST RESULT", "last result", PROBE_MEMBER(OPTIONAL_STRING, text),
+    {"last_result", "LAST RESULT", "last result", PROBE_FIELD(OPTIONAL_STRING, text),
      .help = "Result of the last attempt in words."},
     {.help = NULL},
 };
 
 const struct field_table probe_field_table = {
     .title = "Probes",
-    .command = "show probes",
+    .show_command = "show probes",
     .empty_message = "no probes",
     .fields = probe_fields,
     .for_each_object = visit_probes,

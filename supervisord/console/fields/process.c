@@ -6,7 +6,7 @@
 static void visit_processes(struct field_iterator *iterator)
 {
     for (size_t kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        field_visit(iterator, &iterator->ctx.world->processes[kind], kind);
+        field_visit_object(iterator, &iterator->ctx.world->processes[kind], kind);
 }
 
 static const char *get_process_name(const struct field_context *ctx)
@@ -63,42 +63,46 @@ static void write_stalled_callback_samples(const struct metric *metric,
 }
 
 static const struct field process_fields[] = {
-    {"name", "NAME", FIELD_FROM_WRITER(STRING, write_process_name), .help = "Name of the program."},
-    {"connected", "CONNECTED", FIELD_MEMBER(FLAG, world_process, is_connected),
-     FIELD_GAUGE("regha_process_up"), .help = "Whether reghad is connected to the process."},
-    {"pid", "PID", FIELD_MEMBER(NUMBER, world_process, state.pid), .help = "Process ID."},
-    {"run_seconds", "FOR", FIELD_MEMBER(ELAPSED, world_process, state.started_at_ns),
+    {"name", "NAME", FIELD_FROM_TEXT_WRITER(STRING, write_process_name),
+     .help = "Name of the program."},
+    {"connected", "CONNECTED", FIELD_FROM_MEMBER(FLAG, world_process, is_connected),
+     FIELD_GAUGE_METRIC("regha_process_up"), .help = "Whether reghad is connected to the process."},
+    {"pid", "PID", FIELD_FROM_MEMBER(NUMBER, world_process, state.pid), .help = "Process ID."},
+    {"run_seconds", "FOR", FIELD_FROM_MEMBER(ELAPSED, world_process, state.started_at_ns),
      .help = "Time since the process was started."},
-    {"restarts", "RESTARTS", FIELD_MEMBER(NUMBER, world_process, restart_count),
-     FIELD_COUNTER("regha_process_restarts_total"),
+    {"restarts", "RESTARTS", FIELD_FROM_MEMBER(NUMBER, world_process, restart_count),
+     FIELD_COUNTER_METRIC("regha_process_restarts_total"),
      .help = "Times that the process was started again."},
-    {"cpu_seconds", "CPU", FIELD_MEMBER(DURATION, world_process, state.cpu_time_ns),
-     FIELD_COUNTER("regha_process_cpu_seconds_total"),
+    {"cpu_seconds", "CPU", FIELD_FROM_MEMBER(DURATION, world_process, state.cpu_time_ns),
+     FIELD_COUNTER_METRIC("regha_process_cpu_seconds_total"),
      .help = "User and system time of the process."},
     {"resident_kibibytes", "RESIDENT KIB",
-     FIELD_MEMBER(KIBIBYTES, world_process, state.resident_memory_bytes),
-     FIELD_GAUGE("regha_process_resident_memory_bytes"), .help = "Resident memory of the process."},
+     FIELD_FROM_MEMBER(KIBIBYTES, world_process, state.resident_memory_bytes),
+     FIELD_GAUGE_METRIC("regha_process_resident_memory_bytes"),
+     .help = "Resident memory of the process."},
     {"lag_p99_seconds", "LAG 99 %", FIELD_FROM_GETTER(DURATION, get_loop_lag_p99_ns),
      FIELD_HISTOGRAM_METRIC("regha_loop_lag_seconds", .write_samples = write_loop_lag_samples),
      .help = "Delay of timers in the event loop of the process."},
-    {"stalls", "STALLS", FIELD_MEMBER(NUMBER, world_process, state.loop_stall_count),
-     FIELD_COUNTER("regha_loop_stalls_total"),
+    {"stalls", "STALLS", FIELD_FROM_MEMBER(NUMBER, world_process, state.loop_stall_count),
+     FIELD_COUNTER_METRIC("regha_loop_stalls_total"),
      .help = "Callbacks that blocked the event loop for too long."},
-    {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback",
-                   .write_samples = write_stalled_callback_samples),
+    {FIELD_COUNTER_METRIC("regha_loop_stalled_callbacks_total", "callback",
+                          .write_samples = write_stalled_callback_samples),
      .help = "Blocking callbacks by name, for the first eight of each process."},
-    {"worst_stall_seconds", "WORST", FIELD_MEMBER(DURATION, world_process, state.longest_stall_ns),
+    {"worst_stall_seconds", "WORST",
+     FIELD_FROM_MEMBER(DURATION, world_process, state.longest_stall_ns),
      .help = "Duration of the longest blocking callback."},
-    {"worst_stall", "IN", FIELD_MEMBER(OPTIONAL_STRING, world_process, state.longest_stall_handler),
+    {"worst_stall", "IN",
+     FIELD_FROM_MEMBER(OPTIONAL_STRING, world_process, state.longest_stall_handler),
      .help = "Name of the longest blocking callback."},
-    {"version", "VERSION", FIELD_MEMBER(OPTIONAL_STRING, world_process, state.version),
+    {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_process, state.version),
      .help = "Version of the program."},
     {.help = NULL},
 };
 
 const struct field_table process_field_table = {
     .title = "Processes on this node",
-    .command = "show processes",
+    .show_command = "show processes",
     .fields = process_fields,
     .for_each_object = visit_processes,
     .add_labels = add_process_label,

@@ -3,13 +3,13 @@
 
 #include "supervisord/world/vip_health.h"
 
-void fields_registry_visit_all(struct field_iterator *iterator)
+void fields_registry_visit_all_registries(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->registry_count; i++)
-        field_visit(iterator, iterator->ctx.world->registries[i], i);
+        field_visit_object(iterator, iterator->ctx.world->registries[i], i);
 }
 
-void fields_registry_add_label(const struct field_context *ctx, struct metric_labels *labels)
+void fields_registry_add_metric_label(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_registry *registry = ctx->object;
 
@@ -29,22 +29,23 @@ void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *o
         fputs(bundle->is_confirmed_by_majority ? "confirmed" : "unconfirmed", out);
 }
 
-FIELD_DEFINE_NUMBER_GETTER(is_running, world_registry,
+FIELD_DEFINE_NUMBER_GETTER(is_registry_process_running, world_registry,
                            object->has_launcher_status && object->status.pid != 0)
-FIELD_DEFINE_ENUM_NAME_FN(state_name, registry_message_state_name, registry_state)
-FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_exit_cause_name, registry_exit_cause)
+FIELD_DEFINE_ENUM_NAME_FN(get_registry_state_name, registry_message_state_name, registry_state)
+FIELD_DEFINE_ENUM_NAME_FN(get_registry_exit_cause_name, registry_message_exit_cause_name,
+                          registry_exit_cause)
 
-static const char *mode_name(int mode)
+static const char *get_registry_run_mode_name(int mode)
 {
     return mode == RUN_MODE_ACTIVE_ACTIVE ? "active-active" : "active-standby";
 }
 
-static const char *backend_name(int backend)
+static const char *get_registry_backend_name(int backend)
 {
     return backend == REGISTRY_BACKEND_SYSTEMD ? "systemd" : "exec";
 }
 
-static const char *hook_state_name(int state)
+static const char *get_hook_state_name(int state)
 {
     return registry_message_hook_state_name((unsigned)state);
 }
@@ -72,132 +73,138 @@ static void write_bundle_info_sample(const struct metric *metric, struct metric_
     metric_write_integer_with_label(metric, labels, "generation", generation, 1);
 }
 
-static enum world_vip_health get_client_reachability(const struct field_context *ctx)
+static enum world_vip_health get_vip_reachability(const struct field_context *ctx)
 {
     return world_vip_health_evaluate(ctx->world, ctx->object, ctx->now, NULL);
 }
 
-static void write_client_reachability(const struct field_context *ctx, FILE *out)
+static void write_vip_reachability(const struct field_context *ctx, FILE *out)
 {
-    fputs(world_vip_health_name(get_client_reachability(ctx)), out);
+    fputs(world_vip_health_name(get_vip_reachability(ctx)), out);
 }
 
 /*
  * Writes a metric for whether clients can reach the registry at its virtual address. The series is
  * omitted if no other node probes the registry, so that a single node does not trigger an alert.
  */
-static void write_client_reachability_sample(const struct metric *metric,
-                                             struct metric_labels *labels,
-                                             const struct field_context *ctx)
+static void write_vip_reachability_sample(const struct metric *metric, struct metric_labels *labels,
+                                          const struct field_context *ctx)
 {
-    const enum world_vip_health reachability = get_client_reachability(ctx);
+    const enum world_vip_health reachability = get_vip_reachability(ctx);
 
     if (reachability != WORLD_VIP_HEALTH_UNKNOWN)
         metric_write_integer(metric, labels, reachability != WORLD_VIP_UNREACHABLE);
 }
 
-#define REGISTRY_MEMBER(kind, member) FIELD_MEMBER(kind, world_registry, member)
-#define IF_STATUS_REPORTED            FIELDS_REGISTRY_IF_STATUS_KNOWN
+#define REGISTRY_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world_registry, member)
+#define IF_REGISTRY_STATUS_KNOWN     FIELDS_REGISTRY_IF_STATUS_KNOWN
 
 static const struct field registry_fields[] = {
-    {"name", "NAME", REGISTRY_MEMBER(STRING, settings.params.name),
-     .help = "Name of the registry."},
-    {"follows", "FOLLOWS", REGISTRY_MEMBER(STRING, settings.router_name),
+    {"name", "NAME", REGISTRY_FIELD(STRING, settings.params.name), .help = "Name of the registry."},
+    {"follows", "FOLLOWS", REGISTRY_FIELD(STRING, settings.router_name),
      .help = "Virtual router that the registry follows."},
-    {"mode", NULL, FIELD_ENUM_MEMBER(world_registry, settings.mode, mode_name),
+    {"mode", NULL,
+     FIELD_FROM_ENUM_MEMBER(world_registry, settings.mode, get_registry_run_mode_name),
      .help = "active-active if it runs everywhere, active-standby if with the Active only."},
     {"state", "STATE",
-     FIELD_STATE_MEMBER(world_registry, status.state, state_name, REGISTRY_STATE_COUNT),
-     .valid_if = IF_STATUS_REPORTED, FIELD_GAUGE("regha_registry_state", "state"),
+     FIELD_FROM_STATE_MEMBER(world_registry, status.state, get_registry_state_name,
+                             REGISTRY_STATE_COUNT),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN, FIELD_GAUGE_METRIC("regha_registry_state", "state"),
      .help = "State of the registry on this node."},
-    {"pid", "PID", REGISTRY_MEMBER(NONZERO_NUMBER, status.pid), .valid_if = IF_STATUS_REPORTED,
+    {"pid", "PID", REGISTRY_FIELD(NONZERO_NUMBER, status.pid), .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "Process ID of the registry."},
-    {"run_seconds", "FOR", REGISTRY_MEMBER(OPTIONAL_ELAPSED, status.started_ns),
-     .valid_if = FIELD_IF_TRUE(is_running), .help = "Time since the process was started."},
-    {"starts", "STARTS", REGISTRY_MEMBER(NUMBER, status.start_count),
-     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_registry_starts_total"),
+    {"run_seconds", "FOR", REGISTRY_FIELD(OPTIONAL_ELAPSED, status.started_ns),
+     .valid_if = FIELD_IF_GETTER_NONZERO(is_registry_process_running),
+     .help = "Time since the process was started."},
+    {"starts", "STARTS", REGISTRY_FIELD(NUMBER, status.start_count),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN, FIELD_COUNTER_METRIC("regha_registry_starts_total"),
      .help = "Starts of the registry."},
-    {"clients", "CLIENTS", FIELD_FROM_WRITER(STRING, write_client_reachability),
-     FIELD_GAUGE("regha_registry_clients_served",
-                 .write_samples = write_client_reachability_sample),
+    {"clients", "CLIENTS", FIELD_FROM_TEXT_WRITER(STRING, write_vip_reachability),
+     FIELD_GAUGE_METRIC("regha_registry_clients_served",
+                        .write_samples = write_vip_reachability_sample),
      .help = "Whether other nodes are served there: served, partly, not served."},
     {"exits", "ENDS",
-     FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, status.exit_counts, exit_cause_name,
-                            REGISTRY_EXIT_CAUSE_NONE + 1, REGISTRY_EXIT_CAUSE_COUNT),
-     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_registry_exits_total", "cause"),
+     FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, status.exit_counts,
+                              get_registry_exit_cause_name, REGISTRY_EXIT_CAUSE_NONE + 1,
+                              REGISTRY_EXIT_CAUSE_COUNT),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
+     FIELD_COUNTER_METRIC("regha_registry_exits_total", "cause"),
      .help = "Exits of the registry, by cause."},
-    {FIELD_PERCENTILE_MEMBER(world_registry, time_to_ready, 99), .valid_if = IF_STATUS_REPORTED,
-     FIELD_HISTOGRAM_METRIC("regha_registry_ready_seconds"),
+    {FIELD_FROM_HISTOGRAM_MEMBER(world_registry, time_to_ready, 99),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN, FIELD_HISTOGRAM_METRIC("regha_registry_ready_seconds"),
      .help = "Time from a start to the first successful probe."},
-    {"backend", "BACKEND", FIELD_ENUM_MEMBER(world_registry, status.backend, backend_name),
-     .valid_if = IF_STATUS_REPORTED,
+    {"backend", "BACKEND",
+     FIELD_FROM_ENUM_MEMBER(world_registry, status.backend, get_registry_backend_name),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "exec if regha-launcher starts it, systemd if it is a unit."},
-    {"digest", "RUNS", REGISTRY_MEMBER(DIGEST, status.running_config_digest),
-     .valid_if = IF_STATUS_REPORTED,
+    {"digest", "RUNS", REGISTRY_FIELD(DIGEST, status.running_config_digest),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
      FIELD_INFO_METRIC("regha_bundle_info", "digest, generation",
                        .write_samples = write_bundle_info_sample),
      .help = "Digest of the configuration that the registry runs or would start with."},
-    {"captured_digest", "FILES", REGISTRY_MEMBER(DIGEST, status.local_config_digest),
-     .valid_if = IF_STATUS_REPORTED,
+    {"captured_digest", "FILES", REGISTRY_FIELD(DIGEST, status.local_config_digest),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "Digest of the configuration files that a start would use."},
-    {"captured_error", NULL, REGISTRY_MEMBER(OPTIONAL_STRING, status.config_read_error),
-     .valid_if = IF_STATUS_REPORTED, .help = "Error of reading these configuration files."},
-    {"readonly", "READONLY", REGISTRY_MEMBER(FLAG, status.readonly), .valid_if = IF_STATUS_REPORTED,
-     .help = "Whether the registry refuses pushes."},
+    {"captured_error", NULL, REGISTRY_FIELD(OPTIONAL_STRING, status.config_read_error),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN, .help = "Error of reading these configuration files."},
+    {"readonly", "READONLY", REGISTRY_FIELD(FLAG, status.readonly),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN, .help = "Whether the registry refuses pushes."},
     {"purges", NULL, FIELD_FROM_GETTER(FLAG, is_upload_purging_enabled),
-     .valid_if = IF_STATUS_REPORTED,
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "Whether this registry removes abandoned uploads, as one node does for all."},
-    {"draining_pid", "DRAINS", REGISTRY_MEMBER(NONZERO_NUMBER, status.draining_pid),
-     .valid_if = IF_STATUS_REPORTED,
+    {"draining_pid", "DRAINS", REGISTRY_FIELD(NONZERO_NUMBER, status.draining_pid),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "Process ID of the former process while it completes its requests."},
-    {"drifted", "DRIFTED", REGISTRY_MEMBER(FLAG, has_config_drift),
-     FIELD_GAUGE("regha_bundle_drift", .export_if = IF_STATUS_REPORTED),
+    {"drifted", "DRIFTED", REGISTRY_FIELD(FLAG, has_config_drift),
+     FIELD_GAUGE_METRIC("regha_bundle_drift", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether the configuration differs from another node's or from the files."},
-    {"drift", NULL, REGISTRY_MEMBER(OPTIONAL_STRING, drift_description),
+    {"drift", NULL, REGISTRY_FIELD(OPTIONAL_STRING, drift_description),
      .help = "Description of the difference."},
-    {"generation", NULL, REGISTRY_MEMBER(NUMBER, bundle.generation),
+    {"generation", NULL, REGISTRY_FIELD(NUMBER, bundle.generation),
      .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
-    {"bundle", NULL, FIELD_FROM_WRITER(STRING, fields_registry_write_bundle_state),
+    {"bundle", NULL, FIELD_FROM_TEXT_WRITER(STRING, fields_registry_write_bundle_state),
      .help = "State of the agreement: confirmed, unconfirmed, own files or awaited."},
-    {"bundle_error", NULL, REGISTRY_MEMBER(OPTIONAL_STRING, status.bundle_write_error),
+    {"bundle_error", NULL, REGISTRY_FIELD(OPTIONAL_STRING, status.bundle_write_error),
      .help = "Why the registry cannot be started with this bundle."},
-    {"config", NULL, REGISTRY_MEMBER(STRING, settings.params.config_path),
+    {"config", NULL, REGISTRY_FIELD(STRING, settings.params.config_path),
      .help = "Path of the registry's configuration file."},
-    {"config_error", NULL, REGISTRY_MEMBER(OPTIONAL_STRING, config_error),
+    {"config_error", NULL, REGISTRY_FIELD(OPTIONAL_STRING, config_error),
      .help = "Error in the registry's configuration file."},
-    {"hook_state", NULL, FIELD_ENUM_MEMBER(world_registry, hook_status.state, hook_state_name),
-     .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
+    {"hook_state", NULL,
+     FIELD_FROM_ENUM_MEMBER(world_registry, hook_status.state, get_hook_state_name),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, hook_status.name),
      .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, REGISTRY_MEMBER(FLAG, hook_status.is_running),
-     .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
+    {"hook_running", NULL, REGISTRY_FIELD(FLAG, hook_status.is_running),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, hook_status.name),
      .help = "Whether a program of on_transition is running."},
-    {REGISTRY_MEMBER(NUMBER, hook_status.run_count),
-     FIELD_COUNTER("regha_registry_hook_runs_total", .export_if = IF_STATUS_REPORTED),
+    {REGISTRY_FIELD(NUMBER, hook_status.run_count),
+     FIELD_COUNTER_METRIC("regha_registry_hook_runs_total", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Programs of the registry's on_transition that were started."},
-    {"hook_failures", NULL, REGISTRY_MEMBER(NUMBER, hook_status.failure_count),
-     .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
-     FIELD_COUNTER("regha_registry_hook_failures_total", .export_if = IF_STATUS_REPORTED),
+    {"hook_failures", NULL, REGISTRY_FIELD(NUMBER, hook_status.failure_count),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, hook_status.name),
+     FIELD_COUNTER_METRIC("regha_registry_hook_failures_total",
+                          .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Programs of the registry's on_transition that failed, hung or did not start."},
-    {"hook_error", NULL, REGISTRY_MEMBER(OPTIONAL_STRING, hook_status.last_error),
-     .valid_if = FIELD_IF_SET(world_registry, hook_status.name),
+    {"hook_error", NULL, REGISTRY_FIELD(OPTIONAL_STRING, hook_status.last_error),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, hook_status.name),
      .help = "Error of the last program of on_transition that failed."},
-    {"last_end", "LAST END", REGISTRY_MEMBER(OPTIONAL_STRING, status.detail),
-     .valid_if = IF_STATUS_REPORTED,
+    {"last_end", "LAST END", REGISTRY_FIELD(OPTIONAL_STRING, status.detail),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "How the registry last ended, or why it was not started."},
-    {"wanted", "WANTED", REGISTRY_MEMBER(FLAG, should_run),
-     FIELD_GAUGE("regha_registry_wanted", .export_if = IF_STATUS_REPORTED),
+    {"wanted", "WANTED", REGISTRY_FIELD(FLAG, should_run),
+     FIELD_GAUGE_METRIC("regha_registry_wanted", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether the registry is to run on this node."},
-    {"why", "WHY", REGISTRY_MEMBER(OPTIONAL_STRING, decision_reason),
+    {"why", "WHY", REGISTRY_FIELD(OPTIONAL_STRING, decision_reason),
      .help = "Why the registry is to run on this node, or not."},
     {.help = NULL},
 };
 
 const struct field_table registry_field_table = {
     .title = "Registries",
-    .command = "show registries",
+    .show_command = "show registries",
     .empty_message = "no registries",
     .fields = registry_fields,
-    .for_each_object = fields_registry_visit_all,
-    .add_labels = fields_registry_add_label,
+    .for_each_object = fields_registry_visit_all_registries,
+    .add_labels = fields_registry_add_metric_label,
     .label_names = "registry",
 };

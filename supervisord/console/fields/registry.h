@@ -5,11 +5,12 @@
 
 #include "supervisord/console/fields/fields.h"
 
-void fields_registry_visit_all(struct field_iterator *iterator);
-void fields_registry_add_label(const struct field_context *ctx, struct metric_labels *labels);
+void fields_registry_visit_all_registries(struct field_iterator *iterator);
+void fields_registry_add_metric_label(const struct field_context *ctx,
+                                      struct metric_labels *labels);
 
 /* Field condition: regha-launcher has reported the registry's status. */
-#define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_SET(world_registry, has_launcher_status)
+#define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_MEMBER_NONZERO(world_registry, has_launcher_status)
 
 /*
  * Writes the state of the registry's replicated configuration: "awaited" (not available yet), "own

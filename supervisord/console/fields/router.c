@@ -3,18 +3,18 @@
 
 #include <string.h>
 
-void fields_router_visit_all(struct field_iterator *iterator)
+void fields_router_visit_all_routers(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->router_count; i++)
-        field_visit(iterator, iterator->ctx.world->routers[i], i);
+        field_visit_object(iterator, iterator->ctx.world->routers[i], i);
 }
 
-const char *fields_router_family_name(int family)
+const char *fields_router_get_ip_family_name(int family)
 {
     return family == AF_INET6 ? "ipv6" : "ipv4";
 }
 
-void fields_router_add_labels(const struct field_context *ctx, struct metric_labels *labels)
+void fields_router_add_metric_labels(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
     char vrid[8];
@@ -22,10 +22,11 @@ void fields_router_add_labels(const struct field_context *ctx, struct metric_lab
     snprintf(vrid, sizeof(vrid), "%u", router->settings.params.vrid);
     metric_add_label(labels, "vrouter", router->settings.params.name);
     metric_add_label(labels, "vrid", vrid);
-    metric_add_label(labels, "family", fields_router_family_name(router->settings.params.family));
+    metric_add_label(labels, "family",
+                     fields_router_get_ip_family_name(router->settings.params.family));
 }
 
-static void write_addresses(const struct field_context *ctx, FILE *out)
+static void write_virtual_addresses(const struct field_context *ctx, FILE *out)
 {
     const struct world_router *router = ctx->object;
     char address[ADDRESS_TEXT_BYTES];
@@ -35,12 +36,13 @@ static void write_addresses(const struct field_context *ctx, FILE *out)
                 address_format(&router->settings.params.addresses[i], address));
 }
 
-FIELD_DEFINE_ENUM_NAME_FN(state_name, vrrp_message_state_name, vrrp_state)
-FIELD_DEFINE_ENUM_NAME_FN(reason_name, vrrp_message_reason_name, vrrp_transition_reason)
-FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop_reason)
-FIELD_DEFINE_ENUM_NAME_FN(phase_name, handover_phase_name, handover_phase)
+FIELD_DEFINE_ENUM_NAME_FN(get_vrrp_state_name, vrrp_message_state_name, vrrp_state)
+FIELD_DEFINE_ENUM_NAME_FN(get_transition_reason_name, vrrp_message_reason_name,
+                          vrrp_transition_reason)
+FIELD_DEFINE_ENUM_NAME_FN(get_advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop_reason)
+FIELD_DEFINE_ENUM_NAME_FN(get_handover_phase_name, handover_phase_name, handover_phase)
 
-static const char *hook_state_name(int state)
+static const char *get_hook_state_name(int state)
 {
     return registry_message_hook_state_name((unsigned)state);
 }
@@ -49,7 +51,7 @@ static void add_labels_with_interface(const struct field_context *ctx, struct me
 {
     const struct world_router *router = ctx->object;
 
-    fields_router_add_labels(ctx, labels);
+    fields_router_add_metric_labels(ctx, labels);
     metric_add_label(labels, "interface", router->status.interface);
 }
 
@@ -68,7 +70,7 @@ static void write_unmatched_packet_samples(const struct metric *metric,
         for (int drop_reason = VRRP_ACCEPTED + 1; drop_reason < VRRP_DROP_REASON_COUNT;
              drop_reason++)
             metric_write_integer_with_label(metric, &labels, "reason",
-                                            advert_drop_reason_name(drop_reason),
+                                            get_advert_drop_reason_name(drop_reason),
                                             unmatched_packets->discarded[drop_reason]);
     }
 }
@@ -77,8 +79,9 @@ static void write_unmatched_packet_samples(const struct metric *metric,
  * Writes the transition counters. Most combinations of old state, new state and reason never occur,
  * so a series appears only once its count is nonzero.
  */
-static void write_transition_samples(const struct metric *metric, struct metric_labels *labels,
-                                     const struct field_context *ctx)
+static void write_state_transition_samples(const struct metric *metric,
+                                           struct metric_labels *labels,
+                                           const struct field_context *ctx)
 {
     const struct world_router *router = ctx->object;
     const uint64_t *counts = &router->transition_counts[0][0][0];
@@ -90,11 +93,12 @@ static void write_transition_samples(const struct metric *metric, struct metric_
             continue;
         transition_labels = *labels;
         metric_add_label(&transition_labels, "from",
-                         state_name(i / VRRP_REASON_COUNT / VRRP_STATE_COUNT));
+                         get_vrrp_state_name(i / VRRP_REASON_COUNT / VRRP_STATE_COUNT));
         metric_add_label(&transition_labels, "to",
-                         state_name(i / VRRP_REASON_COUNT % VRRP_STATE_COUNT));
+                         get_vrrp_state_name(i / VRRP_REASON_COUNT % VRRP_STATE_COUNT));
         metric_write_integer_with_label(metric, &transition_labels, "reason",
-                                        reason_name(i % VRRP_REASON_COUNT), counts[i]);
+                                        get_transition_reason_name(i % VRRP_REASON_COUNT),
+                                        counts[i]);
     }
 }
 
@@ -140,7 +144,7 @@ static void add_labels_with_device(const struct field_context *ctx, struct metri
 {
     const struct world_router *router = ctx->object;
 
-    fields_router_add_labels(ctx, labels);
+    fields_router_add_metric_labels(ctx, labels);
     metric_add_label(labels, "device", router->kernel_status.device);
 }
 
@@ -151,128 +155,135 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
     fputs(world_router_ineligible_reason(ctx->object, text), out);
 }
 
-#define ROUTER_MEMBER(kind, member) FIELD_MEMBER(kind, world_router, member)
+#define ROUTER_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world_router, member)
 /* Field condition: regha-vrrp has reported the virtual router's status. */
-#define IF_STATUS_REPORTED     FIELD_IF_SET(world_router, has_vrrp_status)
-#define IF_HAS_TRANSITION_HOOK FIELD_IF_SET(world_router, hook_status.name)
+#define IF_VRRP_STATUS_KNOWN   FIELD_IF_MEMBER_NONZERO(world_router, has_vrrp_status)
+#define IF_HAS_TRANSITION_HOOK FIELD_IF_MEMBER_NONZERO(world_router, hook_status.name)
 
 static const struct field router_fields[] = {
-    {"name", "NAME", ROUTER_MEMBER(STRING, settings.params.name),
+    {"name", "NAME", ROUTER_FIELD(STRING, settings.params.name),
      .help = "Name of the virtual router."},
-    {"vrid", "VRID", ROUTER_MEMBER(NUMBER, settings.params.vrid),
+    {"vrid", "VRID", ROUTER_FIELD(NUMBER, settings.params.vrid),
      .help = "VRID, the number of the virtual router."},
     {"family", "FAMILY",
-     FIELD_ENUM_MEMBER(world_router, settings.params.family, fields_router_family_name),
+     FIELD_FROM_ENUM_MEMBER(world_router, settings.params.family, fields_router_get_ip_family_name),
      .help = "ipv4 or ipv6; a virtual router of both is shown twice."},
-    {"state", "STATE", FIELD_STATE_MEMBER(world_router, status.state, state_name, VRRP_STATE_COUNT),
-     .valid_if = IF_STATUS_REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
+    {"state", "STATE",
+     FIELD_FROM_STATE_MEMBER(world_router, status.state, get_vrrp_state_name, VRRP_STATE_COUNT),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_GAUGE_METRIC("regha_vrrp_state", "state"),
      .help = "State of the virtual router on this node."},
-    {"state_seconds", "FOR", ROUTER_MEMBER(ELAPSED, status.state_changed_ns),
-     .valid_if = IF_STATUS_REPORTED, .help = "Time since the state last changed."},
-    {"priority", "PRIORITY", ROUTER_MEMBER(NUMBER, status.priority), .valid_if = IF_STATUS_REPORTED,
-     FIELD_GAUGE("regha_vrrp_priority"), .help = "Priority that the virtual router advertises."},
-    {"active", "ACTIVE", ROUTER_MEMBER(ADDRESS, status.active_address),
-     .valid_if = IF_STATUS_REPORTED, .help = "Address of the Active router that this node hears."},
-    {"left_active_seconds", "WAS ACTIVE", ROUTER_MEMBER(OPTIONAL_ELAPSED, left_active_at),
-     FIELD_GAUGE("regha_vrrp_left_active_seconds"),
+    {"state_seconds", "FOR", ROUTER_FIELD(ELAPSED, status.state_changed_ns),
+     .valid_if = IF_VRRP_STATUS_KNOWN, .help = "Time since the state last changed."},
+    {"priority", "PRIORITY", ROUTER_FIELD(NUMBER, status.priority),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_GAUGE_METRIC("regha_vrrp_priority"),
+     .help = "Priority that the virtual router advertises."},
+    {"active", "ACTIVE", ROUTER_FIELD(ADDRESS, status.active_address),
+     .valid_if = IF_VRRP_STATUS_KNOWN,
+     .help = "Address of the Active router that this node hears."},
+    {"left_active_seconds", "WAS ACTIVE", ROUTER_FIELD(OPTIONAL_ELAPSED, left_active_at),
+     FIELD_GAUGE_METRIC("regha_vrrp_left_active_seconds"),
      .help = "Time since this node stopped being Active; absent if it is, or never was."},
-    {"interface", "INTERFACE", ROUTER_MEMBER(STRING, status.interface),
-     .valid_if = IF_STATUS_REPORTED, .help = "Interface that adverts are sent and received on."},
-    {"advert_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.advert_interval_ns),
-     .valid_if = IF_STATUS_REPORTED,
+    {"interface", "INTERFACE", ROUTER_FIELD(STRING, status.interface),
+     .valid_if = IF_VRRP_STATUS_KNOWN, .help = "Interface that adverts are sent and received on."},
+    {"advert_interval_seconds", NULL, ROUTER_FIELD(DURATION, status.advert_interval_ns),
+     .valid_if = IF_VRRP_STATUS_KNOWN,
      .help = "Time from one advert to the next, as the Active router has it."},
-    {"down_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.active_down_interval_ns),
-     .valid_if = IF_STATUS_REPORTED,
+    {"down_interval_seconds", NULL, ROUTER_FIELD(DURATION, status.active_down_interval_ns),
+     .valid_if = IF_VRRP_STATUS_KNOWN,
      .help = "Time without adverts after which this node takes over."},
-    {"orphaned", NULL, ROUTER_MEMBER(FLAG, status.is_reghad_lost), .valid_if = IF_STATUS_REPORTED,
-     FIELD_GAUGE("regha_orphaned"),
+    {"orphaned", NULL, ROUTER_FIELD(FLAG, status.is_reghad_lost), .valid_if = IF_VRRP_STATUS_KNOWN,
+     FIELD_GAUGE_METRIC("regha_orphaned"),
      .help = "Whether regha-vrrp was without reghad for longer than orphan_grace."},
-    {"gap", NULL, ROUTER_MEMBER(FLAG, status.is_missing_adverts), .valid_if = IF_STATUS_REPORTED,
-     FIELD_GAUGE("regha_vrrp_gap"),
+    {"gap", NULL, ROUTER_FIELD(FLAG, status.is_missing_adverts), .valid_if = IF_VRRP_STATUS_KNOWN,
+     FIELD_GAUGE_METRIC("regha_vrrp_gap"),
      .help = "Whether only other virtual routers of the group hear an Active."},
-    {"adverts_sent", NULL, ROUTER_MEMBER(NUMBER, counters.adverts_sent),
-     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_adverts_sent_total"),
+    {"adverts_sent", NULL, ROUTER_FIELD(NUMBER, counters.adverts_sent),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_COUNTER_METRIC("regha_vrrp_adverts_sent_total"),
      .help = "Adverts sent."},
-    {"adverts_received", NULL, ROUTER_MEMBER(NUMBER, counters.adverts_received),
-     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_adverts_received_total"),
+    {"adverts_received", NULL, ROUTER_FIELD(NUMBER, counters.adverts_received),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_COUNTER_METRIC("regha_vrrp_adverts_received_total"),
      .help = "Adverts received and accepted."},
-    {"adverts_late", NULL, ROUTER_MEMBER(NUMBER, counters.adverts_late),
-     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_advert_late_total"),
+    {"adverts_late", NULL, ROUTER_FIELD(NUMBER, counters.adverts_late),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_COUNTER_METRIC("regha_vrrp_advert_late_total"),
      .help = "Adverts sent more than a tenth of the interval too late."},
-    {ROUTER_MEMBER(NUMBER, counters.resignations_sent), .valid_if = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_resignations_sent_total"), .help = "Adverts with priority 0 sent."},
-    {ROUTER_MEMBER(NUMBER, counters.resignations_received), .valid_if = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_resignations_received_total"),
+    {ROUTER_FIELD(NUMBER, counters.resignations_sent), .valid_if = IF_VRRP_STATUS_KNOWN,
+     FIELD_COUNTER_METRIC("regha_vrrp_resignations_sent_total"),
+     .help = "Adverts with priority 0 sent."},
+    {ROUTER_FIELD(NUMBER, counters.resignations_received), .valid_if = IF_VRRP_STATUS_KNOWN,
+     FIELD_COUNTER_METRIC("regha_vrrp_resignations_received_total"),
      .help = "Adverts with priority 0 received."},
     {"packets_discarded", NULL,
-     FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, world_router, counters.discarded, advert_drop_reason_name,
-                            VRRP_ACCEPTED + 1, VRRP_DROP_REASON_COUNT),
-     .valid_if = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_packets_discarded_total", "interface, reason",
-                   .add_labels = add_labels_with_interface,
-                   .write_extra_samples = write_unmatched_packet_samples),
+     FIELD_FROM_COUNTER_ARRAY(COUNTER_SUM, world_router, counters.discarded,
+                              get_advert_drop_reason_name, VRRP_ACCEPTED + 1,
+                              VRRP_DROP_REASON_COUNT),
+     .valid_if = IF_VRRP_STATUS_KNOWN,
+     FIELD_COUNTER_METRIC("regha_vrrp_packets_discarded_total", "interface, reason",
+                          .add_labels = add_labels_with_interface,
+                          .write_global_samples = write_unmatched_packet_samples),
      .help = "Discarded packets, by reason; one in 16 is counted for foreign VRIDs."},
-    {"send_errors", NULL, ROUTER_MEMBER(NUMBER, counters.send_errors),
-     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_send_errors_total"),
+    {"send_errors", NULL, ROUTER_FIELD(NUMBER, counters.send_errors),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_COUNTER_METRIC("regha_vrrp_send_errors_total"),
      .help = "Adverts that could not be sent."},
-    {.valid_if = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason",
-                   .write_samples = write_transition_samples),
+    {.valid_if = IF_VRRP_STATUS_KNOWN,
+     FIELD_COUNTER_METRIC("regha_vrrp_transitions_total", "from, to, reason",
+                          .write_samples = write_state_transition_samples),
      .help = "Changes of state; a series appears with the first change."},
-    {FIELD_PERCENTILE_MEMBER(world_router, failover_durations, 99), .valid_if = IF_STATUS_REPORTED,
-     FIELD_HISTOGRAM_METRIC("regha_failover_duration_seconds"),
+    {FIELD_FROM_HISTOGRAM_MEMBER(world_router, failover_durations, 99),
+     .valid_if = IF_VRRP_STATUS_KNOWN, FIELD_HISTOGRAM_METRIC("regha_failover_duration_seconds"),
      .help = "Time from the last advert of the former Active until this node served."},
-    {"group", "GROUP", ROUTER_MEMBER(OPTIONAL_STRING, settings.params.group),
-     FIELD_GAUGE("regha_vrrp_group_info", "group"),
+    {"group", "GROUP", ROUTER_FIELD(OPTIONAL_STRING, settings.params.group),
+     FIELD_GAUGE_METRIC("regha_vrrp_group_info", "group"),
      .help = "Group of virtual routers that move together."},
-    {"addresses", "ADDRESSES", FIELD_FROM_WRITER(LIST, write_addresses),
+    {"addresses", "ADDRESSES", FIELD_FROM_TEXT_WRITER(LIST, write_virtual_addresses),
      .help = "Virtual addresses."},
-    {"eligible", "ELIGIBLE", ROUTER_MEMBER(FLAG, is_eligible),
-     FIELD_GAUGE("regha_vrrp_eligible", .export_if = IF_STATUS_REPORTED),
+    {"eligible", "ELIGIBLE", ROUTER_FIELD(FLAG, is_eligible),
+     FIELD_GAUGE_METRIC("regha_vrrp_eligible", .export_if = IF_VRRP_STATUS_KNOWN),
      .help = "Whether this node may become Active."},
-    {"why_not", "WHY NOT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_ineligible_reason),
+    {"why_not", "WHY NOT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_ineligible_reason),
      .help = "Why this node may not become Active."},
-    {"handover", NULL, FIELD_ENUM_MEMBER(handover, phase, phase_name),
-     .get_container = get_last_handover, .help = "Phase of the last hand-over to another node."},
-    {"handover_to", NULL, FIELD_MEMBER(OPTIONAL_STRING, world_node, settings.name),
-     .get_container = get_handover_target_node,
+    {"handover", NULL, FIELD_FROM_ENUM_MEMBER(handover, phase, get_handover_phase_name),
+     .get_containing_struct = get_last_handover,
+     .help = "Phase of the last hand-over to another node."},
+    {"handover_to", NULL, FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, settings.name),
+     .get_containing_struct = get_handover_target_node,
      .help = "Node that the virtual router is handed over to."},
-    {"handover_phase_seconds", NULL, FIELD_MEMBER(ELAPSED, handover, phase_started_at),
-     .get_container = get_last_handover, .help = "Time since this phase began."},
-    {"handover_failed", NULL, FIELD_MEMBER(OPTIONAL_STRING, handover, failure_reason),
-     .get_container = get_last_handover, .help = "Why the hand-over failed."},
-    {"hook_state", NULL, FIELD_ENUM_MEMBER(world_router, hook_status.state, hook_state_name),
+    {"handover_phase_seconds", NULL, FIELD_FROM_MEMBER(ELAPSED, handover, phase_started_at),
+     .get_containing_struct = get_last_handover, .help = "Time since this phase began."},
+    {"handover_failed", NULL, FIELD_FROM_MEMBER(OPTIONAL_STRING, handover, failure_reason),
+     .get_containing_struct = get_last_handover, .help = "Why the hand-over failed."},
+    {"hook_state", NULL,
+     FIELD_FROM_ENUM_MEMBER(world_router, hook_status.state, get_hook_state_name),
      .valid_if = IF_HAS_TRANSITION_HOOK,
      .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, ROUTER_MEMBER(FLAG, hook_status.is_running),
+    {"hook_running", NULL, ROUTER_FIELD(FLAG, hook_status.is_running),
      .valid_if = IF_HAS_TRANSITION_HOOK, .help = "Whether a program of on_transition is running."},
-    {ROUTER_MEMBER(NUMBER, hook_status.run_count),
-     FIELD_COUNTER("regha_hook_runs_total", .export_if = IF_STATUS_REPORTED),
+    {ROUTER_FIELD(NUMBER, hook_status.run_count),
+     FIELD_COUNTER_METRIC("regha_hook_runs_total", .export_if = IF_VRRP_STATUS_KNOWN),
      .help = "Programs of on_transition that were started."},
-    {"hook_failures", NULL, ROUTER_MEMBER(NUMBER, hook_status.failure_count),
+    {"hook_failures", NULL, ROUTER_FIELD(NUMBER, hook_status.failure_count),
      .valid_if = IF_HAS_TRANSITION_HOOK,
-     FIELD_COUNTER("regha_hook_failures_total", .export_if = IF_STATUS_REPORTED),
+     FIELD_COUNTER_METRIC("regha_hook_failures_total", .export_if = IF_VRRP_STATUS_KNOWN),
      .help = "Programs of on_transition that failed, hung or could not be started."},
-    {"hook_error", NULL, ROUTER_MEMBER(OPTIONAL_STRING, hook_status.last_error),
+    {"hook_error", NULL, ROUTER_FIELD(OPTIONAL_STRING, hook_status.last_error),
      .valid_if = IF_HAS_TRANSITION_HOOK,
      .help = "Error of the last program of on_transition that failed."},
-    {"virtual_mac", NULL, FIELD_FROM_WRITER(OPTIONAL_STRING, fields_router_write_virtual_mac),
+    {"virtual_mac", NULL, FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, fields_router_write_virtual_mac),
      .valid_if = FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC,
-     FIELD_GAUGE("regha_vrrp_virtual_mac_info", "device, mac",
-                 .export_if = FIELD_IF_TRUE(has_virtual_mac_device),
-                 .add_labels = add_labels_with_device),
+     FIELD_GAUGE_METRIC("regha_vrrp_virtual_mac_info", "device, mac",
+                        .export_if = FIELD_IF_GETTER_NONZERO(has_virtual_mac_device),
+                        .add_labels = add_labels_with_device),
      .help = "Virtual MAC address that moves with the addresses, if there is one."},
-    {"device", NULL, ROUTER_MEMBER(OPTIONAL_STRING, kernel_status.device),
+    {"device", NULL, ROUTER_FIELD(OPTIONAL_STRING, kernel_status.device),
      .valid_if = FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN, .help = "Device that the addresses are on."},
     {.help = NULL},
 };
 
 const struct field_table router_field_table = {
     .title = "Virtual routers",
-    .command = "show routers",
+    .show_command = "show routers",
     .empty_message = "no virtual routers",
     .fields = router_fields,
-    .for_each_object = fields_router_visit_all,
-    .add_labels = fields_router_add_labels,
+    .for_each_object = fields_router_visit_all_routers,
+    .add_labels = fields_router_add_metric_labels,
     .label_names = FIELDS_ROUTER_METRIC_LABEL_NAMES,
 };

@@ -18,7 +18,7 @@ static void add_timer_row(struct field_iterator *iterator, const char *name, con
 {
     const struct timer_row row = {name, object, duration_ns, description};
 
-    field_visit(iterator, &row, 0);
+    field_visit_object(iterator, &row, 0);
 }
 
 /*
@@ -58,8 +58,8 @@ static int64_t get_worst_case_takeover_ns(const struct settings *settings,
     return vrrp_params_min_active_down_ns(get_advert_interval_ns(router)) + max_skew_ns;
 }
 
-static void add_router_timers(struct field_iterator *iterator, const struct settings *settings,
-                              const struct world_router *router)
+static void add_router_timer_rows(struct field_iterator *iterator, const struct settings *settings,
+                                  const struct world_router *router)
 {
     const struct vrrp_params *params = &router->settings.params;
     const int64_t skew_time_ns = get_skew_time_ns(router, params->priority);
@@ -85,10 +85,11 @@ static void add_router_timers(struct field_iterator *iterator, const struct sett
  * Adds the timer rows of one registry. Its failover time includes the start timeout only in
  * active-standby mode, because an active-active registry is already running.
  */
-static void add_registry_timers(struct field_iterator *iterator, const struct world_registry *entry)
+static void add_registry_timer_rows(struct field_iterator *iterator,
+                                    const struct world_registry *entry)
 {
     const struct settings_registry *registry = &entry->settings;
-    const bool needs_start = registry->mode == RUN_MODE_ACTIVE_STANDBY;
+    const bool must_start_at_failover = registry->mode == RUN_MODE_ACTIVE_STANDBY;
 
     add_timer_row(iterator, "start", registry->params.name, registry->start_timeout_ns,
                   "from its start until a failing probe counts against it");
@@ -98,12 +99,12 @@ static void add_registry_timers(struct field_iterator *iterator, const struct wo
         add_timer_row(
             iterator, "service", registry->params.name,
             get_worst_case_takeover_ns(iterator->ctx.world->settings, entry->tracked_router) +
-                (needs_start ? registry->start_timeout_ns : 0),
-            needs_start ? "takeover and start: until it serves, or counts as failed"
-                        : "takeover: it runs there already");
+                (must_start_at_failover ? registry->start_timeout_ns : 0),
+            must_start_at_failover ? "takeover and start: until it serves, or counts as failed"
+                                   : "takeover: it runs there already");
 }
 
-static void add_probe_timers(struct field_iterator *iterator, const struct probe_set *probes)
+static void add_probe_timer_rows(struct field_iterator *iterator, const struct probe_set *probes)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
@@ -117,8 +118,8 @@ static void add_probe_timers(struct field_iterator *iterator, const struct probe
     }
 }
 
-static void add_breaker_timers(struct field_iterator *iterator,
-                               const struct settings_breaker *breaker)
+static void add_breaker_timer_rows(struct field_iterator *iterator,
+                                   const struct settings_breaker *breaker)
 {
     if (breaker->monitored_peer_count == 0 || breaker->max_blocked_peers == 0)
         return;
@@ -131,33 +132,33 @@ static void add_breaker_timers(struct field_iterator *iterator,
         "without an answer until it is cut off though its host is heard; longer after slow answers");
 }
 
-static void visit_timers(struct field_iterator *iterator)
+static void visit_timer_rows(struct field_iterator *iterator)
 {
     const struct world *world = iterator->ctx.world;
 
     for (size_t i = 0; i < world->router_count; i++)
-        add_router_timers(iterator, world->settings, world->routers[i]);
+        add_router_timer_rows(iterator, world->settings, world->routers[i]);
     for (size_t i = 0; i < world->registry_count; i++)
-        add_registry_timers(iterator, world->registries[i]);
-    add_probe_timers(iterator, world->probes);
-    add_breaker_timers(iterator, &world->settings->breaker);
+        add_registry_timer_rows(iterator, world->registries[i]);
+    add_probe_timer_rows(iterator, world->probes);
+    add_breaker_timer_rows(iterator, &world->settings->breaker);
 }
 
 static const struct field timer_fields[] = {
-    {"timer", "TIMER", FIELD_MEMBER(STRING, timer_row, name), .help = "Name of the timer."},
-    {"object", "OF", FIELD_MEMBER(OPTIONAL_STRING, timer_row, object_name),
+    {"timer", "TIMER", FIELD_FROM_MEMBER(STRING, timer_row, name), .help = "Name of the timer."},
+    {"object", "OF", FIELD_FROM_MEMBER(OPTIONAL_STRING, timer_row, object_name),
      .help = "Virtual router, registry or probe that the timer belongs to."},
-    {"span_seconds", "AT MOST", FIELD_MEMBER(DURATION, timer_row, duration_ns),
+    {"span_seconds", "AT MOST", FIELD_FROM_MEMBER(DURATION, timer_row, duration_ns),
      .help = "Longest time that it takes."},
-    {"meaning", "MEANING", FIELD_MEMBER(STRING, timer_row, description),
+    {"meaning", "MEANING", FIELD_FROM_MEMBER(STRING, timer_row, description),
      .help = "Meaning of the timer."},
     {.help = NULL},
 };
 
 const struct field_table timer_field_table = {
     .title = "Timers",
-    .command = "show timers",
+    .show_command = "show timers",
     .empty_message = "nothing is waited for",
     .fields = timer_fields,
-    .for_each_object = visit_timers,
+    .for_each_object = visit_timer_rows,
 };

@@ -51,7 +51,7 @@ const char *display_format_duration(int64_t duration_ns, char text[DISPLAY_DURAT
     return text;
 }
 
-const char *display_format_occurrences(uint64_t count, char text[DISPLAY_DURATION_TEXT_BYTES])
+const char *display_format_occurrence_count(uint64_t count, char text[DISPLAY_DURATION_TEXT_BYTES])
 {
     snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%llu times", (unsigned long long)count);
     return count == 1 ? "once" : text;
@@ -92,7 +92,7 @@ const char *display_format_utc_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT
  * Returns the length of the UTF-8 character at `bytes`, or 0 if it is invalid or a control
  * character.
  */
-static size_t printable_char_length(const unsigned char *bytes)
+static size_t get_printable_char_length(const unsigned char *bytes)
 {
     size_t continuation_bytes;
 
@@ -121,12 +121,12 @@ static size_t printable_char_length(const unsigned char *bytes)
     return continuation_bytes + 1;
 }
 
-char *display_sanitize(char *text)
+char *display_sanitize_text(char *text)
 {
     size_t i = 0;
 
     while (text[i] != '\0') {
-        const size_t bytes = printable_char_length((const unsigned char *)text + i);
+        const size_t bytes = get_printable_char_length((const unsigned char *)text + i);
 
         if (bytes == 0)
             text[i++] = '?';

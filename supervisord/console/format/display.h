@@ -20,7 +20,7 @@
 const char *display_format_duration(int64_t duration_ns, char text[DISPLAY_DURATION_TEXT_BYTES]);
 
 /* Formats a count as "once" or "2 times". */
-const char *display_format_occurrences(uint64_t count, char text[DISPLAY_DURATION_TEXT_BYTES]);
+const char *display_format_occurrence_count(uint64_t count, char text[DISPLAY_DURATION_TEXT_BYTES]);
 
 /* Formats like "2026-11-22 15:20:01.123", in local time. */
 const char *display_format_local_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES]);
@@ -29,6 +29,6 @@ const char *display_format_local_time(int64_t wall_ns, char text[DISPLAY_TIME_TE
 const char *display_format_utc_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES]);
 
 /* Replaces control characters and invalid UTF-8 with '?' in place. Returns `text`. */
-char *display_sanitize(char *text);
+char *display_sanitize_text(char *text);
 
 #endif

@@ -24,7 +24,7 @@ int field_iterator_end(struct field_iterator *iterator)
     return has_error || result != 0 ? -ENOMEM : 0;
 }
 
-void field_visit(struct field_iterator *iterator, const void *object, size_t item_index)
+void field_visit_object(struct field_iterator *iterator, const void *object, size_t item_index)
 {
     iterator->ctx.object = object;
     iterator->ctx.index = item_index;
@@ -33,7 +33,8 @@ void field_visit(struct field_iterator *iterator, const void *object, size_t ite
 
 static const char *get_member_pointer(const struct field_context *ctx, const struct field *field)
 {
-    const char *const object = field->get_container ? field->get_container(ctx) : ctx->object;
+    const char *const object =
+        field->get_containing_struct ? field->get_containing_struct(ctx) : ctx->object;
 
     /* The caller has checked with field_has_value() that the containing struct exists. */
     assert(object);
@@ -71,7 +72,7 @@ bool field_has_value(const struct field_context *ctx, const struct field *field,
     const struct field_location *location = &condition->location;
     const char *const bytes = (const char *)ctx->object + location->offset;
 
-    if (field->get_container && !field->get_container(ctx))
+    if (field->get_containing_struct && !field->get_containing_struct(ctx))
         return false;
     if (condition->evaluate)
         return condition->evaluate(ctx) != 0;
@@ -98,7 +99,7 @@ static void write_nonzero_counters(const struct field_context *ctx, const struct
         const uint64_t count = field_get_counter(ctx, field, counter_index);
 
         if (count > 0)
-            fprintf(out, "%s%s=%llu", separator, field->enum_name(counter_index),
+            fprintf(out, "%s%s=%llu", separator, field->get_enum_name(counter_index),
                     (unsigned long long)count);
         separator = count > 0 ? " " : separator;
     }
@@ -144,7 +145,7 @@ static const char *get_member_text(const struct field_context *ctx, const struct
     const char *text = bytes;
 
     if (field->kind == FIELD_KIND_ENUM)
-        return field->enum_name((int)read_integer(bytes, &field->location));
+        return field->get_enum_name((int)read_integer(bytes, &field->location));
     if (field->kind == FIELD_KIND_ADDRESS)
         return *bytes ? address_format_host((const void *)bytes, address) : "";
     if (field->location.is_pointer)
@@ -165,10 +166,11 @@ static const char *read_text(struct field_iterator *iterator, const struct field
     else
         fputs(get_member_text(&iterator->ctx, field, address), iterator->scratch_stream);
     fputc('\0', iterator->scratch_stream);
-    return fflush(iterator->scratch_stream) == 0 ? display_sanitize(iterator->scratch_text) : "";
+    return fflush(iterator->scratch_stream) == 0 ? display_sanitize_text(iterator->scratch_text)
+                                                 : "";
 }
 
-struct field_value field_read(struct field_iterator *iterator, const struct field *field)
+struct field_value field_read_value(struct field_iterator *iterator, const struct field *field)
 {
     const bool zero_means_no_value = field->kind == FIELD_KIND_OPTIONAL_ELAPSED ||
                                      field->kind == FIELD_KIND_WALL_TIME ||

@@ -36,7 +36,7 @@ struct field_context {
      * Error counts saved by `clear counters`, to be subtracted; NULL if the counters were never
      * cleared.
      */
-    const struct error_count_snapshot *error_baseline;
+    const struct error_count_snapshot *error_counts_at_last_clear;
     /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
     uint64_t open_fd_count, max_open_fds;
     const void *object; /* The current object; its type depends on the table. */
@@ -113,7 +113,7 @@ struct field_metric {
      */
     void (*write_samples)(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx);
-    void (*write_extra_samples)(const struct metric *metric, const struct field_context *ctx);
+    void (*write_global_samples)(const struct metric *metric, const struct field_context *ctx);
 };
 
 struct field {
@@ -130,12 +130,12 @@ struct field {
      * Optional: returns the struct that contains the value, or NULL if that struct does not exist.
      * Without this callback, `location` refers to the current object.
      */
-    const void *(*get_container)(const struct field_context *ctx);
+    const void *(*get_containing_struct)(const struct field_context *ctx);
     /* Optional: computes a numeric value, instead of reading the member at `location`. */
     int64_t (*get_number)(const struct field_context *ctx);
     /* Optional: writes a string or list value, instead of reading the member at `location`. */
     void (*write_text)(const struct field_context *ctx, FILE *out);
-    const char *(*enum_name)(int value);
+    const char *(*get_enum_name)(int value);
     /* Range of the enum values that enum_name() accepts; `enum_end` is exclusive. */
     int enum_first, enum_end;
     int percentile;
@@ -161,7 +161,7 @@ struct field_iterator {
 struct field_table {
     const char *title; /* Heading of the table, for example "Virtual routers". */
     /* The reghactl command that shows the table; NULL if the table has only metrics. */
-    const char *command;
+    const char *show_command;
     const char *empty_message;  /* Message shown if there are no objects. */
     const struct field *fields; /* Terminated by a field whose `help` is NULL. */
     void (*for_each_object)(struct field_iterator *iterator);
@@ -192,7 +192,7 @@ int field_iterator_end(struct field_iterator *iterator);
 /*
  * Passes the next object to the iterator's visit() callback. Called by a table's for_each_object().
  */
-void field_visit(struct field_iterator *iterator, const void *object, size_t item_index);
+void field_visit_object(struct field_iterator *iterator, const void *object, size_t item_index);
 
 /*
  * Returns true if the field has a value for the current object. That requires that `condition` is
@@ -205,7 +205,7 @@ bool field_has_value(const struct field_context *ctx, const struct field *field,
  * Reads the field's value for the current object. Call this only if field_has_value() returned
  * true.
  */
-struct field_value field_read(struct field_iterator *iterator, const struct field *field);
+struct field_value field_read_value(struct field_iterator *iterator, const struct field *field);
 
 /*
  * field_get_counter() returns one element of a field that is an array of counters.
@@ -247,31 +247,31 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
         .is_pointer = _Generic(&FIELD_MEMBER_EXPR(struct_tag, member), char ** : true, const char ** : true, \
                                default : false) \
     }
-#define FIELD_MEMBER(kind_suffix, struct_tag, member)                                              \
+#define FIELD_FROM_MEMBER(kind_suffix, struct_tag, member)                                         \
     .kind = FIELD_KIND_##kind_suffix, .location = FIELD_MEMBER_LOCATION(struct_tag, member)
-#define FIELD_ENUM_MEMBER(struct_tag, member, name_fn)                                             \
-    FIELD_MEMBER(ENUM, struct_tag, member), .enum_name = (name_fn)
-#define FIELD_STATE_MEMBER(struct_tag, member, name_fn, count)                                     \
-    FIELD_MEMBER(STATE, struct_tag, member), .enum_name = (name_fn), .enum_end = (count)
-#define FIELD_COUNTERS_BY_ENUM(kind_suffix, struct_tag, member, name_fn, first_value, count)       \
-    FIELD_MEMBER(kind_suffix, struct_tag, member[0]),                                              \
-        .enum_name = (name_fn), .enum_first = (first_value), .enum_end = (count)
-#define FIELD_PERCENTILE_MEMBER(struct_tag, member, percentile_rank)                               \
-    FIELD_MEMBER(QUANTILE, struct_tag, member), .percentile = (percentile_rank)
+#define FIELD_FROM_ENUM_MEMBER(struct_tag, member, name_fn)                                        \
+    FIELD_FROM_MEMBER(ENUM, struct_tag, member), .get_enum_name = (name_fn)
+#define FIELD_FROM_STATE_MEMBER(struct_tag, member, name_fn, count)                                \
+    FIELD_FROM_MEMBER(STATE, struct_tag, member), .get_enum_name = (name_fn), .enum_end = (count)
+#define FIELD_FROM_COUNTER_ARRAY(kind_suffix, struct_tag, member, name_fn, first_value, count)     \
+    FIELD_FROM_MEMBER(kind_suffix, struct_tag, member[0]),                                         \
+        .get_enum_name = (name_fn), .enum_first = (first_value), .enum_end = (count)
+#define FIELD_FROM_HISTOGRAM_MEMBER(struct_tag, member, percentile_rank)                           \
+    FIELD_FROM_MEMBER(QUANTILE, struct_tag, member), .percentile = (percentile_rank)
 #define FIELD_FROM_GETTER(kind_suffix, getter)                                                     \
     .kind = FIELD_KIND_##kind_suffix, .get_number = (getter)
-#define FIELD_FROM_WRITER(kind_suffix, writer)                                                     \
+#define FIELD_FROM_TEXT_WRITER(kind_suffix, writer)                                                \
     .kind = FIELD_KIND_##kind_suffix, .write_text = (writer)
 
 /*
  * Initializers for struct field_condition: the field has a value if `member` is nonzero, or if
  * `function` returns nonzero.
  */
-#define FIELD_IF_SET(struct_tag, member)                                                           \
+#define FIELD_IF_MEMBER_NONZERO(struct_tag, member)                                                \
     {                                                                                              \
         .location = FIELD_MEMBER_LOCATION(struct_tag, member)                                      \
     }
-#define FIELD_IF_TRUE(function)                                                                    \
+#define FIELD_IF_GETTER_NONZERO(function)                                                          \
     {                                                                                              \
         .evaluate = (function)                                                                     \
     }
@@ -280,8 +280,8 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
  * These export a field as a metric. The arguments are the metric's name, its extra labels, and then
  * any other members of struct field_metric.
  */
-#define FIELD_GAUGE(...)            .metric = {.type = METRIC_GAUGE, .name = __VA_ARGS__}
-#define FIELD_COUNTER(...)          .metric = {.type = METRIC_COUNTER, .name = __VA_ARGS__}
+#define FIELD_GAUGE_METRIC(...)     .metric = {.type = METRIC_GAUGE, .name = __VA_ARGS__}
+#define FIELD_COUNTER_METRIC(...)   .metric = {.type = METRIC_COUNTER, .name = __VA_ARGS__}
 #define FIELD_HISTOGRAM_METRIC(...) .metric = {.type = METRIC_HISTOGRAM, .name = __VA_ARGS__}
 #define FIELD_INFO_METRIC(...)      .metric = {.type = METRIC_INFO, .name = __VA_ARGS__}
 

@@ -10,7 +10,7 @@
 #include "supervisord/console/format/html.h"
 
 #define COLUMNS_MAX        48
-#define DIGEST_CHARS_SHOWN 12
+#define SHORT_DIGEST_CHARS 12
 /*
  * Layout of the HTML status page. A table with more than HTML_PLAIN_TABLE_MAX_COLUMNS columns is
  * shown as a grid of labeled cells. A text longer than HTML_NARROW_CELL_MAX_CHARS spans two grid
@@ -36,7 +36,7 @@ struct writer {
     struct column columns[COLUMNS_MAX];
 };
 
-static bool is_json(const struct writer *writer)
+static bool is_json_format(const struct writer *writer)
 {
     return writer->format == FIELD_TABLE_FORMAT_JSON_ARRAY ||
            writer->format == FIELD_TABLE_FORMAT_JSON_OBJECT;
@@ -56,7 +56,7 @@ static void choose_columns(struct writer *writer, const struct field *fields)
          */
         const bool is_hidden = field->detail_title && !title;
 
-        if (is_json(writer) ? !field->json_key || is_hidden : !title)
+        if (is_json_format(writer) ? !field->json_key || is_hidden : !title)
             continue;
         assert(writer->column_count < COLUMNS_MAX);
         writer->columns[writer->column_count++] =
@@ -68,7 +68,7 @@ static struct field_value read_value_if_known(struct field_iterator *iterator,
                                               const struct field *field)
 {
     return field_has_value(&iterator->ctx, field, &field->valid_if)
-               ? field_read(iterator, field)
+               ? field_read_value(iterator, field)
                : (struct field_value){.text = ""};
 }
 
@@ -84,13 +84,13 @@ static const char *format_value(const struct field *field, const struct field_va
     if (!value->has_value)
         return field->kind == FIELD_KIND_STATE ? "unknown" : "-";
     if (field->kind == FIELD_KIND_DIGEST)
-        snprintf(text, DIGEST_CHARS_SHOWN + 1, "%s", value->text);
+        snprintf(text, SHORT_DIGEST_CHARS + 1, "%s", value->text);
     else if (field->kind <= FIELD_KIND_COUNTER_ARRAY)
         return value->text[0] || field->kind == FIELD_KIND_STRING ? value->text : "-";
     else if (field->kind == FIELD_KIND_FLAG)
         return value->number ? "yes" : "no";
     else if (field->kind == FIELD_KIND_STATE)
-        return field->enum_name((int)value->number);
+        return field->get_enum_name((int)value->number);
     else if (field->kind == FIELD_KIND_WALL_TIME)
         return value->number == INT64_MAX ? field->infinite_time_text
                                           : display_format_local_time(value->number, text);
@@ -106,7 +106,7 @@ static const char *format_value(const struct field *field, const struct field_va
  * First pass over the objects: computes the column widths and detects the numeric columns, which
  * are right-aligned.
  */
-static void measure_row(struct field_iterator *iterator)
+static void update_column_widths(struct field_iterator *iterator)
 {
     struct writer *writer = iterator->owner;
 
@@ -122,7 +122,7 @@ static void measure_row(struct field_iterator *iterator)
     }
 }
 
-static void write_html_title(const struct column *column, FILE *out)
+static void write_html_column_heading(const struct column *column, FILE *out)
 {
     fputs(column->is_number ? "<th class=\"number\">" : "<th>", out);
     html_write_escaped(column->title, out);
@@ -151,11 +151,11 @@ static void write_html_cell(const struct column *column, const struct field_cont
                             const char *css_class, const char *text, FILE *out)
 {
     const bool is_wide_cell = column->width > HTML_NARROW_CELL_MAX_CHARS,
-               is_placeholder = strcmp(text, "-") == 0;
+               is_empty_value = strcmp(text, "-") == 0;
     char url[URL_BYTES];
 
     fprintf(out, "<td class=\"%s%s%s\" data-title=\"", css_class, is_wide_cell ? " long" : "",
-            is_placeholder ? " none" : "");
+            is_empty_value ? " none" : "");
     html_write_escaped(column->title, out);
     fputs("\">", out);
     if (format_link_url(column->field, ctx, url)[0]) {
@@ -190,7 +190,7 @@ static void write_column_headings(const struct writer *writer)
                 writer->column_count > HTML_PLAIN_TABLE_MAX_COLUMNS ? " class=\"wide\"" : "");
     for (size_t i = 0; i < writer->column_count; i++)
         if (is_html)
-            write_html_title(&writer->columns[i], writer->out);
+            write_html_column_heading(&writer->columns[i], writer->out);
         else
             write_text_cell(writer, i, writer->columns[i].title);
     fputs(is_html ? "</tr>\n" : "", writer->out);
@@ -213,7 +213,7 @@ static void write_row(struct field_iterator *iterator)
             write_html_cell(&writer->columns[i], &iterator->ctx,
                             value.has_value && is_number(field)
                                 ? "number"
-                                : html_css_class_for_state(display_text),
+                                : html_get_css_class_for_state(display_text),
                             display_text, writer->out);
         else
             write_text_cell(writer, i, display_text);
@@ -310,7 +310,7 @@ static void write_rows(const struct field_table *table, struct writer *writer,
 {
     const bool is_html = writer->format == FIELD_TABLE_FORMAT_HTML;
 
-    iterator->visit = measure_row;
+    iterator->visit = update_column_widths;
     table->for_each_object(iterator);
     if (writer->object_count == 0) {
         fprintf(writer->out, is_html ? "<p class=\"calm\">%s</p>\n" : "%s\n", table->empty_message);
@@ -335,7 +335,7 @@ int field_table_write(const struct field_table *table, const struct field_contex
         write_rows(table, &writer, &iterator);
         return field_iterator_end(&iterator);
     }
-    iterator.visit = is_json(&writer) ? write_json_object : write_detail_view;
+    iterator.visit = is_json_format(&writer) ? write_json_object : write_detail_view;
     fputs(format == FIELD_TABLE_FORMAT_JSON_ARRAY ? "[" : "", out);
     table->for_each_object(&iterator);
     fputs(format == FIELD_TABLE_FORMAT_JSON_ARRAY ? "]" : "", out);

@@ -36,7 +36,7 @@ void html_write_escaped(const char *text, FILE *out)
     }
 }
 
-const char *html_css_class_for_state(const char *state)
+const char *html_get_css_class_for_state(const char *state)
 {
     static const struct {
         const char *state, *class;

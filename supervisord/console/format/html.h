@@ -11,6 +11,6 @@ void html_write_escaped(const char *text, FILE *out);
  * Returns the CSS class for a state name: "good", "calm", "fair" or "bad", or "" for any other
  * text.
  */
-const char *html_css_class_for_state(const char *state);
+const char *html_get_css_class_for_state(const char *state);
 
 #endif

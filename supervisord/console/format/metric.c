@@ -16,7 +16,7 @@ const char *metric_type_name(enum metric_type type)
  * Returns the length of the metric family's name. In OpenMetrics, that name omits the suffix
  * "_total" or "_info".
  */
-static int metric_family_name_length(const struct metric *metric, enum metric_type type)
+static int get_metric_family_name_length(const struct metric *metric, enum metric_type type)
 {
     const size_t length = strlen(metric->name);
 
@@ -29,11 +29,11 @@ static int metric_family_name_length(const struct metric *metric, enum metric_ty
 
 void metric_write_header(const struct metric *metric, enum metric_type type, const char *help)
 {
-    const int length = metric_family_name_length(metric, type);
-    const bool is_info_as_gauge = type == METRIC_INFO && !metric->use_openmetrics;
+    const int length = get_metric_family_name_length(metric, type);
+    const bool export_info_as_gauge = type == METRIC_INFO && !metric->use_openmetrics;
 
     fprintf(metric->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", length, metric->name, help, length,
-            metric->name, metric_type_name(is_info_as_gauge ? METRIC_GAUGE : type));
+            metric->name, metric_type_name(export_info_as_gauge ? METRIC_GAUGE : type));
 }
 
 void metric_write_eof(FILE *out)
@@ -102,8 +102,8 @@ static void write_number(FILE *out, uint64_t number)
     (void)fwrite_unlocked(digits + i, 1, sizeof(digits) - i, out);
 }
 
-static void write_sample_prefix(const struct metric *metric, const char *suffix,
-                                const struct metric_labels *labels)
+static void write_sample_name_and_labels(const struct metric *metric, const char *suffix,
+                                         const struct metric_labels *labels)
 {
     write_text(metric->out, metric->name);
     write_text(metric->out, suffix);
@@ -118,7 +118,7 @@ static void write_sample_prefix(const struct metric *metric, const char *suffix,
 void metric_write_integer(const struct metric *metric, const struct metric_labels *labels,
                           uint64_t value)
 {
-    write_sample_prefix(metric, "", labels);
+    write_sample_name_and_labels(metric, "", labels);
     write_number(metric->out, value);
     write_text(metric->out, "\n");
 }
@@ -154,7 +154,7 @@ static void write_seconds(FILE *out, int64_t duration_ns)
 void metric_write_seconds(const struct metric *metric, const struct metric_labels *labels,
                           int64_t duration_ns)
 {
-    write_sample_prefix(metric, "", labels);
+    write_sample_name_and_labels(metric, "", labels);
     write_seconds(metric->out, duration_ns);
     write_text(metric->out, "\n");
 }
@@ -191,10 +191,10 @@ void metric_write_histogram(const struct metric *metric, const struct metric_lab
         write_histogram_bucket(metric, labels, histogram_bounds_ns[i], cumulative_count);
     }
     write_histogram_bucket(metric, labels, INT64_MAX, histogram->count);
-    write_sample_prefix(metric, "_sum", labels);
+    write_sample_name_and_labels(metric, "_sum", labels);
     write_seconds(metric->out, histogram->sum_ns);
     write_text(metric->out, "\n");
-    write_sample_prefix(metric, "_count", labels);
+    write_sample_name_and_labels(metric, "_count", labels);
     write_number(metric->out, histogram->count);
     write_text(metric->out, "\n");
 }

@@ -9,13 +9,13 @@
 #include "supervisord/world/readiness.h"
 
 /* Time after startup during which unreachable peers are not reported. */
-#define PEER_STARTUP_GRACE_NS        (10 * NS_PER_S)
-#define CLOCK_SKEW_NOTE_THRESHOLD_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
+#define PEER_STARTUP_GRACE_NS          (10 * NS_PER_S)
+#define CLOCK_SKEW_NOTICE_THRESHOLD_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
 /*
  * Clock skew that degrades the node's health. S3 rejects requests once the skew reaches 15 minutes.
  */
 #define CLOCK_SKEW_DEGRADED_THRESHOLD_NS (10 * 60 * NS_PER_S)
-#define REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS                                                       \
+#define REJECTED_HEARTBEAT_REPORT_DURATION_NS                                                      \
     (30 *                                                                                          \
      NS_PER_S) /* How long a rejected heartbeat frame stays reported as a health issue; heartbeats may be 10 s apart. */
 
@@ -26,23 +26,25 @@ static void check_operator_overrides(struct health_report *report)
     char duration_text[DISPLAY_DURATION_TEXT_BYTES], time_text[DISPLAY_TIME_TEXT_BYTES];
 
     if (state->mode != OPERATOR_MODE_READY)
-        health_report_add(report, HEALTH_DEGRADED, "reghactl ready",
-                          "this node has been %s for %s, by uid %u: it takes no virtual address",
-                          state->mode == OPERATOR_MODE_DRAINED ? "drained" : "in maintenance",
-                          display_format_duration(
-                              report->world->wall_ns - state->mode_set_at_wall_ns, duration_text),
-                          (unsigned)state->mode_set_by_uid);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "reghactl ready",
+            "this node has been %s for %s, by uid %u: it takes no virtual address",
+            state->mode == OPERATOR_MODE_DRAINED ? "drained" : "in maintenance",
+            display_format_duration(report->world->wall_ns - state->mode_set_at_wall_ns,
+                                    duration_text),
+            (unsigned)state->mode_set_by_uid);
     if (operator_is_paused(state, report->world->wall_ns))
-        health_report_add(report, HEALTH_DEGRADED, "reghactl resume",
-                          "paused for %s, by uid %u: nothing changes by itself until %s",
-                          display_format_duration(report->world->wall_ns - state->paused_at_wall_ns,
-                                                  duration_text),
-                          (unsigned)state->paused_by_uid,
-                          state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER
-                              ? "it is resumed"
-                              : display_format_local_time(state->paused_until_wall_ns, time_text));
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "reghactl resume",
+            "paused for %s, by uid %u: nothing changes by itself until %s",
+            display_format_duration(report->world->wall_ns - state->paused_at_wall_ns,
+                                    duration_text),
+            (unsigned)state->paused_by_uid,
+            state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER
+                ? "it is resumed"
+                : display_format_local_time(state->paused_until_wall_ns, time_text));
     for (size_t i = 0; i < state->disabled_probe_count; i++)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl enable probe",
             "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
             state->disabled_probes[i].name, (unsigned)state->disabled_probes[i].uid,
@@ -50,20 +52,20 @@ static void check_operator_overrides(struct health_report *report)
                                         state->disabled_probes[i].disabled_at_wall_ns,
                                     duration_text));
     if (report->world->are_saved_overrides_lost)
-        health_report_add(report, HEALTH_DEGRADED,
-                          "reghactl show history; say it again, or reghactl ready",
-                          "what operators said of this node before could not be read, so it takes "
-                          "part, whether or not it was drained");
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "reghactl show history; say it again, or reghactl ready",
+            "what operators said of this node before could not be read, so it takes "
+            "part, whether or not it was drained");
     if (report->world->has_unsaved_overrides)
-        health_report_add(report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
-                          "the operator's settings for this node are not saved on the disk");
+        health_report_add_issue(report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
+                                "the operator's settings for this node are not saved on the disk");
 }
 
 /*
  * Reports that the nftables ruleset that the host loads at boot contains a saved copy of regha's
  * tables. regha installs its tables at runtime, so the hint is a command that deletes the copy.
  */
-static void check_saved_nftables_ruleset(struct health_report *report)
+static void check_for_saved_regha_nft_tables(struct health_report *report)
 {
     const char *path = report->world->saved_rules.path;
     char hint[120];
@@ -71,61 +73,64 @@ static void check_saved_nftables_ruleset(struct health_report *report)
     if (!path)
         return;
     snprintf(hint, sizeof(hint), "sed -i '/^table [a-z0-9]* regha/,/^}/d' %s", path);
-    health_report_add(report, HEALTH_DEGRADED, hint,
-                      "%s has regha's own rules: where one of their interfaces is missing when the "
-                      "host starts, nft refuses the whole file, and there is no packet filter",
-                      path);
+    health_report_add_issue(
+        report, HEALTH_DEGRADED, hint,
+        "%s has regha's own rules: where one of their interfaces is missing when the "
+        "host starts, nft refuses the whole file, and there is no packet filter",
+        path);
 }
 
 /*
  * Reports a missing cluster key. This is more severe if there are registries, because the secret
  * that they have in common is computed from the key.
  */
-static void check_cluster_key(struct health_report *report)
+static void check_for_missing_cluster_key(struct health_report *report)
 {
     const struct world *world = report->world;
 
     if (world->lacks_cluster_key)
-        health_report_add(report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
-                          world->settings->cluster.key_file,
-                          "this node has no cluster key: it neither hears the other nodes nor is "
-                          "heard by them; copy the key of another node, and restart reghad");
+        health_report_add_issue(
+            report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
+            world->settings->cluster.key_file,
+            "this node has no cluster key: it neither hears the other nodes nor is "
+            "heard by them; copy the key of another node, and restart reghad");
 }
 
-static void check_this_node(struct health_report *report)
+static void check_local_node_health(struct health_report *report)
 {
     const struct world *world = report->world;
     char text[DISPLAY_TIME_TEXT_BYTES];
 
-    health_report_set_object(report, "node", "");
+    health_report_set_current_object(report, "node", "");
     if (world->is_stopping)
-        health_report_add(report, HEALTH_DOWN, "journalctl -u reghad", "reghad is stopping");
+        health_report_add_issue(report, HEALTH_DOWN, "journalctl -u reghad", "reghad is stopping");
     if (world->is_waiting_for_node_address)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DOWN, "ip address; nodes in the configuration",
             "this host has none of the addresses in nodes, so it does not know which node it is");
     if (world->reload.attempt_count > 0 && !world->reload.last_succeeded)
-        health_report_add(report, HEALTH_DEGRADED, "reghactl configcheck",
-                          "the reload of %s was refused, the former configuration runs on",
-                          display_format_local_time(world->reload.last_wall_ns, text));
-    check_cluster_key(report);
+        health_report_add_issue(report, HEALTH_DEGRADED, "reghactl configcheck",
+                                "the reload of %s was refused, the former configuration runs on",
+                                display_format_local_time(world->reload.last_wall_ns, text));
+    check_for_missing_cluster_key(report);
     check_operator_overrides(report);
-    check_saved_nftables_ruleset(report);
+    check_for_saved_regha_nft_tables(report);
     if (world->router_count == 0 && world->registry_count == 0)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "regha.conf(5)",
             "the configuration has neither a virtual router nor a registry for this node");
 }
 
 /* Health impact of a process that is not running. */
-struct outage_impact {
+struct process_outage_impact {
     enum health_level level;
     const char *description;
 };
 
-static struct outage_impact get_process_outage_impact(struct health_report *report, int kind)
+static struct process_outage_impact get_process_outage_impact(struct health_report *report,
+                                                              int kind)
 {
-    static const struct outage_impact impact_by_process[WORLD_PROCESS_COUNT] = {
+    static const struct process_outage_impact impact_by_process[WORLD_PROCESS_COUNT] = {
         [WORLD_PROCESS_VRRP] = {HEALTH_DOWN,
                                 "this node can neither take nor keep a virtual address"},
         [WORLD_PROCESS_NET] = {HEALTH_DOWN,
@@ -137,31 +142,32 @@ static struct outage_impact get_process_outage_impact(struct health_report *repo
     for (size_t i = 0; kind == WORLD_PROCESS_LAUNCHER && i < report->world->registry_count; i++)
         if (world_readiness_is_unstartable(report->world, report->world->registries[i],
                                            report->now))
-            return (struct outage_impact){
+            return (struct process_outage_impact){
                 HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
     return impact_by_process[kind];
 }
 
-static void check_processes(struct health_report *report)
+static void check_regha_processes_health(struct health_report *report)
 {
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++) {
         const struct world_process *process = &report->world->processes[kind];
         const char *name = world_process_name((enum world_process_kind)kind);
-        const struct outage_impact impact = get_process_outage_impact(report, kind);
+        const struct process_outage_impact impact = get_process_outage_impact(report, kind);
         char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
             count_text[DISPLAY_DURATION_TEXT_BYTES], hint[64];
 
-        health_report_set_object(report, "process", name);
+        health_report_set_current_object(report, "process", name);
         snprintf(hint, sizeof(hint), "journalctl -u %s", name);
         if (!process->is_connected)
-            health_report_add(report, impact.level, hint, "%s is away %s: %s", name,
-                              health_report_format_since(process->connection_changed_at.ns,
-                                                         report->now, duration_text),
-                              impact.description);
+            health_report_add_issue(
+                report, impact.level, hint, "%s is away %s: %s", name,
+                health_report_format_time_since(process->connection_changed_at.ns, report->now,
+                                                duration_text),
+                impact.description);
         else if (process->restart_count > 0)
-            health_report_add(
+            health_report_add_issue(
                 report, HEALTH_NOTICE, hint, "%s came back %s, last %s ago", name,
-                display_format_occurrences(process->restart_count, count_text),
+                display_format_occurrence_count(process->restart_count, count_text),
                 display_format_duration(monotime_since(process->connection_changed_at, report->now),
                                         duration_text));
     }
@@ -175,7 +181,7 @@ static bool has_different_cluster_key(struct health_report *report, const struct
 {
     return !node->is_local && !node->is_reachable && node->wrong_cluster_key_at.ns != 0 &&
            monotime_since(node->wrong_cluster_key_at, report->now) <
-               REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS;
+               REJECTED_HEARTBEAT_REPORT_DURATION_NS;
 }
 
 /* Reports a peer whose regha.conf differs, because the file must be identical on every node. */
@@ -184,7 +190,7 @@ static void check_peer_config_matches(struct health_report *report, const struct
     const uint32_t peer_hash = node->status.settings_hash;
 
     if (peer_hash != 0 && peer_hash != report->world->settings->config_text_hash)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "reghad -t --dump and reghactl show info on both",
             "node %s runs with another regha.conf than this one", node->settings.name);
 }
@@ -195,18 +201,18 @@ static void check_peer_config_matches(struct health_report *report, const struct
  */
 static void check_peer_clock_skew(struct health_report *report, const struct world_node *node)
 {
-    const int64_t peer_ahead_ns = node->clock_ahead_ns;
-    const int64_t skew_ns = peer_ahead_ns < 0 ? -peer_ahead_ns : peer_ahead_ns;
+    const int64_t peer_clock_ahead_ns = node->clock_ahead_ns;
+    const int64_t skew_ns = peer_clock_ahead_ns < 0 ? -peer_clock_ahead_ns : peer_clock_ahead_ns;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (skew_ns >= CLOCK_SKEW_NOTE_THRESHOLD_NS)
-        health_report_add(
+    if (skew_ns >= CLOCK_SKEW_NOTICE_THRESHOLD_NS)
+        health_report_add_issue(
             report, skew_ns < CLOCK_SKEW_DEGRADED_THRESHOLD_NS ? HEALTH_NOTICE : HEALTH_DEGRADED,
             "timedatectl on both",
             "the clock of node %s is %s %s this node's: S3 refuses requests of a "
             "clock that is 15 minutes off",
             node->settings.name, display_format_duration(skew_ns, duration),
-            peer_ahead_ns < 0 ? "behind" : "ahead of");
+            peer_clock_ahead_ns < 0 ? "behind" : "ahead of");
 }
 
 /*
@@ -220,11 +226,12 @@ static void check_for_unlisted_node(struct health_report *report,
 
     if (local_node->unlisted_sender_at.ns != 0 &&
         monotime_since(local_node->unlisted_sender_at, report->now) <
-            REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS)
-        health_report_add(report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
-                          "%s speaks with our cluster key and is not in nodes: its frames are "
-                          "refused",
-                          address_format_host(&local_node->unlisted_sender, address));
+            REJECTED_HEARTBEAT_REPORT_DURATION_NS)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
+            "%s speaks with our cluster key and is not in nodes: its frames are "
+            "refused",
+            address_format_host(&local_node->unlisted_sender, address));
 }
 
 /* Returns true if a virtual router here is Backup and receives its VRRP adverts from `node`. */
@@ -249,25 +256,26 @@ static void report_unreachable_peer(struct health_report *report, const struct w
 
     snprintf(hint, sizeof(hint), "firewalls on both; reghactl show health on that node");
     if (receives_adverts_from(report->world, node)) {
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "node %s (%s) is heard by its adverts alone: UDP %d does not pass, or it "
-                          "has no cluster key",
-                          node->settings.name, address, port);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, hint,
+            "node %s (%s) is heard by its adverts alone: UDP %d does not pass, or it "
+            "has no cluster key",
+            node->settings.name, address, port);
         return;
     }
     snprintf(hint, sizeof(hint), "the network, UDP %d at firewalls, and reghad on that node", port);
-    health_report_add(
+    health_report_add_issue(
         report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s", node->settings.name, address,
-        health_report_format_since(node->last_seen_at.ns, report->now, duration_text));
+        health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
 }
 
-static void check_peer(struct health_report *report, const struct world_node *node)
+static void check_peer_health(struct health_report *report, const struct world_node *node)
 {
     const struct settings_cluster *cluster = &report->world->settings->cluster;
     char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
         hint[SETTINGS_PATH_BYTES + 96];
 
-    health_report_set_object(report, "node", node->settings.name);
+    health_report_set_current_object(report, "node", node->settings.name);
     if (node->is_local)
         check_for_unlisted_node(report, node);
     if (!node->is_local && node->is_reachable) {
@@ -281,20 +289,21 @@ static void check_peer(struct health_report *report, const struct world_node *no
              "reghactl key check %s on both, and restart reghad where it was changed",
              cluster->key_file);
     if (has_different_cluster_key(report, node))
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "node %s (%s) has another cluster key: its frames come and are refused",
-                          node->settings.name, address);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, hint,
+            "node %s (%s) has another cluster key: its frames come and are refused",
+            node->settings.name, address);
     else if (node->is_shutting_down)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
             "regha on node %s (%s) was stopped in order, and has been silent %s",
             node->settings.name, address,
-            health_report_format_since(node->last_seen_at.ns, report->now, duration_text));
+            health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
     else
         report_unreachable_peer(report, node, address);
 }
 
-static void check_peers(struct health_report *report)
+static void check_all_peers_health(struct health_report *report)
 {
     const struct world *world = report->world;
     size_t peer_count = 0, seen_peer_count = 0;
@@ -308,35 +317,35 @@ static void check_peers(struct health_report *report)
     if (peer_count == 0 || world->lacks_cluster_key ||
         monotime_since(world->started_at, report->now) < PEER_STARTUP_GRACE_NS)
         return;
-    health_report_set_object(report, "node", "");
+    health_report_set_current_object(report, "node", "");
     if (seen_peer_count == 0)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_NOTICE,
             "journalctl -u reghad -u regha-vrrp; the cluster key; UDP between the nodes",
             "no other node has been heard: plain VRRP goes on, but configurations are not compared");
     for (size_t i = 0; seen_peer_count > 0 && i < world->node_count; i++)
-        check_peer(report, world->nodes[i]);
+        check_peer_health(report, world->nodes[i]);
 }
 
 static void run_all_health_checks(struct health_report *report)
 {
     const struct world *world = report->world;
 
-    check_this_node(report);
-    check_processes(report);
+    check_local_node_health(report);
+    check_regha_processes_health(report);
     for (size_t i = 0; i < world->router_count; i++)
-        health_router_check(report, world->routers[i]);
+        health_router_report_issues(report, world->routers[i]);
     for (size_t i = 0; i < world->lb_count; i++)
-        health_router_check_lb_port(report, &world->lb_ports[i]);
-    health_registry_check_all(report);
-    health_registry_check_probes(report);
-    check_peers(report);
-    health_registry_check_breakers(report);
+        health_router_report_lb_port_issues(report, &world->lb_ports[i]);
+    health_registry_report_issues(report);
+    health_registry_report_probe_issues(report);
+    check_all_peers_health(report);
+    health_registry_report_breaker_issues(report);
 }
 
-void health_list_issues(const struct world *world, struct monotime now,
-                        void (*on_issue)(void *owner, const struct health_issue *issue),
-                        void *owner)
+void health_for_each_issue(const struct world *world, struct monotime now,
+                           void (*on_issue)(void *owner, const struct health_issue *issue),
+                           void *owner)
 {
     for (int level = HEALTH_DOWN; level >= HEALTH_NOTICE; level--) {
         struct health_report report = {
@@ -377,10 +386,10 @@ static void write_issue_line(void *owner, const struct health_issue *issue)
     fputc('\n', writer->out);
 }
 
-int health_write(const struct world *world, struct monotime now, FILE *out)
+int health_write_issues(const struct world *world, struct monotime now, FILE *out)
 {
     struct writer writer = {out, HEALTH_NOTICE};
 
-    health_list_issues(world, now, write_issue_line, &writer);
+    health_for_each_issue(world, now, write_issue_line, &writer);
     return (int)writer.worst_level;
 }

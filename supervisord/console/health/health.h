@@ -17,15 +17,15 @@
  * Calls `on_issue` for each issue, most severe first. Within a level, virtual address issues come
  * before registry issues.
  */
-void health_list_issues(const struct world *world, struct monotime now,
-                        void (*on_issue)(void *owner, const struct health_issue *issue),
-                        void *owner);
+void health_for_each_issue(const struct world *world, struct monotime now,
+                           void (*on_issue)(void *owner, const struct health_issue *issue),
+                           void *owner);
 
 /*
  * Writes one line per issue to `out`, most severe first, or only evaluates the health if `out` is
  * NULL. Returns 0 if healthy, 1 if degraded and 2 if down.
  */
-int health_write(const struct world *world, struct monotime now, FILE *out);
+int health_write_issues(const struct world *world, struct monotime now, FILE *out);
 
 /* Returns the node's overall health for its most severe issue: "well", "degraded" or "down". */
 const char *health_status_name(enum health_level worst_level);

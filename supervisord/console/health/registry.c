@@ -11,8 +11,8 @@
  * For this long after startup, it is not reported that this host has no connections to a storage
  * server.
  */
-#define STORAGE_CONNECTION_GRACE_NS (60 * NS_PER_S)
-#define INCONCLUSIVE_PROBE_GRACE_S  30
+#define STORAGE_CONNECTION_STARTUP_GRACE_NS (60 * NS_PER_S)
+#define INCONCLUSIVE_PROBE_STARTUP_GRACE_S  30
 
 /*
  * Returns true if the peers confirm the probe's failure: none reports it as up and at least one
@@ -65,7 +65,8 @@ static bool is_non_minio_storage(struct health_report *report,
  * Returns true if this failed probe could not read the storage common to all nodes, and no peer can
  * read it either.
  */
-static bool is_storage_unreadable(struct health_report *report, const struct probe_state *probe)
+static bool is_storage_unreadable_on_all_nodes(struct health_report *report,
+                                               const struct probe_state *probe)
 {
     const bool read_failed =
         probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_free_space
@@ -77,7 +78,7 @@ static bool is_storage_unreadable(struct health_report *report, const struct pro
            does_probe_fail_on_all_nodes(report, probe->params.name);
 }
 
-static void check_probe(struct health_report *report, const struct probe_state *probe)
+static void check_probe_health(struct health_report *report, const struct probe_state *probe)
 {
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64];
 
@@ -86,52 +87,55 @@ static void check_probe(struct health_report *report, const struct probe_state *
      */
     if (world_vip_health_find_probed_registry(report->world, probe->params.name))
         return;
-    health_report_set_object(report, "probe", probe->params.name);
+    health_report_set_current_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
-    if (probe->health == PROBE_HEALTH_DOWN && is_storage_unreadable(report, probe))
-        health_report_add(
+    if (probe->health == PROBE_HEALTH_DOWN && is_storage_unreadable_on_all_nodes(report, probe))
+        health_report_add_issue(
             report, HEALTH_DOWN, hint,
             "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
-            health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
+            health_report_format_time_since(probe->health_changed_at.ns, report->now,
+                                            duration_text),
             probe->params.name, probe->text);
     else if (probe->health == PROBE_HEALTH_DOWN &&
              probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
              probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
             "pushes fail: %s; probe %s can read the storage, and not write to it %s",
             probe->text + probe->cause_text_offset, probe->params.name,
-            health_report_format_since(probe->health_changed_at.ns, report->now, duration_text));
+            health_report_format_time_since(probe->health_changed_at.ns, report->now,
+                                            duration_text));
     else if (probe->health == PROBE_HEALTH_DOWN)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, hint, "probe %s (%s, %s) is down %s: %s", probe->params.name,
             probe_params_type_name((enum probe_type)probe->params.type),
             probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
-            health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
+            health_report_format_time_since(probe->health_changed_at.ns, report->now,
+                                            duration_text),
             probe->text);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
-        health_report_add(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
-                          probe->params.name, probe->text);
+        health_report_add_issue(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
+                                probe->params.name, probe->text);
     else if (probe->health == PROBE_HEALTH_UNKNOWN && probe->attempt_count > 0 &&
              monotime_since(report->world->started_at, report->now) >
-                 INCONCLUSIVE_PROBE_GRACE_S * NS_PER_S &&
+                 INCONCLUSIVE_PROBE_STARTUP_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
-        health_report_add(report, HEALTH_NOTICE, hint, "probe %s has no clear result: %s",
-                          probe->params.name, probe->text);
+        health_report_add_issue(report, HEALTH_NOTICE, hint, "probe %s has no clear result: %s",
+                                probe->params.name, probe->text);
     if (probe->storage_test_skipped && probe->health != PROBE_HEALTH_NOT_APPLICABLE)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_NOTICE, hint,
             "probe %s is shallow: the registry asks for credentials, so nothing is read from "
             "storage (%s)",
             probe->params.name, probe->text);
 }
 
-void health_registry_check_probes(struct health_report *report)
+void health_registry_report_probe_issues(struct health_report *report)
 {
     const struct probe_set *probes = report->world->probes;
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++)
-        check_probe(report, probe_set_get_state(probes, i));
+        check_probe_health(report, probe_set_get_state(probes, i));
 }
 
 /* A registry in state STARTING already counts as running once its readiness probe passes. */
@@ -146,7 +150,8 @@ static bool is_registry_running(const struct world *world, const struct world_re
  * Returns true if the registry is in state STARTING and its start timeout has not expired. A
  * registry in a crash loop does not count as starting.
  */
-static bool is_still_starting(const struct world_registry *registry, struct monotime now)
+static bool is_registry_within_start_timeout(const struct world_registry *registry,
+                                             struct monotime now)
 {
     const struct registry_status *status = &registry->status;
     const int64_t elapsed_ns = monotime_since((struct monotime){status->started_ns}, now);
@@ -159,12 +164,12 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
  * this does not wait until the probe is declared down. Two failed attempts in a row suffice, or one
  * if the probe is not up yet.
  */
-static bool are_storage_reads_failing(const struct probe_state *ready_probe)
+static bool are_storage_reads_failing(const struct probe_state *readiness_probe)
 {
-    return ready_probe && ready_probe->outcome == PROBE_OUTCOME_FAILURE &&
-           (ready_probe->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_ERROR ||
-            ready_probe->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT) &&
-           (ready_probe->health != PROBE_HEALTH_UP || ready_probe->streak_length > 1);
+    return readiness_probe && readiness_probe->outcome == PROBE_OUTCOME_FAILURE &&
+           (readiness_probe->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_ERROR ||
+            readiness_probe->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT) &&
+           (readiness_probe->health != PROBE_HEALTH_UP || readiness_probe->streak_length > 1);
 }
 
 /*
@@ -172,40 +177,42 @@ static bool are_storage_reads_failing(const struct probe_state *ready_probe)
  * registry rarely reports more than "UNKNOWN".
  */
 static const char *get_read_failure_cause(const struct health_report *report,
-                                          const struct probe_state *ready_probe)
+                                          const struct probe_state *readiness_probe)
 {
     const struct probe_state *storage_probe =
-        ready_probe->params.storage_probe_name[0]
-            ? probe_set_find_state(report->world->probes, ready_probe->params.storage_probe_name)
+        readiness_probe->params.storage_probe_name[0]
+            ? probe_set_find_state(report->world->probes,
+                                   readiness_probe->params.storage_probe_name)
             : NULL;
     const struct probe_state *source =
         storage_probe && storage_probe->outcome == PROBE_OUTCOME_FAILURE ? storage_probe
-                                                                         : ready_probe;
+                                                                         : readiness_probe;
 
     return source->text + source->cause_text_offset;
 }
 
-static void check_gc(struct health_report *report, const struct world_registry *registry)
+static void check_garbage_collection(struct health_report *report,
+                                     const struct world_registry *registry)
 {
     const struct world_gc_pause *gc_pause = &report->world->gc_pause;
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (world_gc_pause_has_effect(gc_pause, name, WORLD_GC_PAUSE_STOPS_REGISTRY))
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show gc",
             "registry %s is closed for gc, and opens within %s", name,
             display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
     if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
-        health_report_add(report, HEALTH_NOTICE, "reghactl show gc",
-                          "the last gc of registry %s failed", name);
+        health_report_add_issue(report, HEALTH_NOTICE, "reghactl show gc",
+                                "the last gc of registry %s failed", name);
 }
 
 /*
  * Returns a hint to append if the registry is a pull-through cache that has exited. A cache exits
  * at startup if its upstream is unreachable, which its exit status does not show.
  */
-static const char *pull_through_cache_hint(const struct world_registry *registry)
+static const char *get_pull_through_cache_hint(const struct world_registry *registry)
 {
     return registry->settings.is_pull_through_cache &&
                    registry->status.exit_cause == REGISTRY_EXIT_ON_ITS_OWN
@@ -217,45 +224,48 @@ static void check_registry_that_should_run(struct health_report *report,
                                            const struct world_registry *registry, const char *hint)
 {
     const struct registry_status *status = &registry->status;
-    const struct probe_state *ready_probe = world_readiness_find_probe(report->world, registry);
+    const struct probe_state *readiness_probe = world_readiness_find_probe(report->world, registry);
     const char *name = registry->settings.params.name;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
-    if (is_registry_running(report->world, registry) && are_storage_reads_failing(ready_probe))
-        health_report_add(
+    if (is_registry_running(report->world, registry) && are_storage_reads_failing(readiness_probe))
+        health_report_add_issue(
             report, HEALTH_DOWN, hint,
             "reads fail: %s; registry %s answers, and its storage does not serve it %s",
-            get_read_failure_cause(report, ready_probe), name,
-            health_report_format_since(ready_probe->first_failure_started_at.ns != 0
-                                           ? ready_probe->first_failure_started_at.ns
-                                           : registry->status.started_ns,
-                                       report->now, duration_text));
-    else if (is_registry_running(report->world, registry) && ready_probe &&
-             ready_probe->health == PROBE_HEALTH_DOWN)
-        health_report_add(report, HEALTH_DOWN, hint,
-                          "registry %s runs here and does not serve %s: probe %s: %s", name,
-                          health_report_format_since(ready_probe->health_changed_at.ns, report->now,
-                                                     duration_text),
-                          ready_probe->params.name, ready_probe->text);
-    else if (is_registry_running(report->world, registry) && ready_probe &&
+            get_read_failure_cause(report, readiness_probe), name,
+            health_report_format_time_since(readiness_probe->first_failure_started_at.ns != 0
+                                                ? readiness_probe->first_failure_started_at.ns
+                                                : registry->status.started_ns,
+                                            report->now, duration_text));
+    else if (is_registry_running(report->world, registry) && readiness_probe &&
+             readiness_probe->health == PROBE_HEALTH_DOWN)
+        health_report_add_issue(
+            report, HEALTH_DOWN, hint, "registry %s runs here and does not serve %s: probe %s: %s",
+            name,
+            health_report_format_time_since(readiness_probe->health_changed_at.ns, report->now,
+                                            duration_text),
+            readiness_probe->params.name, readiness_probe->text);
+    else if (is_registry_running(report->world, registry) && readiness_probe &&
              !world_readiness_has_passed_probe(report->world, registry))
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "registry %s runs here, and whether it serves is not known yet%s%s", name,
-                          ready_probe->text[0] != '\0' ? ": " : "", ready_probe->text);
+        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+                                "registry %s runs here, and whether it serves is not known yet%s%s",
+                                name, readiness_probe->text[0] != '\0' ? ": " : "",
+                                readiness_probe->text);
     else if (is_registry_running(report->world, registry))
         return;
-    else if (is_still_starting(registry, report->now))
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "registry %s has been started and does not serve yet", name);
+    else if (is_registry_within_start_timeout(registry, report->now))
+        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+                                "registry %s has been started and does not serve yet", name);
     else
-        health_report_add(report, HEALTH_DOWN, hint, "registry %s is to run here and is %s: %s%s",
-                          name, registry_message_state_name((enum registry_state)status->state),
-                          status->detail[0] ? status->detail : "it has not been started",
-                          pull_through_cache_hint(registry));
+        health_report_add_issue(report, HEALTH_DOWN, hint,
+                                "registry %s is to run here and is %s: %s%s", name,
+                                registry_message_state_name((enum registry_state)status->state),
+                                status->detail[0] ? status->detail : "it has not been started",
+                                get_pull_through_cache_hint(registry));
 }
 
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
-static void check_registry_override(struct health_report *report, const char *name)
+static void check_registry_operator_override(struct health_report *report, const char *name)
 {
     const struct operator_registry_override *override =
         operator_registry_override(&report->world->overrides, name);
@@ -265,39 +275,39 @@ static void check_registry_override(struct health_report *report, const char *na
         return;
     snprintf(hint, sizeof(hint), "reghactl registry %s %s", name,
              override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? "start" : "readwrite");
-    health_report_add(report, HEALTH_DEGRADED, hint, "registry %s was set to%s%s by uid %u", name,
-                      override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? " stop" : "",
-                      override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY    ? " readonly"
-                      : override->write_override == OPERATOR_WRITE_OVERRIDE_READWRITE ? " readwrite"
-                                                                                      : "",
-                      (unsigned) override->uid);
+    health_report_add_issue(
+        report, HEALTH_DEGRADED, hint, "registry %s was set to%s%s by uid %u", name,
+        override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? " stop" : "",
+        override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY    ? " readonly"
+        : override->write_override == OPERATOR_WRITE_OVERRIDE_READWRITE ? " readwrite"
+                                                                        : "",
+        (unsigned) override->uid);
 }
 
 /*
  * Reports that the registry did not work with a newly rolled out configuration. The issue remains
  * until the configuration files change or the registry works with that configuration.
  */
-static void check_config_rollout(struct health_report *report,
-                                 const struct world_registry *registry)
+static void check_for_failed_config_trial(struct health_report *report,
+                                          const struct world_registry *registry)
 {
-    const struct bundle_consensus_trial *rollout_check = &registry->bundle.verification;
-    const bool is_rolled_back = rollout_check->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
-                                rollout_check->state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
+    const struct bundle_consensus_trial *config_trial = &registry->bundle.verification;
+    const bool is_rolled_back = config_trial->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
+                                config_trial->state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
 
     if (is_rolled_back && registry->bundle.differs_from_local_files)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
             "registry %s did not serve with generation %llu of its configuration, and "
             "has the former one back: %s",
-            name, (unsigned long long)rollout_check->other_version.generation,
-            rollout_check->reason);
-    if (rollout_check->state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED)
-        health_report_add(
+            name, (unsigned long long)config_trial->other_version.generation, config_trial->reason);
+    if (config_trial->state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED)
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl bundle history",
             "registry %s serves neither with generation %llu of its configuration nor "
             "with the former one: %s",
-            name, (unsigned long long)rollout_check->generation, rollout_check->reason);
+            name, (unsigned long long)config_trial->generation, config_trial->reason);
 }
 
 /*
@@ -311,24 +321,24 @@ static void check_standby_registry(struct health_report *report,
     const char *name = registry->settings.params.name;
 
     if (status->state == REGISTRY_FAILED)
-        health_report_add(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
-                          status->detail, pull_through_cache_hint(registry));
+        health_report_add_issue(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
+                                status->detail, get_pull_through_cache_hint(registry));
     else if (status->state == REGISTRY_STOPPED &&
              (status->exit_cause == REGISTRY_EXIT_PORT_IN_USE ||
               status->exit_cause == REGISTRY_EXIT_START_REFUSED))
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "registry %s does not run here, and could not be started: %s", name,
-                          status->detail);
+        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+                                "registry %s does not run here, and could not be started: %s", name,
+                                status->detail);
 }
 
 /*
  * Reports that the registry responds at its virtual address, but a probe has found a problem that
  * prevents image pulls. Returns false if no node has found one.
  */
-static bool check_for_blocked_pulls(struct health_report *report,
-                                    const struct world_registry *registry,
-                                    const struct probe_state *local_vip_probe,
-                                    enum world_vip_health reachability)
+static bool check_for_failing_image_pulls(struct health_report *report,
+                                          const struct world_registry *registry,
+                                          const struct probe_state *local_vip_probe,
+                                          enum world_vip_health reachability)
 {
     const bool is_down = reachability == WORLD_VIP_UNREACHABLE;
     const char *cause = local_vip_probe && local_vip_probe->pull_error != PROBE_PULL_ERROR_NONE
@@ -343,9 +353,9 @@ static bool check_for_blocked_pulls(struct health_report *report,
         return false;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe,
              reporting_node ? " on " : "", reporting_node ? reporting_node->settings.name : "");
-    health_report_add(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
-                      "pulls from registry %s %s at its virtual address: %s",
-                      registry->settings.params.name, is_down ? "fail" : "may fail", cause);
+    health_report_add_issue(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+                            "pulls from registry %s %s at its virtual address: %s",
+                            registry->settings.params.name, is_down ? "fail" : "may fail", cause);
     return true;
 }
 
@@ -353,8 +363,8 @@ static bool check_for_blocked_pulls(struct health_report *report,
  * Reports whether clients reach the registry at its virtual address. This uses the probe results of
  * other nodes, because the Active node cannot test its own reachability.
  */
-static void check_client_reachability(struct health_report *report,
-                                      const struct world_registry *registry)
+static void check_vip_reachability(struct health_report *report,
+                                   const struct world_registry *registry)
 {
     const struct probe_state *local_vip_probe =
         report->world->probes
@@ -365,14 +375,14 @@ static void check_client_reachability(struct health_report *report,
     const enum world_vip_health reachability =
         world_vip_health_evaluate(report->world, registry, report->now, names);
 
-    if (check_for_blocked_pulls(report, registry, local_vip_probe, reachability) &&
+    if (check_for_failing_image_pulls(report, registry, local_vip_probe, reachability) &&
         reachability == WORLD_VIP_UNREACHABLE)
         return;
     if (names[0] == '\0')
         return;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
              fails_locally ? "" : " on these nodes");
-    health_report_add(
+    health_report_add_issue(
         report, reachability == WORLD_VIP_UNREACHABLE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
         "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
         registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
@@ -384,7 +394,8 @@ static void check_client_reachability(struct health_report *report,
  * Reports an expired or soon expiring TLS certificate. The warning comes weeks ahead because
  * renewal is manual.
  */
-static void check_certificate(struct health_report *report, const struct world_registry *registry)
+static void check_certificate_expiry(struct health_report *report,
+                                     const struct world_registry *registry)
 {
     const int64_t expiry_s = registry->status.certificate_expiry_s;
     const int64_t remaining_s = expiry_s - report->world->wall_ns / NS_PER_S;
@@ -394,111 +405,114 @@ static void check_certificate(struct health_report *report, const struct world_r
     if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRY_WARNING_S)
         return;
     if (remaining_s < 0)
-        health_report_add(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
-                          registry->settings.params.config_path,
-                          "the certificate of registry %s ended %s ago: clients refuse it", name,
-                          display_format_duration(-remaining_s * NS_PER_S, duration));
+        health_report_add_issue(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
+                                registry->settings.params.config_path,
+                                "the certificate of registry %s ended %s ago: clients refuse it",
+                                name, display_format_duration(-remaining_s * NS_PER_S, duration));
     else
-        health_report_add(
+        health_report_add_issue(
             report,
             remaining_s < CERTIFICATE_EXPIRY_URGENT_WARNING_S ? HEALTH_DEGRADED : HEALTH_NOTICE,
             registry->settings.params.config_path, "the certificate of registry %s ends in %s",
             name, display_format_duration(remaining_s * NS_PER_S, duration));
 }
 
-static void check_registry(struct health_report *report, const struct world_registry *registry)
+static void check_registry_health(struct health_report *report,
+                                  const struct world_registry *registry)
 {
     const struct registry_status *status = &registry->status;
     const char *name = registry->settings.params.name;
     char hint[128];
 
-    health_report_set_object(report, "registry", name);
+    health_report_set_current_object(report, "registry", name);
     snprintf(hint, sizeof(hint), "reghactl show registries; journalctl -t regha-registry-%s", name);
-    check_registry_override(report, name);
-    check_config_rollout(report, registry);
+    check_registry_operator_override(report, name);
+    check_for_failed_config_trial(report, registry);
     if (registry->bundle.is_dir_unwritable)
-        health_report_add(report, HEALTH_DEGRADED, "reghactl show bundle",
-                          "this node cannot vote on the configuration of registry %s: %s", name,
-                          registry->bundle.replication_issue);
+        health_report_add_issue(report, HEALTH_DEGRADED, "reghactl show bundle",
+                                "this node cannot vote on the configuration of registry %s: %s",
+                                name, registry->bundle.replication_issue);
     if (registry->has_launcher_status && registry->status.readonly)
-        health_report_add(report, HEALTH_DEGRADED, "reghactl show history",
-                          "registry %s is read-only: pushes are refused", name);
+        health_report_add_issue(report, HEALTH_DEGRADED, "reghactl show history",
+                                "registry %s is read-only: pushes are refused", name);
     if (registry->has_launcher_status && registry->should_run)
         check_registry_that_should_run(report, registry, hint);
     else if (registry->has_launcher_status)
         check_standby_registry(report, registry, hint);
-    check_client_reachability(report, registry);
-    check_certificate(report, registry);
-    check_gc(report, registry);
+    check_vip_reachability(report, registry);
+    check_certificate_expiry(report, registry);
+    check_garbage_collection(report, registry);
     if (registry->has_launcher_status && status->config_read_error[0])
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "what registry %s would start with cannot be read: %s", name,
-                          status->config_read_error);
+        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+                                "what registry %s would start with cannot be read: %s", name,
+                                status->config_read_error);
     if (registry->config_error[0])
-        health_report_add(report, HEALTH_DEGRADED, registry->settings.params.config_path,
-                          "the configuration of registry %s cannot be understood: %s", name,
-                          registry->config_error);
+        health_report_add_issue(report, HEALTH_DEGRADED, registry->settings.params.config_path,
+                                "the configuration of registry %s cannot be understood: %s", name,
+                                registry->config_error);
     /*
      * Report that the registry's configuration differs between nodes, unless the cluster key is
      * missing. The registry's secret is computed from that key, so it would always differ, and the
      * missing key is already reported.
      */
     if (registry->has_config_drift && !report->world->lacks_cluster_key)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED,
             registry->bundle.differs_from_local_files ? "reghactl bundle diff"
                                                       : "reghactl show registries on every node",
             "registry %s is not configured identically: %s", name, registry->drift_description);
 }
 
-void health_registry_check_all(struct health_report *report)
+void health_registry_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++)
-        check_registry(report, report->world->registries[i]);
+        check_registry_health(report, report->world->registries[i]);
 }
 
 /*
  * Reports the health issues of one storage server and its circuit breaker. Missing connections to
  * the server are ignored shortly after startup.
  */
-static void check_breaker(struct health_report *report, const struct breaker_view_peer *peer)
+static void check_storage_peer_health(struct health_report *report,
+                                      const struct breaker_view_peer *peer)
 {
     const struct breaker_view *breakers = &report->world->breakers;
-    const bool is_in_startup_grace =
-        monotime_since(report->world->started_at, report->now) < STORAGE_CONNECTION_GRACE_NS;
+    const bool is_in_startup_grace = monotime_since(report->world->started_at, report->now) <
+                                     STORAGE_CONNECTION_STARTUP_GRACE_NS;
     char text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
-    health_report_set_object(report, "breaker", peer->label);
+    health_report_set_current_object(report, "breaker", peer->label);
     if (peer->verdict.state == BREAKER_OPEN)
-        health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
-                          "storage peer %s (%s) does not answer and is cut off %s", peer->label,
-                          peer->node_name,
-                          health_report_format_since(peer->state_entered_at.ns, report->now, text));
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "its host, and MinIO there",
+            "storage peer %s (%s) does not answer and is cut off %s", peer->label, peer->node_name,
+            health_report_format_time_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
-             monotime_since(peer->unanswered_since, report->now) >= HEALTH_MISMATCH_GRACE_NS)
-        health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
-                          "storage peer %s (%s) does not answer %s and is not cut off: %s",
-                          peer->label, peer->node_name,
-                          health_report_format_since(peer->unanswered_since.ns, report->now, text),
-                          breaker_reason_name(peer->verdict.reason));
+             monotime_since(peer->unanswered_since, report->now) >= HEALTH_STATE_MISMATCH_GRACE_NS)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "its host, and MinIO there",
+            "storage peer %s (%s) does not answer %s and is not cut off: %s", peer->label,
+            peer->node_name,
+            health_report_format_time_since(peer->unanswered_since.ns, report->now, text),
+            breaker_reason_name(peer->verdict.reason));
     if (breakers->has_kernel_status && breakers->is_supported && !is_in_startup_grace &&
         peer->last_reply_at.ns != 0 && !world_breaker_has_effect(breakers, peer))
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show breakers",
             "no connection from here to storage peer %s is seen: cutting it off would have no "
             "effect here",
             peer->label);
 }
 
-void health_registry_check_breakers(struct health_report *report)
+void health_registry_report_breaker_issues(struct health_report *report)
 {
     const struct breaker_view *breakers = &report->world->breakers;
 
-    health_report_set_object(report, "breaker", "");
+    health_report_set_current_object(report, "breaker", "");
     if (breakers->peer_count > 0 && breakers->has_kernel_status && !breakers->is_supported)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "journalctl -u regha-net",
             "silent storage peers cannot be cut off on this kernel: a dead host stalls reads");
     for (size_t i = 0; i < breakers->peer_count; i++)
-        check_breaker(report, &breakers->peers[i]);
+        check_storage_peer_health(report, &breakers->peers[i]);
 }

@@ -7,8 +7,8 @@
 
 #include "supervisord/console/health/report.h"
 
-void health_registry_check_all(struct health_report *report);
-void health_registry_check_probes(struct health_report *report);
-void health_registry_check_breakers(struct health_report *report);
+void health_registry_report_issues(struct health_report *report);
+void health_registry_report_probe_issues(struct health_report *report);
+void health_registry_report_breaker_issues(struct health_report *report);
 
 #endif

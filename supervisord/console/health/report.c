@@ -4,14 +4,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-void health_report_set_object(struct health_report *report, const char *kind, const char *object)
+void health_report_set_current_object(struct health_report *report, const char *kind,
+                                      const char *object)
 {
     report->object_kind = kind;
     report->object_name = object;
 }
 
-void health_report_add(const struct health_report *report, enum health_level level,
-                       const char *hint, const char *format, ...)
+void health_report_add_issue(const struct health_report *report, enum health_level level,
+                             const char *hint, const char *format, ...)
 {
     struct health_issue issue = {.level = level, .object_kind = report->object_kind};
     va_list args;
@@ -23,12 +24,12 @@ void health_report_add(const struct health_report *report, enum health_level lev
     va_start(args, format);
     vsnprintf(issue.message, sizeof(issue.message), format, args);
     va_end(args);
-    display_sanitize(issue.message);
+    display_sanitize_text(issue.message);
     report->on_issue(report->owner, &issue);
 }
 
-const char *health_report_format_since(int64_t start_ns, struct monotime now,
-                                       char text[DISPLAY_DURATION_TEXT_BYTES + 8])
+const char *health_report_format_time_since(int64_t start_ns, struct monotime now,
+                                            char text[DISPLAY_DURATION_TEXT_BYTES + 8])
 {
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 

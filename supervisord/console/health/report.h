@@ -34,7 +34,7 @@ struct health_issue {
 };
 
 /* A difference between desired and actual state is reported only if it lasts longer than this. */
-#define HEALTH_MISMATCH_GRACE_NS (2 * NS_PER_S)
+#define HEALTH_STATE_MISMATCH_GRACE_NS (2 * NS_PER_S)
 
 struct health_report {
     const struct world *world;
@@ -49,19 +49,19 @@ struct health_report {
  * Sets the object (a router, registry, probe and so on) that subsequent issues refer to. `object`
  * is its name and must stay valid until the next call; "" means this node.
  */
-void health_report_set_object(struct health_report *report, const char *kind, const char *object);
+void health_report_set_current_object(struct health_report *report, const char *kind,
+                                      const char *object);
 
 /* Adds an issue. `hint` suggests where the operator should look next. */
-__attribute__((format(printf, 4, 5))) void health_report_add(const struct health_report *report,
-                                                             enum health_level level,
-                                                             const char *hint, const char *format,
-                                                             ...);
+__attribute__((format(printf, 4, 5))) void
+health_report_add_issue(const struct health_report *report, enum health_level level,
+                        const char *hint, const char *format, ...);
 
 /*
  * Formats the time since `at_ns` as "for 3 m 12 s", or returns "since reghad started" if `at_ns` is
  * not set.
  */
-const char *health_report_format_since(int64_t start_ns, struct monotime now,
-                                       char text[DISPLAY_DURATION_TEXT_BYTES + 8]);
+const char *health_report_format_time_since(int64_t start_ns, struct monotime now,
+                                            char text[DISPLAY_DURATION_TEXT_BYTES + 8]);
 
 #endif

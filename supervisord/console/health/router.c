@@ -6,9 +6,9 @@
 #include "base/macro.h"
 
 /* An address conflict is reported for this long after it was last seen. */
-#define CONFLICT_ISSUE_LIFETIME_NS (90 * NS_PER_S)
+#define ADDRESS_CONFLICT_REPORT_DURATION_NS (90 * NS_PER_S)
 /* A stall of regha-vrrp is reported as a health issue for this long afterward. */
-#define STALL_ISSUE_LIFETIME_NS (600 * NS_PER_S)
+#define VRRP_STALL_REPORT_DURATION_NS (600 * NS_PER_S)
 
 static void format_mismatched_addresses(const struct kernel_status *status, char *text,
                                         size_t size_bytes)
@@ -34,18 +34,18 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
 
     if (!router->has_kernel_status || status->is_converged ||
         monotime_since((struct monotime){status->converged_ns}, report->now) <
-            HEALTH_MISMATCH_GRACE_NS)
+            HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
     format_mismatched_addresses(status, addresses, sizeof(addresses));
     snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
              status->interface);
     if (status->should_own)
-        health_report_add(report, HEALTH_DOWN, hint,
-                          "virtual router %s is to hold %s on %s, but cannot: %s", status->name,
-                          addresses, status->interface,
-                          status->error ? strerror(status->error) : "not there yet");
+        health_report_add_issue(report, HEALTH_DOWN, hint,
+                                "virtual router %s is to hold %s on %s, but cannot: %s",
+                                status->name, addresses, status->interface,
+                                status->error ? strerror(status->error) : "not there yet");
     else
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
             "virtual router %s is not to hold %s on %s, but the address is still there: %s",
             status->name, addresses, status->interface,
@@ -56,9 +56,9 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
  * Heartbeats lag behind VRRP state changes, so after a failover two nodes may appear Active for
  * this long without a real split brain.
  */
-static int64_t split_brain_grace_ns(const struct world *world)
+static int64_t get_split_brain_grace_ns(const struct world *world)
 {
-    return HEALTH_MISMATCH_GRACE_NS + 3 * world->settings->cluster.heartbeat_interval_ns;
+    return HEALTH_STATE_MISMATCH_GRACE_NS + 3 * world->settings->cluster.heartbeat_interval_ns;
 }
 
 /*
@@ -75,7 +75,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[256];
 
     if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
-        monotime_since(both_active_since, report->now) < split_brain_grace_ns(report->world))
+        monotime_since(both_active_since, report->now) < get_split_brain_grace_ns(report->world))
         return;
     snprintf(hint, sizeof(hint),
              "%sIP protocol 112 %s on %s, at firewalls and switches; reghad -t says what to open",
@@ -86,12 +86,12 @@ static void check_split_brain(struct health_report *report, const struct world_r
              : params->family == AF_INET6                ? "to ff02::12"
                                                          : "to 224.0.0.18",
              params->interface);
-    health_report_add(
+    health_report_add_issue(
         report, HEALTH_DOWN, hint,
         "virtual router %s is Active here and on node %s %s: both hold its addresses, "
         "for adverts do not pass between them",
         params->name, node->settings.name,
-        health_report_format_since(both_active_since.ns, report->now, duration_text));
+        health_report_format_time_since(both_active_since.ns, report->now, duration_text));
 }
 
 /*
@@ -111,9 +111,9 @@ static void check_address_conflicts(struct health_report *report, const struct w
 
         if (!conflict || !conflict->was_local_address ||
             monotime_since((struct monotime){conflict->detected_ns}, report->now) >
-                CONFLICT_ISSUE_LIFETIME_NS)
+                ADDRESS_CONFLICT_REPORT_DURATION_NS)
             continue;
-        health_report_add(
+        health_report_add_issue(
             report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTICE,
             "reghactl show vips; vrid and addresses in reghad -t --dump on every node",
             "another host %s %s, too, which is held here%s, last seen %s ago",
@@ -131,9 +131,10 @@ static void check_duplicate_node_address(struct health_report *report,
     char address[ADDRESS_TEXT_BYTES];
 
     if (world_conflict_persists(router, &router->status.source, report->now))
-        health_report_add(report, HEALTH_DOWN, "reghactl show events, for the other MAC address",
-                          "this node's address %s is used by two machines: was one cloned?",
-                          address_format_host(&router->status.source, address));
+        health_report_add_issue(report, HEALTH_DOWN,
+                                "reghactl show events, for the other MAC address",
+                                "this node's address %s is used by two machines: was one cloned?",
+                                address_format_host(&router->status.source, address));
 }
 
 static void check_recent_vrrp_stall(struct health_report *report, const struct vrrp_status *status)
@@ -142,8 +143,8 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
         monotime_since((struct monotime){status->last_stall_ns}, report->now);
     char duration_text[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (status->last_stall_ns != 0 && time_since_stall_ns < STALL_ISSUE_LIFETIME_NS)
-        health_report_add(
+    if (status->last_stall_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
+        health_report_add_issue(
             report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
             "virtual router %s stood still %s ago: was this machine paused?", status->name,
             display_format_duration(time_since_stall_ns, duration_text));
@@ -154,16 +155,17 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
  * node stops sending adverts. Fencing is briefly absent after a change of state, interface or
  * ruleset, so recent changes are ignored.
  */
-static void check_fencing_guard(struct health_report *report, const struct world_router *router)
+static void check_for_missing_self_fencing(struct health_report *report,
+                                           const struct world_router *router)
 {
     const struct kernel_status *status = &router->kernel_status;
 
     if (!router->has_kernel_status || !status->should_own || status->has_self_fencing ||
         router->settings.params.guard_ns == 0 ||
         monotime_since((struct monotime){status->converged_ns}, report->now) <
-            HEALTH_MISMATCH_GRACE_NS)
+            HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
-    health_report_add(
+    health_report_add_issue(
         report, HEALTH_DEGRADED, "reghactl show guard; journalctl -u regha-net -u regha-vrrp",
         "virtual router %s holds its addresses on %s unguarded: if its processes stand still, two "
         "nodes answer for them",
@@ -182,7 +184,7 @@ static const struct {
     enum vrrp_drop_reason drop_reason, second_drop_reason;
     /* `message` is the end of the sentence "N adverts for VRID N ...". */
     const char *hint, *message;
-} misconfiguration_drops[] = {
+} misconfiguration_drop_reasons[] = {
     {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
      "came from no node and were ignored"},
     {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; switch loops",
@@ -204,29 +206,30 @@ static const struct {
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)
 {
-    const int64_t issue_lifetime_ns =
-        HEALTH_MISMATCH_GRACE_NS + 3 * router->settings.params.advert_interval_ns;
+    const int64_t report_duration_ns =
+        HEALTH_STATE_MISMATCH_GRACE_NS + 3 * router->settings.params.advert_interval_ns;
 
     if (router->status.state == VRRP_ACTIVE && router->advert_mismatch_at.ns != 0 &&
-        monotime_since(router->advert_mismatch_at, report->now) < issue_lifetime_ns)
-        health_report_add(report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
-                          "virtual router %s is Active here and on a router whose adverts are "
-                          "refused: both may hold its addresses",
-                          router->status.name);
+        monotime_since(router->advert_mismatch_at, report->now) < report_duration_ns)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
+            "virtual router %s is Active here and on a router whose adverts are "
+            "refused: both may hold its addresses",
+            router->status.name);
 }
 
 static void check_discarded_adverts(struct health_report *report, const struct world_router *router)
 {
     const uint64_t *discard_counts = router->counters.discarded;
 
-    for (size_t i = 0; i < ARRAY_SIZE(misconfiguration_drops); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(misconfiguration_drop_reasons); i++) {
         const unsigned long long count =
-            discard_counts[misconfiguration_drops[i].drop_reason] +
-            discard_counts[misconfiguration_drops[i].second_drop_reason];
+            discard_counts[misconfiguration_drop_reasons[i].drop_reason] +
+            discard_counts[misconfiguration_drop_reasons[i].second_drop_reason];
         if (count > 0)
-            health_report_add(report, HEALTH_NOTICE, misconfiguration_drops[i].hint,
-                              "%llu advert%s for VRID %u %s", count, count == 1 ? "" : "s",
-                              router->status.vrid, misconfiguration_drops[i].message);
+            health_report_add_issue(report, HEALTH_NOTICE, misconfiguration_drop_reasons[i].hint,
+                                    "%llu advert%s for VRID %u %s", count, count == 1 ? "" : "s",
+                                    router->status.vrid, misconfiguration_drop_reasons[i].message);
     }
 }
 
@@ -273,16 +276,18 @@ static bool is_active_on_peer(const struct health_report *report, const struct w
     return reachable_count == 0;
 }
 
-static void check_eligibility(struct health_report *report, const struct world_router *router)
+static void check_eligibility_to_be_active(struct health_report *report,
+                                           const struct world_router *router)
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
 
     if (router->eligibility_cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
-        health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
-                          "virtual router %s stays here: %s", name, router->ineligible_reason);
+        health_report_add_issue(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
+                                "virtual router %s stays here: %s", name,
+                                router->ineligible_reason);
     else if (!router->is_eligible)
-        health_report_add(
+        health_report_add_issue(
             report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
             ineligibility_hints[router->eligibility_cause],
             status->state == VRRP_ACTIVE
@@ -291,43 +296,44 @@ static void check_eligibility(struct health_report *report, const struct world_r
             name, router->ineligible_reason);
 }
 
-void health_router_check(struct health_report *report, const struct world_router *router)
+void health_router_report_issues(struct health_report *report, const struct world_router *router)
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64], reason_buffer[128];
 
-    health_report_set_object(report, "router", name);
+    health_report_set_current_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
     if (!router->has_vrrp_status) {
         if (report->world->processes[WORLD_PROCESS_VRRP].is_connected &&
-            monotime_since(report->world->started_at, report->now) > HEALTH_MISMATCH_GRACE_NS)
-            health_report_add(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
-                              "regha-vrrp has not reported virtual router %s", name);
+            monotime_since(report->world->started_at, report->now) > HEALTH_STATE_MISMATCH_GRACE_NS)
+            health_report_add_issue(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
+                                    "regha-vrrp has not reported virtual router %s", name);
         return;
     }
     const char *link_issue = world_router_interface_issue(router, reason_buffer);
     const bool peer_is_active = is_active_on_peer(report, router);
     if (status->state == VRRP_INITIALIZE)
-        health_report_add(
+        health_report_add_issue(
             report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
             "virtual router %s takes no part in the election on %s %s%s%s%s", name,
             status->interface,
-            health_report_format_since(status->state_changed_ns, report->now, duration_text),
+            health_report_format_time_since(status->state_changed_ns, report->now, duration_text),
             peer_is_active ? "" : ", and no node holds its addresses", link_issue ? ": " : "",
             link_issue ? link_issue : "");
     else if (status->is_missing_adverts)
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "virtual router %s hears no advert on %s, but others of its group do",
-                          name, status->interface);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, hint,
+            "virtual router %s hears no advert on %s, but others of its group do", name,
+            status->interface);
     else if (status->state == VRRP_BACKUP && status->active_address.family == 0 &&
              monotime_since((struct monotime){status->state_changed_ns}, report->now) >
-                 HEALTH_MISMATCH_GRACE_NS)
-        health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
-                          "virtual router %s is Backup here, and no Active is heard", name);
-    check_eligibility(report, router);
+                 HEALTH_STATE_MISMATCH_GRACE_NS)
+        health_report_add_issue(report, HEALTH_DOWN, "reghactl show routers on every node",
+                                "virtual router %s is Backup here, and no Active is heard", name);
+    check_eligibility_to_be_active(report, router);
     if (status->is_reghad_lost)
-        health_report_add(
+        health_report_add_issue(
             report, HEALTH_DEGRADED, "journalctl -u reghad",
             "regha-vrrp had no reghad for too long and advertises virtual router %s with "
             "priority %u",
@@ -339,7 +345,7 @@ void health_router_check(struct health_report *report, const struct world_router
     check_mismatched_adverts(report, router);
     check_address_conflicts(report, router);
     check_kernel_addresses(report, router);
-    check_fencing_guard(report, router);
+    check_for_missing_self_fencing(report, router);
     check_discarded_adverts(report, router);
 }
 
@@ -349,35 +355,37 @@ void health_router_check(struct health_report *report, const struct world_router
  * After a peer becomes reachable, it has this long to report its load-balanced ports and to answer
  * the test packets that check the forwarding path.
  */
-#define LB_PEER_GRACE_NS (10 * NS_PER_S)
+#define LB_PEER_STARTUP_GRACE_NS (10 * NS_PER_S)
 
 /*
  * Reports why no connections to a load-balanced port are forwarded to a peer. Unreachable peers are
  * skipped, because they are reported separately.
  */
-static void check_lb_peer(const struct health_report *report, const struct world_lb_node *node,
-                          const char *port)
+static void check_lb_forwarding_to_peer(const struct health_report *report,
+                                        const struct world_lb_node *node, const char *port)
 {
     const struct world_node *peer = node->node;
 
     if (peer->is_local || peer->settings.is_witness || !peer->is_reachable ||
-        monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_GRACE_NS)
+        monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
         return;
     if (node->state == LB_NODE_PATH_DOWN)
-        health_report_add(report, HEALTH_DEGRADED,
-                          "checks of source addresses in switches or the cloud; output rules of "
-                          "both firewalls; SHARED PORTS in reghad(8)",
-                          "%s gets no connections of %s: packets with a client's source address do "
-                          "not get there and back",
-                          peer->settings.name, port);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED,
+            "checks of source addresses in switches or the cloud; output rules of "
+            "both firewalls; SHARED PORTS in reghad(8)",
+            "%s gets no connections of %s: packets with a client's source address do "
+            "not get there and back",
+            peer->settings.name, port);
     if (node->state == LB_NODE_NOT_PARTICIPATING &&
-        monotime_since(node->state_entered_at, report->now) >= LB_PEER_GRACE_NS)
-        health_report_add(report, HEALTH_NOTICE, "its version, configuration and health",
-                          "%s gets no connections of %s: it does not share that port",
-                          peer->settings.name, port);
+        monotime_since(node->state_entered_at, report->now) >= LB_PEER_STARTUP_GRACE_NS)
+        health_report_add_issue(report, HEALTH_NOTICE, "its version, configuration and health",
+                                "%s gets no connections of %s: it does not share that port",
+                                peer->settings.name, port);
 }
 
-void health_router_check_lb_port(struct health_report *report, const struct world_lb_port *lb_port)
+void health_router_report_lb_port_issues(struct health_report *report,
+                                         const struct world_lb_port *lb_port)
 {
     static const char *const failure_reasons[KERNEL_LB_STATE_COUNT] = {
         [KERNEL_LB_NO_NODE_ADDRESS] = "its interface has no address of its own in that network",
@@ -389,19 +397,20 @@ void health_router_check_lb_port(struct health_report *report, const struct worl
 
     snprintf(port, sizeof(port), "port %u of %s%s", lb_port->settings.port,
              lb_port->settings.router, lb_port->settings.family == AF_INET6 ? " (IPv6)" : "");
-    health_report_set_object(report, "share", lb_port->settings.router);
+    health_report_set_current_object(report, "share", lb_port->settings.router);
     if (failure_reason)
-        health_report_add(report, HEALTH_NOTICE,
-                          "journalctl -u regha-net; SHARED PORTS in reghad(8)",
-                          "%s is not shared out here, so this node serves it only while it is "
-                          "Active, and alone: %s",
-                          port, failure_reason);
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "journalctl -u regha-net; SHARED PORTS in reghad(8)",
+            "%s is not shared out here, so this node serves it only while it is "
+            "Active, and alone: %s",
+            port, failure_reason);
     if (!monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, report->now))
-        health_report_add(report, HEALTH_NOTICE,
-                          "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
-                          "this node takes no connections of %s for a while: the last %llu that it "
-                          "was handed got no answer",
-                          port, (unsigned long long)lb_port->status.unanswered_syns);
+        health_report_add_issue(
+            report, HEALTH_NOTICE,
+            "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
+            "this node takes no connections of %s for a while: the last %llu that it "
+            "was handed got no answer",
+            port, (unsigned long long)lb_port->status.unanswered_syns);
     for (size_t i = 0; i < lb_port->node_count && !failure_reason; i++)
-        check_lb_peer(report, &lb_port->nodes[i], port);
+        check_lb_forwarding_to_peer(report, &lb_port->nodes[i], port);
 }

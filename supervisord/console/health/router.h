@@ -7,8 +7,9 @@
 
 #include "supervisord/console/health/report.h"
 
-void health_router_check(struct health_report *report, const struct world_router *router);
+void health_router_report_issues(struct health_report *report, const struct world_router *router);
 
-void health_router_check_lb_port(struct health_report *report, const struct world_lb_port *lb_port);
+void health_router_report_lb_port_issues(struct health_report *report,
+                                         const struct world_lb_port *lb_port);
 
 #endif

@@ -19,7 +19,7 @@
  * seconds. All text is escaped.
  */
 
-#define PAGE_REFRESH_S 5
+#define PAGE_REFRESH_INTERVAL_S 5
 
 /*
  * CSS for narrow screens. It shows each table row as a grid of cells, each below its column title,
@@ -67,12 +67,12 @@ static const char page_css[] =
     "p{margin:0}\n"
     "footer,.dim{color:var(--dim);font-size:.85rem}\n";
 
-static const char *health_text(const struct world *world, struct monotime now)
+static const char *get_health_status_text(const struct world *world, struct monotime now)
 {
-    return health_status_name((enum health_level)health_write(world, now, NULL));
+    return health_status_name((enum health_level)health_write_issues(world, now, NULL));
 }
 
-static const char *node_name(const struct world *world)
+static const char *get_local_node_name(const struct world *world)
 {
     const struct settings *settings = world->settings;
 
@@ -82,7 +82,7 @@ static const char *node_name(const struct world *world)
 
 static void write_state_badge(const char *state, FILE *out)
 {
-    fprintf(out, "<span class=\"badge %s\">", html_css_class_for_state(state));
+    fprintf(out, "<span class=\"badge %s\">", html_get_css_class_for_state(state));
     html_write_escaped(state, out);
     fputs("</span>\n", out);
 }
@@ -98,7 +98,7 @@ static void write_grid_layout_css(const char *media_query, const char *table_sel
     fputs("}\n", out);
 }
 
-static void write_style(FILE *out)
+static void write_css_style_element(FILE *out)
 {
     fprintf(out, "<style>\n%s", page_css);
     write_grid_layout_css("max-width:110rem", ".wide", out);
@@ -107,25 +107,27 @@ static void write_style(FILE *out)
     fputs("</style>\n", out);
 }
 
-static void write_header(const struct world *world, struct monotime now, FILE *out)
+static void write_status_page_header(const struct world *world, struct monotime now, FILE *out)
 {
     fputs("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n", out);
-    fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_S);
+    fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_INTERVAL_S);
     fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
-    html_write_escaped(node_name(world), out);
-    fprintf(out, " %s, %s</title>\n", world_overall_state_name(world), health_text(world, now));
-    write_style(out);
+    html_write_escaped(get_local_node_name(world), out);
+    fprintf(out, " %s, %s</title>\n", world_overall_state_name(world),
+            get_health_status_text(world, now));
+    write_css_style_element(out);
     fputs("</head>\n<body>\n<main>\n<header>\n<h1>", out);
-    html_write_escaped(node_name(world), out);
+    html_write_escaped(get_local_node_name(world), out);
     fputs("</h1>\n", out);
     write_state_badge(world_overall_state_name(world), out);
-    write_state_badge(health_text(world, now), out);
+    write_state_badge(get_health_status_text(world, now), out);
     fputs("<span class=\"dim\">", out);
     html_write_escaped(world->settings->cluster.name, out);
     fputs("</span>\n</header>\n", out);
 }
 
-static void write_footer(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
+static void write_status_page_footer(const struct world *world, struct monotime now,
+                                     int64_t wall_ns, FILE *out)
 {
     char time[DISPLAY_TIME_TEXT_BYTES], uptime[DISPLAY_DURATION_TEXT_BYTES];
 
@@ -138,7 +140,8 @@ static void write_footer(const struct world *world, struct monotime now, int64_t
         "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n"
         "</main>\n</body>\n</html>\n",
         REGHA_VERSION, display_format_local_time(wall_ns, time),
-        display_format_duration(monotime_since(world->started_at, now), uptime), PAGE_REFRESH_S);
+        display_format_duration(monotime_since(world->started_at, now), uptime),
+        PAGE_REFRESH_INTERVAL_S);
 }
 
 /*
@@ -151,18 +154,18 @@ static int write_status_page(const struct world *world, struct monotime now, int
     static const enum show_topic sections[] = {
         SHOW_TOPIC_HEALTH,   SHOW_TOPIC_ROUTERS,    SHOW_TOPIC_VIPS,
         SHOW_TOPIC_LB_PORTS, SHOW_TOPIC_REGISTRIES, SHOW_TOPIC_PROBES,
-        SHOW_TOPIC_NODES,    SHOW_TOPIC_PROCESSES,  SHOW_TOPIC_HISTORY,
+        SHOW_TOPIC_NODES,    SHOW_TOPIC_PROCESSES,  SHOW_TOPIC_STATE_CHANGES,
     };
     const struct show_request request = {.world = world, .now = now};
     int result = 0;
 
-    write_header(world, now, out);
+    write_status_page_header(world, now, out);
     for (size_t i = 0; result == 0 && i < ARRAY_SIZE(sections); i++)
         if (sections[i] != SHOW_TOPIC_LB_PORTS || world->lb_count > 0)
             result = show_write_html(&request, sections[i], out);
     if (result < 0)
         return result;
-    write_footer(world, now, wall_ns, out);
+    write_status_page_footer(world, now, wall_ns, out);
     return 0;
 }
 
@@ -208,7 +211,7 @@ static unsigned handle_status_json_endpoint(struct reply *reply)
     return show_write_status_json(reply->world, reply->now, reply->out) < 0 ? 500 : 200;
 }
 
-static unsigned write_check_result(struct reply *reply, bool is_ok, const char *state)
+static unsigned write_health_check_response(struct reply *reply, bool is_ok, const char *state)
 {
     fprintf(reply->out, "%s%s\n", is_ok ? "" : "not ", state);
     return is_ok ? 200 : 503;
@@ -222,7 +225,7 @@ static unsigned write_check_result(struct reply *reply, bool is_ok, const char *
 static unsigned respond_with_vrrp_state_check(struct reply *reply, enum vrrp_state desired_state)
 {
     const char *name = reply->request->router_name;
-    size_t match_count = 0, in_state_count = 0, active_count = 0;
+    size_t match_count = 0, desired_state_count = 0, active_count = 0;
 
     for (size_t i = 0; i < reply->world->router_count; i++) {
         const struct world_router *router = reply->world->routers[i];
@@ -230,24 +233,24 @@ static unsigned respond_with_vrrp_state_check(struct reply *reply, enum vrrp_sta
         if (name && strcmp(name, router->settings.params.name) != 0)
             continue;
         match_count++;
-        in_state_count += router->has_vrrp_status && router->status.state == desired_state;
+        desired_state_count += router->has_vrrp_status && router->status.state == desired_state;
         active_count += router->has_vrrp_status && router->status.state == VRRP_ACTIVE;
     }
     if (name && match_count == 0) {
         fputs("there is no such virtual router\n", reply->out);
         return 404;
     }
-    return write_check_result(
-        reply, in_state_count > 0 && (desired_state == VRRP_ACTIVE || active_count == 0),
+    return write_health_check_response(
+        reply, desired_state_count > 0 && (desired_state == VRRP_ACTIVE || active_count == 0),
         vrrp_message_state_name(desired_state));
 }
 
-static unsigned handle_active_endpoint(struct reply *reply)
+static unsigned handle_vrrp_active_endpoint(struct reply *reply)
 {
     return respond_with_vrrp_state_check(reply, VRRP_ACTIVE);
 }
 
-static unsigned handle_backup_endpoint(struct reply *reply)
+static unsigned handle_vrrp_backup_endpoint(struct reply *reply)
 {
     return respond_with_vrrp_state_check(reply, VRRP_BACKUP);
 }
@@ -269,31 +272,32 @@ static bool is_daemon_ready(const struct world *world)
 
 static unsigned handle_readiness_endpoint(struct reply *reply)
 {
-    return write_check_result(reply, is_daemon_ready(reply->world), "ready");
+    return write_health_check_response(reply, is_daemon_ready(reply->world), "ready");
 }
 
 static unsigned handle_liveness_endpoint(struct reply *reply)
 {
-    return write_check_result(reply, true, "live");
+    return write_health_check_response(reply, true, "live");
 }
 
 static unsigned handle_health_endpoint(struct reply *reply)
 {
-    return health_write(reply->world, reply->now, reply->out) < 2 ? 200 : 503;
+    return health_write_issues(reply->world, reply->now, reply->out) < 2 ? 200 : 503;
 }
 
 struct route {
     const char *path;
     unsigned (*handler)(struct reply *reply);
-    bool allows_options; /* Also accepts OPTIONS, which load balancers use for health checks. */
+    bool
+        allows_options_method; /* Also accepts OPTIONS, which load balancers use for health checks. */
 };
 
 static const struct route routes[] = {
     {"/", handle_status_page, false},
     {"/metrics", handle_metrics_endpoint, false},
     {"/api/v1/status", handle_status_json_endpoint, false},
-    {"/active", handle_active_endpoint, true},
-    {"/backup", handle_backup_endpoint, true},
+    {"/active", handle_vrrp_active_endpoint, true},
+    {"/backup", handle_vrrp_backup_endpoint, true},
     {"/ready", handle_readiness_endpoint, true},
     {"/live", handle_liveness_endpoint, true},
     {"/health", handle_health_endpoint, true},
@@ -319,17 +323,18 @@ static unsigned write_error_response(struct reply *reply, unsigned status, const
     return status;
 }
 
-static unsigned route_request(struct reply *reply, const char **ret_allowed_methods)
+static unsigned dispatch_request_to_route(struct reply *reply, const char **ret_allowed_methods)
 {
     const struct http_page_request *request = reply->request;
     const struct route *route = find_route(request->path);
     const bool is_options_request =
-        route && route->allows_options && has_method(request, "OPTIONS");
+        route && route->allows_options_method && has_method(request, "OPTIONS");
 
     if (request->has_body)
         return write_error_response(reply, 413, "a request must not have a body");
     if (!has_method(request, "GET") && !has_method(request, "HEAD") && !is_options_request) {
-        *ret_allowed_methods = route && route->allows_options ? "GET, HEAD, OPTIONS" : "GET, HEAD";
+        *ret_allowed_methods =
+            route && route->allows_options_method ? "GET, HEAD, OPTIONS" : "GET, HEAD";
         return write_error_response(reply, 405, "only GET and HEAD are answered here");
     }
     if (!route)
@@ -387,7 +392,7 @@ struct http_page_response http_page_response(const struct world *world,
     }
     /* A failure is ignored, because it only makes the output slower. */
     (void)setvbuf(reply.out, NULL, _IOFBF, RESPONSE_BUFFER_BYTES);
-    response.status = route_request(&reply, &response.allowed_methods);
+    response.status = dispatch_request_to_route(&reply, &response.allowed_methods);
     response.content_type = reply.content_type;
     const bool is_truncated = ferror(reply.out);
     if (fclose(reply.out) != 0 || is_truncated) {

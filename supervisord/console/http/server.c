@@ -83,7 +83,7 @@ static void add_header(struct MHD_Response *response, const char *name, const ch
     (void)MHD_add_response_header(response, name, value);
 }
 
-static struct MHD_Response *make_mhd_response(const struct http_page_response *page_response)
+static struct MHD_Response *make_microhttpd_response(const struct http_page_response *page_response)
 {
     struct MHD_Response *response = MHD_create_response_from_buffer(
         page_response->body_bytes, page_response->body, MHD_RESPMEM_MUST_FREE);
@@ -148,7 +148,7 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
                                        wall_time.tv_sec * NS_PER_S + wall_time.tv_nsec);
     if (!page_response.body)
         return MHD_NO;
-    response = make_mhd_response(&page_response);
+    response = make_microhttpd_response(&page_response);
     if (!response) {
         free(page_response.body);
         return MHD_NO;
@@ -258,13 +258,13 @@ static void run_microhttpd(struct listener *listener, struct monotime now)
     (void)loop_timer_set(listener->server->loop, &listener->timer, next_deadline);
 }
 
-static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_microhttpd_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     (void)events;
     run_microhttpd(io->owner, now);
 }
 
-static void handle_timer(struct loop_timer *timer, struct monotime now)
+static void handle_microhttpd_timer(struct loop_timer *timer, struct monotime now)
 {
     run_microhttpd(timer->owner, now);
 }
@@ -309,7 +309,7 @@ static int watch_microhttpd_epoll_fd(struct listener *listener, struct err *err)
     listener->io = (struct loop_io){
         .name = "http",
         .fd = info->epoll_fd,
-        .handler = handle_io,
+        .handler = handle_microhttpd_io,
         .owner = listener,
     };
     result = loop_io_start(listener->server->loop, &listener->io, LOOP_READ);
@@ -327,7 +327,7 @@ static int listener_new(struct http_server *server, const struct address *addres
     listener->server = server;
     listener->address = *address;
     listener->port = port;
-    loop_timer_init(&listener->timer, "http", handle_timer, listener);
+    loop_timer_init(&listener->timer, "http", handle_microhttpd_timer, listener);
     for (int i = 0; i < HTTP_SERVER_MAX_CONNECTIONS; i++)
         listener->clients[i].fd = -1;
     fd = http_server_listen(address, port, err);

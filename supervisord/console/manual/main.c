@@ -29,7 +29,7 @@ static const char *get_json_type_name(const struct field *field)
  * Prints a metric's additional label names, as in "More labels: interface, reason (ttl, length).".
  * The parentheses list the possible values of the last label, if they are known.
  */
-static void print_labels(const struct field *field)
+static void print_metric_label_names(const struct field *field)
 {
     int column = printf("More labels: %s", field->metric.label_names);
 
@@ -39,7 +39,7 @@ static void print_labels(const struct field *field)
                                                            : ", ";
 
         column = separator[1] == '\n' ? 0 : column;
-        column += printf("%s%s", separator, field->enum_name(value));
+        column += printf("%s%s", separator, field->get_enum_name(value));
     }
     puts(field->enum_end > 0 ? ")." : ".");
 }
@@ -54,14 +54,14 @@ static void print_field(const struct field *field)
         printf(" Sy %s Po %s Pc", field->metric.name, metric_type_name(field->metric.type));
     printf("\n%s\n", field->help);
     if (field->metric.label_names)
-        print_labels(field);
+        print_metric_label_names(field);
 }
 
 static void print_table(const struct field_table *table)
 {
     printf(".Ss %s\n", table->title);
-    if (table->command)
-        printf("Keys of\n.Ic %s .\n", table->command);
+    if (table->show_command)
+        printf("Keys of\n.Ic %s .\n", table->show_command);
     if (table->is_keepalived_compat)
         puts("Only with\n.Ic metrics.compat\n.Dq keepalived .");
     if (table->label_names)
@@ -85,8 +85,8 @@ int main(int argc, char **argv)
     while (fgets(line, sizeof(line), page)) {
         if (strcmp(line, FIELD_LIST_PLACEHOLDER) != 0)
             fputs(line, stdout);
-        for (size_t i = 0;
-             strcmp(line, FIELD_LIST_PLACEHOLDER) == 0 && (table = fields_get_table(i)) != NULL;
+        for (size_t i = 0; strcmp(line, FIELD_LIST_PLACEHOLDER) == 0 &&
+                           (table = fields_get_table_by_index(i)) != NULL;
              i++)
             print_table(table);
     }

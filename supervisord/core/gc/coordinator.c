@@ -97,7 +97,7 @@ static void handle_collector_report(struct gc_coordinator *coordinator,
     const bool has_finished_marking =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
-    display_sanitize(registry->gc.report.reason);
+    display_sanitize_text(registry->gc.report.reason);
     if (has_finished_marking && report->garbage.blobs > 0)
         log_progress(world, registry, now);
 }
@@ -107,13 +107,14 @@ static void record_storage_problem(struct gc_coordinator *coordinator, struct gc
     char repository[sizeof(finding->repository)], tag[sizeof(finding->tag)];
     char problem[sizeof(finding->problem)], remedy[sizeof(finding->remedy)];
 
-    log_warning("gc found a problem in the storage",
-                "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
-                coordinator->request_template.registry,
-                log_quote(display_sanitize(finding->repository), repository, sizeof(repository)),
-                log_quote(display_sanitize(finding->tag), tag, sizeof(tag)),
-                log_quote(display_sanitize(finding->problem), problem, sizeof(problem)),
-                log_quote(display_sanitize(finding->remedy), remedy, sizeof(remedy)));
+    log_warning(
+        "gc found a problem in the storage",
+        "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
+        coordinator->request_template.registry,
+        log_quote(display_sanitize_text(finding->repository), repository, sizeof(repository)),
+        log_quote(display_sanitize_text(finding->tag), tag, sizeof(tag)),
+        log_quote(display_sanitize_text(finding->problem), problem, sizeof(problem)),
+        log_quote(display_sanitize_text(finding->remedy), remedy, sizeof(remedy)));
     if (coordinator->storage_problems.count < GC_COORDINATOR_PROBLEMS_MAX)
         coordinator->storage_problems.entries[coordinator->storage_problems.count] = *finding;
     coordinator->storage_problems.count++;

@@ -9,7 +9,7 @@
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/console/fields/errors.h"
+#include "supervisord/console/fields/error_counters.h"
 #include "supervisord/core/operator.h"
 #include "tests/supervisord/core_fixture.h"
 
@@ -34,7 +34,7 @@ static int tear_down(void **state)
 {
     (void)state;
     command_cleanup(&call);
-    fields_errors_free_snapshot(desk.error_counts_at_last_clear);
+    error_counters_free_snapshot(desk.error_counts_at_last_clear);
     desk.error_counts_at_last_clear = NULL;
     return 0;
 }

@@ -16,9 +16,9 @@ static void test_formats_repeat_counts(void **state)
     char text[DISPLAY_DURATION_TEXT_BYTES];
 
     (void)state;
-    assert_string_equal(display_format_occurrences(0, text), "0 times");
-    assert_string_equal(display_format_occurrences(1, text), "once");
-    assert_string_equal(display_format_occurrences(2, text), "2 times");
+    assert_string_equal(display_format_occurrence_count(0, text), "0 times");
+    assert_string_equal(display_format_occurrence_count(1, text), "once");
+    assert_string_equal(display_format_occurrence_count(2, text), "2 times");
 }
 
 static void test_formats_durations(void **state)
@@ -85,7 +85,7 @@ static void test_replaces_control_chars_and_invalid_utf8(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         snprintf(text, sizeof(text), "%s", rows[i].given);
         print_message("%s\n", rows[i].rule);
-        assert_string_equal(display_sanitize(text), rows[i].want);
+        assert_string_equal(display_sanitize_text(text), rows[i].want);
     }
 }
 

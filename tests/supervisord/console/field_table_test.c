@@ -39,7 +39,7 @@ FIELD_DEFINE_TEXT_WRITER(write_words, thing, object->flag ? "a b" : "")
 FIELD_DEFINE_NUMBER_GETTER(is_flagged, thing, object->flag)
 FIELD_DEFINE_STRUCT_GETTER(part_of, thing, object->part)
 
-#define IS(kind, member) FIELD_MEMBER(kind, thing, member)
+#define IS(kind, member) FIELD_FROM_MEMBER(kind, thing, member)
 #define HELP             .help = "It is."
 
 static const struct field fields[] = {
@@ -48,25 +48,25 @@ static const struct field fields[] = {
     {"digest", "DIGEST", IS(DIGEST, digest), HELP},
     {"elsewhere", "ELSEWHERE", IS(OPTIONAL_STRING, elsewhere), HELP},
     {"address", "ADDRESS", IS(ADDRESS, address), HELP},
-    {"word", "WORD", FIELD_ENUM_MEMBER(thing, state, color_name),
-     .valid_if = FIELD_IF_SET(thing, known), HELP},
-    {"words", "WORDS", FIELD_FROM_WRITER(LIST, write_words), HELP},
-    {"counts", "COUNTS", FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, thing, counts, color_name, 0, 3),
+    {"word", "WORD", FIELD_FROM_ENUM_MEMBER(thing, state, color_name),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(thing, known), HELP},
+    {"words", "WORDS", FIELD_FROM_TEXT_WRITER(LIST, write_words), HELP},
+    {"counts", "COUNTS", FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, thing, counts, color_name, 0, 3),
      HELP},
-    {"sum", "SUM", FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, thing, counts, color_name, 1, 3), HELP},
-    {"number", "NUMBER", IS(NUMBER, number), .valid_if = FIELD_IF_TRUE(is_flagged), HELP},
+    {"sum", "SUM", FIELD_FROM_COUNTER_ARRAY(COUNTER_SUM, thing, counts, color_name, 1, 3), HELP},
+    {"number", "NUMBER", IS(NUMBER, number), .valid_if = FIELD_IF_GETTER_NONZERO(is_flagged), HELP},
     {"half", NULL, FIELD_FROM_GETTER(NUMBER, half), HELP},
     {"id", "ID", IS(NONZERO_NUMBER, id), HELP},
     {"kibibytes", "KIB", IS(KIBIBYTES, bytes), HELP},
     {"flag", "FLAG", IS(FLAG, flag), HELP},
-    {"state", "STATE", FIELD_STATE_MEMBER(thing, state, color_name, 3),
-     .valid_if = FIELD_IF_SET(thing, name), HELP},
+    {"state", "STATE", FIELD_FROM_STATE_MEMBER(thing, state, color_name, 3),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(thing, name), HELP},
     {"span_seconds", "SPAN", IS(DURATION, span_ns), HELP},
     {"since_seconds", "SINCE", IS(ELAPSED, since_ns), HELP},
     {"ago_seconds", "AGO", IS(OPTIONAL_ELAPSED, ago_ns), HELP},
-    {"half_seconds", "HALF", FIELD_PERCENTILE_MEMBER(thing, spans, 50), HELP},
+    {"half_seconds", "HALF", FIELD_FROM_HISTOGRAM_MEMBER(thing, spans, 50), HELP},
     {"time", "TIME", IS(WALL_TIME, wall_ns), .infinite_time_text = "never", HELP},
-    {"size", "SIZE", FIELD_MEMBER(NUMBER, part, size), .get_container = part_of, HELP},
+    {"size", "SIZE", FIELD_FROM_MEMBER(NUMBER, part, size), .get_containing_struct = part_of, HELP},
     {"detail", NULL, "only alone", IS(STRING, name), HELP},
     {IS(NUMBER, number), HELP},
     {.help = NULL},
@@ -79,7 +79,7 @@ static size_t count;
 static void visit_things(struct field_iterator *walk)
 {
     for (size_t i = 0; i < count; i++)
-        field_visit(walk, &things[i], i);
+        field_visit_object(walk, &things[i], i);
 }
 
 static const struct field_table table = {.title = "Things",

@@ -98,11 +98,11 @@ static void check_health(const char *golden, int want)
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
-    assert_int_equal(health_write(&fixture.world, fixture.now, out), want);
+    assert_int_equal(health_write_issues(&fixture.world, fixture.now, out), want);
     fclose(out);
     golden_check(golden, text);
     free(text);
-    assert_int_equal(health_write(&fixture.world, fixture.now, NULL), want);
+    assert_int_equal(health_write_issues(&fixture.world, fixture.now, NULL), want);
 }
 
 static void test_health_report_matches_golden_files(void **state)
@@ -126,7 +126,7 @@ static void expect_issue(int want, const char *line)
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
-    assert_int_equal(health_write(&fixture.world, fixture.now, out), want);
+    assert_int_equal(health_write_issues(&fixture.world, fixture.now, out), want);
     fclose(out);
     snprintf(last_report, sizeof(last_report), "%s", text);
     if (line)

@@ -569,7 +569,7 @@ static size_t each_metric(void (*check)(const struct field *field))
     const struct field_table *table;
     size_t count = 0;
 
-    for (size_t i = 0; (table = fields_get_table(i)) != NULL; i++)
+    for (size_t i = 0; (table = fields_get_table_by_index(i)) != NULL; i++)
         for (const struct field *field = table->fields; field->help; field++)
             if (field->metric.name) {
                 check(field);

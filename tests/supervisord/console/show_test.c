@@ -9,7 +9,7 @@
 #include <json-c/json.h>
 
 #include "base/macro.h"
-#include "supervisord/console/fields/errors.h"
+#include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/show.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -22,7 +22,7 @@ static char *render_show(const struct show_request *show, enum show_topic what, 
     struct err err = {""};
     FILE *out = open_memstream(&text, &bytes);
 
-    assert_int_equal(show_write(show, what, json, out, &err), want);
+    assert_int_equal(show_write_topic(show, what, json, out, &err), want);
     fclose(out);
     if (want < 0) {
         assert_int_equal(bytes, 0);
@@ -54,14 +54,14 @@ static void test_output_matches_golden_files(void **state)
         enum show_topic what;
         const char *name;
     } rows[] = {
-        {SHOW_TOPIC_NODE_INFO, "info"},      {SHOW_TOPIC_HEALTH, "health"},
-        {SHOW_TOPIC_NODES, "nodes"},         {SHOW_TOPIC_ROUTERS, "routers"},
-        {SHOW_TOPIC_FENCING_GUARD, "guard"}, {SHOW_TOPIC_VIPS, "vips"},
-        {SHOW_TOPIC_PROBES, "probes"},       {SHOW_TOPIC_BREAKERS, "breakers"},
-        {SHOW_TOPIC_LB_PORTS, "shares"},     {SHOW_TOPIC_REGISTRIES, "registries"},
-        {SHOW_TOPIC_PROCESSES, "processes"}, {SHOW_TOPIC_HISTORY, "history"},
-        {SHOW_TOPIC_EVENTS, "events"},       {SHOW_TOPIC_CONFIG, "config"},
-        {SHOW_TOPIC_ERRORS, "errors"},
+        {SHOW_TOPIC_NODE_INFO, "info"},        {SHOW_TOPIC_HEALTH, "health"},
+        {SHOW_TOPIC_NODES, "nodes"},           {SHOW_TOPIC_ROUTERS, "routers"},
+        {SHOW_TOPIC_SELF_FENCING, "guard"},    {SHOW_TOPIC_VIPS, "vips"},
+        {SHOW_TOPIC_PROBES, "probes"},         {SHOW_TOPIC_CIRCUIT_BREAKERS, "breakers"},
+        {SHOW_TOPIC_LB_PORTS, "shares"},       {SHOW_TOPIC_REGISTRIES, "registries"},
+        {SHOW_TOPIC_PROCESSES, "processes"},   {SHOW_TOPIC_STATE_CHANGES, "history"},
+        {SHOW_TOPIC_EVENTS, "events"},         {SHOW_TOPIC_CONFIG, "config"},
+        {SHOW_TOPIC_ERROR_COUNTERS, "errors"},
     };
     struct show_request show = {.world = &fixture.world};
 
@@ -102,7 +102,7 @@ static void test_shows_unknown_and_empty_state(void **state)
     fixture.peers[0].is_reachable = false;
     check_golden(&show, SHOW_TOPIC_ROUTERS, "routers_unknown");
     check_golden(&show, SHOW_TOPIC_VIPS, "vips_unknown");
-    check_golden(&show, SHOW_TOPIC_FENCING_GUARD, "guard_unknown");
+    check_golden(&show, SHOW_TOPIC_SELF_FENCING, "guard_unknown");
     check_golden(&show, SHOW_TOPIC_PROBES, "probes_unknown");
     check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_unknown");
     check_golden(&show, SHOW_TOPIC_NODES, "nodes_unknown");
@@ -129,9 +129,10 @@ static void test_rejects_invalid_arguments(void **state)
          "there is no probe \"minio-wirte\", the nearest name is minio-write"},
         {SHOW_TOPIC_PROBES, "xxxxxxxxxxxxxx", -ENOENT,
          "there is no probe \"xxxxxxxxxxxxxx\"; see show probes"},
-        {SHOW_TOPIC_HISTORY, "0", -EINVAL, "\"0\" is no number of lines, must be 1 to 512"},
-        {SHOW_TOPIC_HISTORY, "-1", -EINVAL, "\"-1\" is no number of lines, must be 1 to 512"},
-        {SHOW_TOPIC_HISTORY, "513", -EINVAL, "\"513\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_STATE_CHANGES, "0", -EINVAL, "\"0\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_STATE_CHANGES, "-1", -EINVAL, "\"-1\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_STATE_CHANGES, "513", -EINVAL,
+         "\"513\" is no number of lines, must be 1 to 512"},
         {SHOW_TOPIC_EVENTS, "1x", -EINVAL, "\"1x\" is no number of lines, must be 1 to 512"},
         {SHOW_TOPIC_EVENTS, "99999999999999999999", -EINVAL,
          "\"99999999999999999999\" is no number of lines, must be 1 to 512"},
@@ -155,7 +156,7 @@ static void test_limits_output_to_last_events(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    text = render_show(&show, SHOW_TOPIC_HISTORY, false, 0);
+    text = render_show(&show, SHOW_TOPIC_STATE_CHANGES, false, 0);
     assert_null(strstr(text, "backup"));
     assert_non_null(strstr(text, "running"));
     free(text);
@@ -177,20 +178,20 @@ static void test_errors_count_from_baseline(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    baseline = fields_errors_take_snapshot(&fixture.world);
+    baseline = error_counters_take_snapshot(&fixture.world);
     assert_non_null(baseline);
-    show.error_baseline = baseline;
-    text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
+    show.error_counts_at_last_clear = baseline;
+    text = render_show(&show, SHOW_TOPIC_ERROR_COUNTERS, false, 0);
     assert_string_equal(text, "no errors\n");
     free(text);
     fixture.routers[0].counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] += 4;
     fixture.probes.states[1].failure_counts[PROBE_REASON_BAD_STATUS] = 2;
-    text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
+    text = render_show(&show, SHOW_TOPIC_ERROR_COUNTERS, false, 0);
     assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"
                               "    4  router  registry/ipv4  discarded foreign-source\n"
                               "    2  probe   minio-write    failed status\n");
     free(text);
-    fields_errors_free_snapshot(baseline);
+    error_counters_free_snapshot(baseline);
 }
 
 static void test_environment_hides_secrets(void **state)
@@ -203,7 +204,7 @@ static void test_environment_hides_secrets(void **state)
     setenv("REGHA_TEST_WORD", "plain", 1);
     setenv("REGISTRY_HTTP_Secret", "hidden-value", 1);
     setenv("AWS_ACCESS_KEY_ID", "hidden-value", 1);
-    text = render_show(&show, SHOW_TOPIC_ENV, false, 0);
+    text = render_show(&show, SHOW_TOPIC_ENVIRONMENT, false, 0);
     assert_non_null(strstr(text, "plain"));
     assert_non_null(strstr(text, "REGISTRY_HTTP_Secret"));
     assert_null(strstr(text, "hidden-value"));

@@ -3,8 +3,8 @@
  * fields/errors - collects the error counters for `show errors`, and the snapshot of them that
  * `clear counters` saves.
  */
-#ifndef SUPERVISORD_CONSOLE_FIELDS_ERRORS_H
-#define SUPERVISORD_CONSOLE_FIELDS_ERRORS_H
+#ifndef SUPERVISORD_CONSOLE_FIELDS_ERROR_COUNTERS_H
+#define SUPERVISORD_CONSOLE_FIELDS_ERROR_COUNTERS_H
 
 #include "supervisord/world/world.h"
 
@@ -14,7 +14,7 @@ struct error_count_snapshot;
  * Takes a snapshot of the counters for `clear counters`. `show errors` subtracts it; the metrics
  * are never reset. Returns NULL if out of memory.
  */
-struct error_count_snapshot *fields_errors_take_snapshot(const struct world *world);
-void fields_errors_free_snapshot(struct error_count_snapshot *baseline); /* Accepts NULL. */
+struct error_count_snapshot *error_counters_take_snapshot(const struct world *world);
+void error_counters_free_snapshot(struct error_count_snapshot *snapshot); /* Accepts NULL. */
 
 #endif
