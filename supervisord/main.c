@@ -176,15 +176,15 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
     struct err err;
 
     if (signal_number == SIGHUP) {
-        systemd_notify_reloading(&daemon->core.service_manager, now);
-        if (core_reload(&daemon->core, now, &err) < 0)
+        systemd_notify_reloading(&daemon->core.systemd_notifier, now);
+        if (core_reload_config(&daemon->core, now, &err) < 0)
             log_err("reload refused", "mistakes=\"%s\"",
                     log_quote(err.text, quoted_errors, sizeof(quoted_errors)));
-        systemd_notify_ready(&daemon->core.service_manager);
+        systemd_notify_ready(&daemon->core.systemd_notifier);
         return;
     }
     daemon->core.world.is_stopping = true;
-    systemd_notify_stopping(&daemon->core.service_manager);
+    systemd_notify_stopping(&daemon->core.systemd_notifier);
     loop_stop(daemon->loop, 0);
 }
 
@@ -275,7 +275,7 @@ static int run_daemon(const struct options *options)
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->config_path);
-        systemd_notify_ready(&daemon->core.service_manager);
+        systemd_notify_ready(&daemon->core.systemd_notifier);
         status = loop_run(daemon->loop);
         log_info("stopped", "status=%d", status);
     }

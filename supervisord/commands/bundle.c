@@ -30,8 +30,8 @@ static int request_config_file_read(struct command_call *call, command_handler *
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
-    if (launcher_request_file_reread(call->context->core, registry,
-                                     &call->config_read_request_serial, &err) < 0)
+    if (launcher_request_config_reread(call->context->core, registry,
+                                       &call->config_read_request_serial, &err) < 0)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     return command_call_set_pending(call, on_files_read, CONFIG_FILE_READ_TIMEOUT_NS,
                                     "regha-launcher reads the files of registry %s",

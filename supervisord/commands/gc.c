@@ -49,16 +49,16 @@ static bool parse_gc_options(const struct command_call *call, struct gc_options 
 static void write_storage_problems(const struct gc_coordinator_storage_problems *problems,
                                    uint64_t count, FILE *out)
 {
-    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_PROBLEMS_MAX); i++) {
+    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_STORAGE_PROBLEMS_MAX); i++) {
         const struct gc_offender *problem = &problems->entries[i];
 
         fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
                 problem->repository[0] ? problem->repository : "storage",
                 problem->tag[0] ? ":" : "", problem->tag, problem->problem, problem->remedy);
     }
-    if (count > GC_COORDINATOR_PROBLEMS_MAX)
+    if (count > GC_COORDINATOR_STORAGE_PROBLEMS_MAX)
         fprintf(out, "  and %llu more; the log of reghad has all %llu\n",
-                (unsigned long long)(count - GC_COORDINATOR_PROBLEMS_MAX),
+                (unsigned long long)(count - GC_COORDINATOR_STORAGE_PROBLEMS_MAX),
                 (unsigned long long)count);
 }
 
@@ -72,7 +72,7 @@ static void write_storage_problems_json(const struct gc_coordinator_storage_prob
                                         uint64_t count, FILE *out)
 {
     fprintf(out, ",\"offender_count\":%llu,\"offenders\":[", (unsigned long long)count);
-    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_PROBLEMS_MAX); i++) {
+    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_STORAGE_PROBLEMS_MAX); i++) {
         write_json_member(i == 0 ? "{" : ",{", "repository", problems->entries[i].repository, out);
         write_json_member(",", "tag", problems->entries[i].tag, out);
         write_json_member(",", "problem", problems->entries[i].problem, out);

@@ -53,7 +53,7 @@ int command_node_pause(struct command_call *call)
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
         until_ns = OPERATOR_PAUSE_FOREVER;
-    core_operator_pause(call->context->core, until_ns, call->uid, call->now);
+    core_operator_set_pause_deadline(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "paused until %s: nothing changes by itself\n",
             until_ns != OPERATOR_PAUSE_FOREVER ? display_format_local_time(until_ns, text)
                                                : "it is resumed");
@@ -62,7 +62,7 @@ int command_node_pause(struct command_call *call)
 
 int command_node_resume(struct command_call *call)
 {
-    core_operator_pause(call->context->core, 0, call->uid, call->now);
+    core_operator_set_pause_deadline(call->context->core, 0, call->uid, call->now);
     fputs("resumed\n", call->out);
     return wait_until_operator_state_saved(call);
 }

@@ -102,15 +102,17 @@ int command_registry_run_action(struct command_call *call)
     if (strcmp(action, "restart") == 0)
         return restart_registry(call, registry);
     if (strcmp(action, "stop") == 0)
-        r = core_operator_set_run_override(core, name, OPERATOR_RUN_OVERRIDE_STOP, call->uid, &err);
+        r = core_operator_set_start_stop_override(core, name, OPERATOR_RUN_OVERRIDE_STOP, call->uid,
+                                                  &err);
     else if (strcmp(action, "start") == 0)
-        r = core_operator_set_run_override(core, name, OPERATOR_RUN_OVERRIDE_AUTO, call->uid, &err);
+        r = core_operator_set_start_stop_override(core, name, OPERATOR_RUN_OVERRIDE_AUTO, call->uid,
+                                                  &err);
     else if (strcmp(action, "readonly") == 0)
-        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_OVERRIDE_READONLY,
-                                             call->uid, &err);
+        r = core_operator_set_readonly_override(core, name, OPERATOR_WRITE_OVERRIDE_READONLY,
+                                                call->uid, &err);
     else if (strcmp(action, "readwrite") == 0)
-        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_OVERRIDE_READWRITE,
-                                             call->uid, &err);
+        r = core_operator_set_readonly_override(core, name, OPERATOR_WRITE_OVERRIDE_READWRITE,
+                                                call->uid, &err);
     else
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
                                    "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
@@ -128,7 +130,7 @@ int command_registry_clear_failures(struct command_call *call)
 
     if (name && !command_call_find_registry(call, name))
         return WORLD_RESULT_USAGE_ERROR;
-    core_operator_clear_failures(core, name, call->uid);
+    core_operator_clear_registry_failures(core, name, call->uid);
     return command_call_finish(call, WORLD_RESULT_DONE, "what failed here is forgotten%s",
                                operator_is_paused(&core->world.overrides, core->world.wall_ns)
                                    ? "; this node is judged anew after the pause"

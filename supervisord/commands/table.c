@@ -152,7 +152,7 @@ static int run_reload(struct command_call *call)
     struct core *core = call->context->core;
     struct err err = {""};
 
-    if (core_reload(core, call->now, &err) == 0)
+    if (core_reload_config(core, call->now, &err) == 0)
         return command_call_finish(call, WORLD_RESULT_DONE,
                                    "the configuration has been read and applied");
     const char *errors = core->world.reload.errors;

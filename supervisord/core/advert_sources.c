@@ -10,7 +10,7 @@ static bool status_has_source_address(const struct peer_status *status,
     return false;
 }
 
-void advert_sources_add_to_status(const struct world *world, struct peer_status *status)
+void advert_sources_add_to_node_status(const struct world *world, struct peer_status *status)
 {
     bool is_complete = true;
 
@@ -43,7 +43,7 @@ static bool is_allowed_peer(const struct vrrp_params *params, const struct addre
 static bool allow_node_source_addresses(struct vrrp_params *params,
                                         const struct peer_status *status)
 {
-    bool has_reported_source = false, have_all_sources_fit = true;
+    bool has_reported_source = false, are_all_sources_allowed = true;
 
     for (size_t i = 0; i < status->advert_source_count; i++) {
         if (status->advert_source_addresses[i].family != params->family)
@@ -52,9 +52,9 @@ static bool allow_node_source_addresses(struct vrrp_params *params,
             !is_allowed_peer(params, &status->advert_source_addresses[i]))
             params->peers[params->peer_count++] = status->advert_source_addresses[i];
         has_reported_source = true;
-        have_all_sources_fit &= is_allowed_peer(params, &status->advert_source_addresses[i]);
+        are_all_sources_allowed &= is_allowed_peer(params, &status->advert_source_addresses[i]);
     }
-    return has_reported_source && have_all_sources_fit;
+    return has_reported_source && are_all_sources_allowed;
 }
 
 void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_params *params)

@@ -15,7 +15,7 @@
  * Adds the source addresses of this node's adverts to its status. The list is either complete or
  * empty, because other nodes may reject adverts from addresses that are not listed.
  */
-void advert_sources_add_to_status(const struct world *world, struct peer_status *status);
+void advert_sources_add_to_node_status(const struct world *world, struct peer_status *status);
 
 /*
  * Adds the advert source addresses that the other nodes report to the router's accepted peers.

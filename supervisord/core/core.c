@@ -10,7 +10,6 @@
 #include "base/wall_clock.h"
 #include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
-#include "supervisord/core/assemble.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
@@ -18,14 +17,15 @@
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
-#include "supervisord/core/other_daemon.h"
+#include "supervisord/core/other_vrrp_daemon.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
+#include "supervisord/core/runtime_state.h"
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/world/journal.h"
 
-#define TICK_INTERVAL_NS           (1 * NS_PER_S)
+#define PERIODIC_TASKS_INTERVAL_NS (1 * NS_PER_S)
 #define READINESS_POLL_INTERVAL_NS (20 * NS_PER_MS)
 
 /* Loading and reloading the settings, and recomputing their defaults. */
@@ -78,31 +78,31 @@ static int read_settings(struct core *core, uint32_t expected_hash, FILE *errors
     return r;
 }
 
-static void advance_bundle_replication(struct core *core, struct monotime now)
+static void run_config_replication_step(struct core *core, struct monotime now)
 {
     const struct bundle_replication_changes changes =
         bundle_replication_evaluate(core->bundles, now);
 
-    core->is_dirty |= changes.must_resend_desired_state;
+    core->needs_reconcile |= changes.must_resend_desired_state;
     core->are_settings_stale |= changes.must_recompute_default_settings;
 }
 
 static int apply_settings(struct core *core, struct settings *settings, struct err *err)
 {
-    const int r = assemble_state_from_settings(core, settings, err);
+    const int r = runtime_state_rebuild_from_settings(core, settings, err);
 
     if (r < 0) {
         settings_free(settings);
         return r;
     }
-    core->settings_postponed_reason[0] = '\0';
+    core->settings_update_postponed_reason[0] = '\0';
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, monotime_now());
     breakers_apply_settings(core, monotime_now());
     bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
-    advance_bundle_replication(core, monotime_now());
+    run_config_replication_step(core, monotime_now());
     reconcile_run(core, monotime_now());
-    reconcile_send_all_goals(core);
+    reconcile_resend_desired_state(core);
     if (core->on_settings_changed)
         core->on_settings_changed(core->owner);
     return 0;
@@ -130,7 +130,7 @@ static void record_reload_result(struct core *core, bool succeeded, struct monot
                 succeeded ? "read again" : "the old configuration goes on");
 }
 
-int core_reload(struct core *core, struct monotime now, struct err *err)
+int core_reload_config(struct core *core, struct monotime now, struct err *err)
 {
     struct memory_stream errors = {0};
     struct settings *settings;
@@ -174,17 +174,17 @@ int core_check_config(struct core *core, FILE *out)
  * Logs why the computed defaults cannot be updated now. A repeated reason is not logged again,
  * because the update is retried every second while the node waits for its address.
  */
-static void log_postponed_settings_update(struct core *core, const char *reason,
+static void log_defaults_update_postponed(struct core *core, const char *reason,
                                           struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_RELOAD, LOG_LEVEL_WARNING,
                                         core->world.settings_path, "", "postponed"};
 
-    if (strncmp(core->settings_postponed_reason, reason,
-                sizeof(core->settings_postponed_reason) - 1) == 0)
+    if (strncmp(core->settings_update_postponed_reason, reason,
+                sizeof(core->settings_update_postponed_reason) - 1) == 0)
         return;
-    snprintf(core->settings_postponed_reason, sizeof(core->settings_postponed_reason), "%s",
-             reason);
+    snprintf(core->settings_update_postponed_reason, sizeof(core->settings_update_postponed_reason),
+             "%s", reason);
     journal_add(&core->world, now, &entry, "%s", reason);
 }
 
@@ -201,14 +201,14 @@ void core_recompute_default_settings(struct core *core, struct monotime now)
         read_settings(core, core->world.settings->config_text_hash, errors.out, &settings);
     fclose(errors.out);
     if (r == -ESTALE) {
-        log_postponed_settings_update(
+        log_defaults_update_postponed(
             core, "what it depends on has changed, and so has the file itself: reload to apply",
             now);
     } else if (r < 0) {
-        log_postponed_settings_update(core, errors.text, now);
+        log_defaults_update_postponed(core, errors.text, now);
         save_reload_errors(&core->world.reload, &errors);
     } else if (apply_settings(core, settings, &err) < 0) {
-        log_postponed_settings_update(core, err.text, now);
+        log_defaults_update_postponed(core, err.text, now);
     }
     free(errors.text);
 }
@@ -220,7 +220,7 @@ static void handle_reevaluation_timer(struct loop_timer *timer, struct monotime 
     struct core *core = timer->owner;
 
     (void)now;
-    core->is_dirty = true;
+    core->needs_reconcile = true;
 }
 
 static void poll_starting_registries(struct loop_timer *timer, struct monotime now)
@@ -252,46 +252,46 @@ static void notify_systemd_status(struct core *core)
     for (size_t i = 0; i < world->registry_count; i++)
         running_count += world->registries[i]->status.state == REGISTRY_RUNNING;
     if (world->is_waiting_for_node_address)
-        systemd_notify_status(&core->service_manager,
+        systemd_notify_status(&core->systemd_notifier,
                               "waits: none of the nodes' addresses is on this host");
     else
-        systemd_notify_status(&core->service_manager, "%s, %zu of %zu registries running",
+        systemd_notify_status(&core->systemd_notifier, "%s, %zu of %zu registries running",
                               world_overall_state_name(world), running_count,
                               world->registry_count);
 }
 
-static void handle_tick(struct loop_timer *timer, struct monotime now)
+static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
 {
     struct core *core = timer->owner;
     struct process_stats state;
 
     core->world.wall_ns = wall_clock_ns();
-    core_operator_tick(core, core->world.wall_ns, now);
+    core_operator_handle_clock_jump(core, core->world.wall_ns, now);
     process_read_stats(core->loop, &state);
     core->world.processes[WORLD_PROCESS_REGHAD].state = state;
-    host_watch_tick(core);
-    storage_watch_tick(core, now);
-    gc_coordinator_tick(core, now);
-    other_daemon_poll(core, now);
+    host_watch_poll_missing_address(core);
+    storage_watch_rerun_due_probes(core, now);
+    gc_coordinator_run_periodic_checks(core, now);
+    other_vrrp_daemon_poll(core, now);
     saved_rules_poll(&core->world.saved_rules, now);
-    reports_expire_router_states(core, now);
+    reports_expire_stale_vrrp_states(core, now);
     /*
      * Force a reconciliation on every tick, which also refreshes the status sent to the other
      * nodes.
      */
-    core->is_dirty = true;
+    core->needs_reconcile = true;
     notify_systemd_status(core);
-    (void)loop_timer_set(core->loop, timer, monotime_add(now, TICK_INTERVAL_NS));
+    (void)loop_timer_set(core->loop, timer, monotime_add(now, PERIODIC_TASKS_INTERVAL_NS));
 }
 
-static void handle_loop_iteration_end(void *owner, struct monotime now)
+static void run_deferred_updates(void *owner, struct monotime now)
 {
     struct core *core = owner;
 
-    advance_bundle_replication(core, now);
+    run_config_replication_step(core, now);
     if (core->are_settings_stale)
         core_recompute_default_settings(core, now);
-    if (core->is_dirty)
+    if (core->needs_reconcile)
         reconcile_run(core, now);
 }
 
@@ -300,9 +300,9 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
 static void handle_channel_connected(struct core *core, enum world_process_kind kind,
                                      struct monotime now)
 {
-    reports_handle_connection_change(core, kind, true, now);
-    core->needs_full_goal_resend[kind] = true;
-    core->are_lb_goals_current = false;
+    reports_handle_ipc_connection_change(core, kind, true, now);
+    core->needs_full_state_resend[kind] = true;
+    core->is_sent_lb_state_current = false;
 }
 
 static void handle_vrrp_channel_connected(void *owner, struct monotime now)
@@ -322,17 +322,17 @@ static void handle_launcher_channel_connected(void *owner, struct monotime now)
 
 static void handle_vrrp_channel_lost(void *owner, struct monotime now)
 {
-    reports_handle_connection_change(owner, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_ipc_connection_change(owner, WORLD_PROCESS_VRRP, false, now);
 }
 
 static void handle_net_channel_lost(void *owner, struct monotime now)
 {
-    reports_handle_connection_change(owner, WORLD_PROCESS_NET, false, now);
+    reports_handle_ipc_connection_change(owner, WORLD_PROCESS_NET, false, now);
 }
 
 static void handle_launcher_channel_lost(void *owner, struct monotime now)
 {
-    reports_handle_connection_change(owner, WORLD_PROCESS_LAUNCHER, false, now);
+    reports_handle_ipc_connection_change(owner, WORLD_PROCESS_LAUNCHER, false, now);
 }
 
 static int open_ipc_channels(struct core *core, struct err *err)
@@ -341,7 +341,7 @@ static int open_ipc_channels(struct core *core, struct err *err)
         enum world_process_kind kind;
         const char *user;
         struct channel_client_params params;
-    } channel_specs[] = {
+    } ipc_channel_configs[] = {
         {WORLD_PROCESS_VRRP,
          PROCESS_VRRP_DAEMON_USER,
          {.path = PROCESS_VRRP_DAEMON_SOCKET,
@@ -365,15 +365,16 @@ static int open_ipc_channels(struct core *core, struct err *err)
           .on_disconnected = handle_launcher_channel_lost}},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(channel_specs); i++) {
-        struct channel_client_params params = channel_specs[i].params;
+    for (size_t i = 0; i < ARRAY_SIZE(ipc_channel_configs); i++) {
+        struct channel_client_params params = ipc_channel_configs[i].params;
         gid_t group;
-        int r = privileges_lookup_user(channel_specs[i].user, &params.server_uid, &group, err);
+        int r =
+            privileges_lookup_user(ipc_channel_configs[i].user, &params.server_uid, &group, err);
 
         params.owner = core;
         if (r == 0)
-            r = channel_client_open(core->loop, &params, &core->ipc_clients[channel_specs[i].kind],
-                                    err);
+            r = channel_client_open(core->loop, &params,
+                                    &core->ipc_clients[ipc_channel_configs[i].kind], err);
         if (r < 0)
             return r;
     }
@@ -393,16 +394,16 @@ static void init_runtime_state(struct core *core, const char *path)
     core->world.processes[WORLD_PROCESS_REGHAD].connection_changed_at = core->probes_started_at;
 }
 
-static void dispatch_peer_request(void *owner, const struct incoming_request *call,
+static void dispatch_peer_request(void *owner, const struct incoming_request *request,
                                   struct monotime now)
 {
     struct core *core = owner;
-    const struct core_request_handler *handler = &core->request_handlers[call->type];
+    const struct core_request_handler *handler = &core->request_handlers[request->type];
 
     if (handler->handle)
-        handler->handle(handler->owner, call, now);
+        handler->handle(handler->owner, request, now);
     else
-        request_transport_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
+        request_transport_send_reply(core->requests, request->call_id, -EOPNOTSUPP, NULL, 0);
 }
 
 static int open_request_transport(struct core *core, struct err *err)
@@ -415,7 +416,7 @@ static int open_request_transport(struct core *core, struct err *err)
     return r;
 }
 
-static int open_bundle_replication(struct core *core, struct err *err)
+static int start_config_replication(struct core *core, struct err *err)
 {
     core->bundles =
         bundle_replication_new(core->loop, &core->world, core->requests, &core->registry_cache);
@@ -441,7 +442,7 @@ static int open_subsystems(struct core *core, struct err *err)
     if (r == 0)
         r = breakers_new(core, err);
     if (r == 0)
-        r = open_bundle_replication(core, err);
+        r = start_config_replication(core, err);
     if (r == 0)
         r = gc_coordinator_new(core, err);
     return r < 0 ? r : open_ipc_channels(core, err);
@@ -455,15 +456,15 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     *core = (struct core){.loop = loop, .allowlist_path = REGISTRY_ALLOWLIST_PATH};
     init_runtime_state(core, path);
     loop_timer_init(&core->evaluation_timer, "judge again", handle_reevaluation_timer, core);
-    loop_timer_init(&core->tick_timer, "tick", handle_tick, core);
+    loop_timer_init(&core->once_per_second_timer, "tick", run_periodic_tasks, core);
     loop_timer_init(&core->readiness_poll_timer, "ready probe", poll_starting_registries, core);
-    host_watch_open(core);
+    host_watch_init(core);
     int r = read_settings(core, 0, errors, &settings);
     if (r < 0)
         return r;
     r = open_subsystems(core, &err);
     if (r == 0)
-        r = assemble_state_from_settings(core, settings, &err);
+        r = runtime_state_rebuild_from_settings(core, settings, &err);
     if (r < 0) {
         fprintf(errors, "%s\n", err.text);
         settings_free(settings);
@@ -477,10 +478,10 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     breakers_apply_settings(core, core->probes_started_at);
     bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0,
                                       core->probes_started_at);
-    core->is_dirty = true;
-    loop_set_iteration_end_callback(loop, handle_loop_iteration_end, core);
-    systemd_notify_init(&core->service_manager, loop);
-    (void)loop_timer_set(loop, &core->tick_timer, core->probes_started_at);
+    core->needs_reconcile = true;
+    loop_set_iteration_end_callback(loop, run_deferred_updates, core);
+    systemd_notify_init(&core->systemd_notifier, loop);
+    (void)loop_timer_set(loop, &core->once_per_second_timer, core->probes_started_at);
     return 0;
 }
 
@@ -492,9 +493,9 @@ void core_close(struct core *core)
     core->world.request_counters = NULL;
     request_transport_free(core->requests);
     loop_timer_cancel(core->loop, &core->evaluation_timer);
-    loop_timer_cancel(core->loop, &core->tick_timer);
+    loop_timer_cancel(core->loop, &core->once_per_second_timer);
     loop_timer_cancel(core->loop, &core->readiness_poll_timer);
-    host_watch_close(core);
+    host_watch_fini(core);
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundle_replication_free(core->bundles);
     breakers_free(core);
@@ -503,10 +504,10 @@ void core_close(struct core *core)
     core_operator_fini(core);
     maintenance_query_fini(&core->maintenance_query);
     saved_rules_fini(&core->world.saved_rules);
-    assemble_free_state(core);
+    runtime_state_free(core);
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
     explicit_bzero(&core->registry_cache, sizeof(core->registry_cache));
-    explicit_bzero(&core->sent_heartbeat_goal, sizeof(core->sent_heartbeat_goal));
+    explicit_bzero(&core->sent_heartbeat_config, sizeof(core->sent_heartbeat_config));
     free(core->world.reload.errors);
     free(core->world.events);
 }

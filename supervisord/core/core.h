@@ -26,7 +26,7 @@ void core_close(struct core *core);
  * Rereads the configuration and applies the changes. An invalid configuration is rejected as a
  * whole, and the previous settings stay in effect.
  */
-int core_reload(struct core *core, struct monotime now, struct err *err);
+int core_reload_config(struct core *core, struct monotime now, struct err *err);
 
 /*
  * Recomputes the defaults that depend on the registries' config.yml and on this node's address,

@@ -14,7 +14,7 @@
  * (the probe's URL without the scheme) and the probe's arguments. Returns false if argv does not
  * fit.
  */
-static bool build_exec_request(const struct probe_params *params, uint32_t run_serial,
+static bool build_exec_request(const struct probe_params *params, uint32_t probe_run_id,
                                struct registry_exec_probe_goal *ret_exec_request)
 {
     const char *program = probe_target_url_get_program(params);
@@ -27,16 +27,16 @@ static bool build_exec_request(const struct probe_params *params, uint32_t run_s
     memcpy(ret_exec_request->argv, program, program_bytes);
     memcpy(ret_exec_request->argv + program_bytes, params->arguments, params->arguments_bytes);
     ret_exec_request->argv_bytes = (uint16_t)(program_bytes + params->arguments_bytes);
-    ret_exec_request->attempt_id = run_serial;
+    ret_exec_request->attempt_id = probe_run_id;
     ret_exec_request->timeout_ns = params->timeout_ns;
     return true;
 }
 
-static int request_probe_run(void *owner, const struct probe_params *params, uint32_t run_serial)
+static int request_probe_run(void *owner, const struct probe_params *params, uint32_t probe_run_id)
 {
     struct registry_exec_probe_goal exec_request;
 
-    if (!build_exec_request(params, run_serial, &exec_request))
+    if (!build_exec_request(params, probe_run_id, &exec_request))
         return -EMSGSIZE;
     return launcher_send_request(owner, &registry_message_exec_probe_goal_layout, &exec_request);
 }
@@ -56,9 +56,9 @@ int exec_probes_resend_pending(struct core *core)
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
-        const uint32_t run_serial = probe_set_get_exec_attempt_id(probes, i);
+        const uint32_t probe_run_id = probe_set_get_exec_attempt_id(probes, i);
 
-        if (run_serial == 0 || !build_exec_request(params, run_serial, &exec_request))
+        if (probe_run_id == 0 || !build_exec_request(params, probe_run_id, &exec_request))
             continue;
         if (channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
                                      &registry_message_exec_probe_goal_layout, &exec_request) < 0)
@@ -71,13 +71,14 @@ int exec_probes_resend_pending(struct core *core)
 void exec_probes_handle_status(struct core *core, const struct registry_exec_probe_status *status,
                                struct monotime now)
 {
-    static const enum probe_exec_termination kind_by_outcome[REGISTRY_EXEC_PROBE_OUTCOME_COUNT] = {
-        [REGISTRY_EXEC_PROBE_OUTCOME_EXITED] = PROBE_EXEC_EXITED,
-        [REGISTRY_EXEC_PROBE_OUTCOME_SIGNAL] = PROBE_EXEC_KILLED_BY_SIGNAL,
-        [REGISTRY_EXEC_PROBE_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
-        [REGISTRY_EXEC_PROBE_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,
-    };
-    struct probe_exec_result result = {.termination = kind_by_outcome[status->outcome],
+    static const enum probe_exec_termination
+        termination_by_outcome[REGISTRY_EXEC_PROBE_OUTCOME_COUNT] = {
+            [REGISTRY_EXEC_PROBE_OUTCOME_EXITED] = PROBE_EXEC_EXITED,
+            [REGISTRY_EXEC_PROBE_OUTCOME_SIGNAL] = PROBE_EXEC_KILLED_BY_SIGNAL,
+            [REGISTRY_EXEC_PROBE_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
+            [REGISTRY_EXEC_PROBE_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,
+        };
+    struct probe_exec_result result = {.termination = termination_by_outcome[status->outcome],
                                        .status_or_signal = status->code};
 
     snprintf(result.output, sizeof(result.output), "%.95s", status->output);

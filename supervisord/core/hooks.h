@@ -18,7 +18,7 @@ struct core;
  * states are sent only if `send_all` is set. Returns the number of messages sent, or -1 if the
  * channel is lost.
  */
-int hooks_send_goals(struct core *core, bool send_all);
+int hooks_send_states_to_launcher(struct core *core, bool resend_unchanged);
 
 /* Handles the launcher's report on the hooks of a virtual router or registry. */
 void hooks_handle_launcher_status(struct core *core, const struct registry_hook_status *status,

@@ -3,7 +3,7 @@
 
 #include "supervisord/settings/networks.h"
 
-#define SCAN_DELAY_NS (50 * NS_PER_MS)
+#define NETWORK_SCAN_DELAY_NS (50 * NS_PER_MS)
 
 static bool have_networks_changed(const struct settings *settings)
 {
@@ -18,34 +18,36 @@ static bool have_networks_changed(const struct settings *settings)
     return is_different;
 }
 
-static void scan_networks(struct core *core)
+static void check_for_network_changes(struct core *core)
 {
     core->are_settings_stale |= have_networks_changed(core->world.settings);
 }
 
-static void handle_scan_timer(struct loop_timer *timer, struct monotime now)
+static void handle_network_scan_timer(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    scan_networks(timer->owner);
+    check_for_network_changes(timer->owner);
 }
 
-void host_watch_open(struct core *core)
+void host_watch_init(struct core *core)
 {
-    loop_timer_init(&core->network_scan_timer, "networks of this host", handle_scan_timer, core);
+    loop_timer_init(&core->network_scan_timer, "networks of this host", handle_network_scan_timer,
+                    core);
 }
 
-void host_watch_close(struct core *core)
+void host_watch_fini(struct core *core)
 {
     loop_timer_cancel(core->loop, &core->network_scan_timer);
 }
 
-void host_watch_schedule_scan(struct core *core, struct monotime now)
+void host_watch_schedule_network_scan(struct core *core, struct monotime now)
 {
-    (void)loop_timer_set(core->loop, &core->network_scan_timer, monotime_add(now, SCAN_DELAY_NS));
+    (void)loop_timer_set(core->loop, &core->network_scan_timer,
+                         monotime_add(now, NETWORK_SCAN_DELAY_NS));
 }
 
-void host_watch_tick(struct core *core)
+void host_watch_poll_missing_address(struct core *core)
 {
     if (core->world.settings->is_address_missing)
-        scan_networks(core);
+        check_for_network_changes(core);
 }

@@ -13,17 +13,17 @@
 
 #include "supervisord/core/state/state.h"
 
-void host_watch_open(struct core *core);
-void host_watch_close(struct core *core);
+void host_watch_init(struct core *core);
+void host_watch_fini(struct core *core);
 
 /* Schedules a rescan of the host's addresses after a network change. */
-void host_watch_schedule_scan(struct core *core, struct monotime now);
+void host_watch_schedule_network_scan(struct core *core, struct monotime now);
 
 /*
  * Call every second. Rescans the host's addresses while this node's configured address is on no
  * interface. Polling is needed because regha-net, which normally reports new addresses, may not be
  * running.
  */
-void host_watch_tick(struct core *core);
+void host_watch_poll_missing_address(struct core *core);
 
 #endif

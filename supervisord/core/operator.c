@@ -23,7 +23,7 @@ static void handle_save_result(void *owner, int result, struct monotime now)
 
 static void save_overrides(struct core *core, struct monotime now)
 {
-    core->is_dirty = true;
+    core->needs_reconcile = true;
     if (!core->override_file.loop)
         return;
     core->world.has_unsaved_overrides = true;
@@ -50,19 +50,19 @@ void core_operator_load_overrides(struct core *core, const char *path)
     world->overrides.mode_is_transient = false;
 }
 
-void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
+void core_operator_handle_clock_jump(struct core *core, int64_t wall_ns, struct monotime now)
 {
-    struct operator_overrides *state = &core->world.overrides;
+    struct operator_overrides *overrides = &core->world.overrides;
     const int64_t wall_offset_ns = wall_ns - now.ns,
-                  jump_ns = wall_offset_ns - core->wall_clock_offset_ns;
-    const bool clock_was_set =
-        core->wall_clock_offset_ns != 0 && (jump_ns >= NS_PER_S || jump_ns <= -NS_PER_S);
+                  clock_jump_ns = wall_offset_ns - core->wall_clock_offset_ns;
+    const bool has_clock_jumped = core->wall_clock_offset_ns != 0 &&
+                                  (clock_jump_ns >= NS_PER_S || clock_jump_ns <= -NS_PER_S);
 
     core->wall_clock_offset_ns = wall_offset_ns;
-    if (!clock_was_set || !operator_is_paused(state, wall_ns - jump_ns) ||
-        state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER)
+    if (!has_clock_jumped || !operator_is_paused(overrides, wall_ns - clock_jump_ns) ||
+        overrides->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER)
         return;
-    state->paused_until_wall_ns += jump_ns;
+    overrides->paused_until_wall_ns += clock_jump_ns;
     save_overrides(core, now);
 }
 
@@ -74,16 +74,17 @@ void core_operator_fini(struct core *core)
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
                             struct monotime now)
 {
-    struct operator_overrides *state = &core->world.overrides;
+    struct operator_overrides *overrides = &core->world.overrides;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "",
-                                        operator_mode_name(state->mode), operator_mode_name(mode)};
+                                        operator_mode_name(overrides->mode),
+                                        operator_mode_name(mode)};
 
     core->world.is_override_forced = flags & CORE_OPERATOR_MODE_FORCED;
-    state->mode_is_transient =
+    overrides->mode_is_transient =
         (flags & CORE_OPERATOR_MODE_UNTIL_RESTART) && mode != OPERATOR_MODE_READY;
-    state->mode = mode;
-    state->mode_set_at_wall_ns = wall_clock_ns();
-    state->mode_set_by_uid = uid;
+    overrides->mode = mode;
+    overrides->mode_set_at_wall_ns = wall_clock_ns();
+    overrides->mode_set_by_uid = uid;
     /*
      * A forced handover pins a virtual router to this node regardless of health. Setting an
      * operator mode ends that.
@@ -95,15 +96,16 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     save_overrides(core, now);
 }
 
-void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now)
+void core_operator_set_pause_deadline(struct core *core, int64_t until_wall_ns, uid_t uid,
+                                      struct monotime now)
 {
-    struct operator_overrides *state = &core->world.overrides;
+    struct operator_overrides *overrides = &core->world.overrides;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "", "",
                                         until_wall_ns != 0 ? "paused" : "resumed"};
 
-    state->paused_until_wall_ns = until_wall_ns;
-    state->paused_at_wall_ns = wall_clock_ns();
-    state->paused_by_uid = uid;
+    overrides->paused_until_wall_ns = until_wall_ns;
+    overrides->paused_at_wall_ns = wall_clock_ns();
+    overrides->paused_by_uid = uid;
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
     save_overrides(core, now);
 }
@@ -142,9 +144,9 @@ static void log_action_and_save_overrides(struct core *core, const char *name, c
     save_overrides(core, now);
 }
 
-int core_operator_set_run_override(struct core *core, const char *name,
-                                   enum operator_run_override run_override, uid_t uid,
-                                   struct err *err)
+int core_operator_set_start_stop_override(struct core *core, const char *name,
+                                          enum operator_run_override run_override, uid_t uid,
+                                          struct err *err)
 {
     struct operator_registry_override *registry =
         get_or_add_registry_override(core, name, uid, err);
@@ -157,9 +159,9 @@ int core_operator_set_run_override(struct core *core, const char *name,
     return 0;
 }
 
-int core_operator_set_write_override(struct core *core, const char *name,
-                                     enum operator_write_override write_override, uid_t uid,
-                                     struct err *err)
+int core_operator_set_readonly_override(struct core *core, const char *name,
+                                        enum operator_write_override write_override, uid_t uid,
+                                        struct err *err)
 {
     static const char *const action_names[] = {"as the store is", "readonly", "readwrite"};
     struct operator_registry_override *registry =
@@ -175,23 +177,24 @@ int core_operator_set_write_override(struct core *core, const char *name,
 int core_operator_set_probe_enabled(struct core *core, const char *name, bool enabled, uid_t uid,
                                     struct err *err)
 {
-    struct operator_overrides *state = &core->world.overrides;
-    struct operator_probe_override probe = {.disabled_at_wall_ns = wall_clock_ns(), .uid = uid};
+    struct operator_overrides *overrides = &core->world.overrides;
+    struct operator_probe_override probe_override = {.disabled_at_wall_ns = wall_clock_ns(),
+                                                     .uid = uid};
 
     /* A disabled probe can be enabled even if it is no longer configured. */
     if (!probe_set_find_state(core->world.probes, name) &&
-        (!enabled || !operator_probe_override(state, name)))
+        (!enabled || !operator_probe_override(overrides, name)))
         return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", name);
-    snprintf(probe.name, sizeof(probe.name), "%s", name);
+    snprintf(probe_override.name, sizeof(probe_override.name), "%s", name);
     if (enabled)
-        operator_enable_probe(state, name);
-    else if (!operator_disable_probe(state, &probe))
+        operator_enable_probe(overrides, name);
+    else if (!operator_disable_probe(overrides, &probe_override))
         return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_DISABLED_PROBES_MAX);
     log_action_and_save_overrides(core, name, enabled ? "probe enabled" : "probe disabled", uid);
     return 0;
 }
 
-void core_operator_clear_failures(struct core *core, const char *name, uid_t uid)
+void core_operator_clear_registry_failures(struct core *core, const char *name, uid_t uid)
 {
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, name ? name : "", "",
                                         "failures cleared"};
@@ -210,10 +213,10 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
     }
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
-    core->is_dirty = true;
+    core->needs_reconcile = true;
 }
 
-void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now)
+void core_operator_clear_readonly_override(struct core *core, const char *name, struct monotime now)
 {
     struct operator_registry_override *registry =
         operator_add_registry_override(&core->world.overrides, name);
@@ -236,6 +239,6 @@ int core_operator_restart_registry(struct core *core, const char *name, struct e
         return err_set(err, ENOENT, "there is no registry \"%s\"", name);
     journal_add(&core->world, monotime_now(), &entry, "an operator asked for it");
     registry->restart_serial++;
-    core->is_dirty = true;
+    core->needs_reconcile = true;
     return 0;
 }

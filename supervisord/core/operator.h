@@ -29,7 +29,7 @@ void core_operator_fini(struct core *core);
  * Call every second. If the wall clock has jumped, moves the end of an operator's pause by the same
  * amount, so that the pause keeps its requested duration.
  */
-void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now);
+void core_operator_handle_clock_jump(struct core *core, int64_t wall_ns, struct monotime now);
 
 /*
  * Sets the node's operator mode: ready, drained or maintenance. `flags` is a mask of enum
@@ -42,18 +42,19 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
  * Sets the operator's pause (reghactl pause) to end at the wall clock time `until_wall_ns`. 0 ends
  * the pause now, and OPERATOR_PAUSE_FOREVER pauses indefinitely.
  */
-void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now);
+void core_operator_set_pause_deadline(struct core *core, int64_t until_wall_ns, uid_t uid,
+                                      struct monotime now);
 
 /*
  * Set the start/stop override and the read-only/read-write override of registry `name`. Both
  * functions return -ENOENT if the registry does not exist or too many registries have overrides.
  */
-int core_operator_set_run_override(struct core *core, const char *name,
-                                   enum operator_run_override run_override, uid_t uid,
-                                   struct err *err);
-int core_operator_set_write_override(struct core *core, const char *name,
-                                     enum operator_write_override write_override, uid_t uid,
-                                     struct err *err);
+int core_operator_set_start_stop_override(struct core *core, const char *name,
+                                          enum operator_run_override run_override, uid_t uid,
+                                          struct err *err);
+int core_operator_set_readonly_override(struct core *core, const char *name,
+                                        enum operator_write_override write_override, uid_t uid,
+                                        struct err *err);
 
 /*
  * Enables or disables probe `name`. Returns -ENOENT if it does not exist, or -ENOSPC if too many
@@ -69,9 +70,10 @@ int core_operator_restart_registry(struct core *core, const char *name, struct e
  * Clears the recorded failures of registry `name` on this node, or of all registries if `name` is
  * NULL.
  */
-void core_operator_clear_failures(struct core *core, const char *name, uid_t uid);
+void core_operator_clear_registry_failures(struct core *core, const char *name, uid_t uid);
 
 /* Removes the read-only/read-write override of registry `name` when it is no longer needed. */
-void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now);
+void core_operator_clear_readonly_override(struct core *core, const char *name,
+                                           struct monotime now);
 
 #endif

@@ -36,7 +36,7 @@ struct cluster_keys {
     uint8_t keys[REQUEST_CLUSTER_KEYS_MAX][HOST_CLUSTER_KEY_BYTES];
 };
 
-static void load_cluster_key_file(struct core *core, const char *path, bool already_logged,
+static void load_cluster_key_file(struct core *core, const char *path, bool is_warning_logged,
                                   struct cluster_keys *keys)
 {
     const struct journal_entry entry = {WORLD_EVENT_RELOAD, LOG_LEVEL_WARNING, path, "", ""};
@@ -45,11 +45,11 @@ static void load_cluster_key_file(struct core *core, const char *path, bool alre
         keys->count++;
         return;
     }
-    if (!already_logged)
+    if (!is_warning_logged)
         journal_add(&core->world, monotime_now(), &entry,
                     "no cluster key is readable there: nodes do not hear of each other; restart "
                     "reghad when it is there");
-    core->is_missing_key_logged = true;
+    core->is_missing_cluster_key_logged = true;
 }
 
 static void derive_heartbeat_keys(struct core *core, const struct cluster_keys *keys)
@@ -66,14 +66,14 @@ static void derive_heartbeat_keys(struct core *core, const struct cluster_keys *
 void peers_read_cluster_key(struct core *core)
 {
     const struct settings_cluster *cluster = &core->world.settings->cluster;
-    const bool already_logged = core->is_missing_key_logged;
+    const bool is_warning_logged = core->is_missing_cluster_key_logged;
     struct cluster_keys keys = {0};
 
-    core->is_missing_key_logged = false;
+    core->is_missing_cluster_key_logged = false;
     if (core->world.settings->node_count >= 2) {
-        load_cluster_key_file(core, cluster->key_file, already_logged, &keys);
+        load_cluster_key_file(core, cluster->key_file, is_warning_logged, &keys);
         if (cluster->old_key_file[0] != '\0')
-            load_cluster_key_file(core, cluster->old_key_file, already_logged, &keys);
+            load_cluster_key_file(core, cluster->old_key_file, is_warning_logged, &keys);
     }
     core->world.lacks_cluster_key = core->world.settings->node_count >= 2 && keys.count == 0;
     derive_heartbeat_keys(core, &keys);
@@ -177,7 +177,7 @@ static void add_lb_ports_to_status(const struct core *core, struct peer_status *
 {
     const struct world *world = &core->world;
 
-    status->lb_ports_not_ready = !core->has_sent_lb_goals;
+    status->lb_ports_not_ready = !core->has_ever_sent_lb_state;
     for (size_t i = 0; i < world->lb_count; i++) {
         const struct peer_status_lb_port *report =
             &world->lb_ports[i].nodes[world->settings->self_index].report;
@@ -202,7 +202,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     status->is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns);
     add_registries_to_status(core, status, now);
     add_probe_results_to_status(core->world.probes, status, now);
-    advert_sources_add_to_status(&core->world, status);
+    advert_sources_add_to_node_status(&core->world, status);
     add_routers_to_status(&core->world, status);
     add_lb_ports_to_status(core, status);
 }
@@ -211,7 +211,8 @@ static void build_local_status(const struct core *core, struct peer_status *stat
  * Returns when the local probe with `name_hash` began to fail. A disabled probe has no results, so
  * the latest failure of a probe that depends on it is used instead.
  */
-static struct monotime find_local_failure_start(const struct probe_set *probes, uint32_t name_hash)
+static struct monotime find_local_probe_failure_start(const struct probe_set *probes,
+                                                      uint32_t name_hash)
 {
     struct monotime dependent_probe_failed_at = {0};
 
@@ -228,8 +229,8 @@ static struct monotime find_local_failure_start(const struct probe_set *probes, 
     return dependent_probe_failed_at;
 }
 
-static struct monotime find_previous_peer_success_since(const struct world_node *node,
-                                                        uint32_t name_hash)
+static struct monotime get_stored_peer_probe_success_time(const struct world_node *node,
+                                                          uint32_t name_hash)
 {
     for (size_t i = 0; i < node->status.probe_count; i++)
         if (node->status.probes[i].name_hash == name_hash)
@@ -241,28 +242,29 @@ static struct monotime find_previous_peer_success_since(const struct world_node 
  * Records for each probe of a peer node since when it has continuously succeeded there while
  * failing on this node. This indicates that the failure is local.
  */
-static void update_peer_success_times(const struct probe_set *local_probes, struct world_node *node,
-                                      const struct peer_status *status, bool had_status_gap,
-                                      struct monotime now)
+static void update_peer_probe_success_times(const struct probe_set *local_probes,
+                                            struct world_node *node,
+                                            const struct peer_status *status,
+                                            bool was_status_outdated, struct monotime now)
 {
-    struct monotime success_since[PEER_STATUS_PROBES_MAX] = {{0}};
+    struct monotime succeeding_since[PEER_STATUS_PROBES_MAX] = {{0}};
 
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *peer_probe = &status->probes[i];
-        const struct monotime peer_success_started =
+        const struct monotime peer_success_at =
             monotime_add(node->status_received_at, -peer_probe->last_success_age_ns);
 
         if (!peer_status_is_probe_healthy(peer_probe) ||
             !role_storage_is_peer_success_newer(
-                peer_success_started,
-                find_local_failure_start(local_probes, peer_probe->name_hash)))
+                peer_success_at,
+                find_local_probe_failure_start(local_probes, peer_probe->name_hash)))
             continue;
-        if (!had_status_gap)
-            success_since[i] = find_previous_peer_success_since(node, peer_probe->name_hash);
-        if (success_since[i].ns == 0)
-            success_since[i] = now;
+        if (!was_status_outdated)
+            succeeding_since[i] = get_stored_peer_probe_success_time(node, peer_probe->name_hash);
+        if (succeeding_since[i].ns == 0)
+            succeeding_since[i] = now;
     }
-    memcpy(node->probe_ok_on_peer_since, success_since, sizeof(success_since));
+    memcpy(node->probe_ok_on_peer_since, succeeding_since, sizeof(succeeding_since));
 }
 
 static void save_node_status(struct world_node *node, const struct peer_status *status)
@@ -288,24 +290,24 @@ static bool is_status_resend_needed(const struct peer_status *status,
                                     const struct peer_status *sent_status, struct monotime sent_at,
                                     struct monotime now)
 {
-    struct peer_status status_without_ages = *status, sent_without_ages = *sent_status;
+    struct peer_status current_without_ages = *status, previous_without_ages = *sent_status;
 
     if (sent_at.ns == 0 || monotime_since(sent_at, now) >= STATUS_RESEND_INTERVAL_NS)
         return true;
     for (size_t i = 0; i < PEER_STATUS_REGISTRIES_MAX; i++)
-        status_without_ages.registries[i].last_failure_age_ns =
-            sent_without_ages.registries[i].last_failure_age_ns = 0;
+        current_without_ages.registries[i].last_failure_age_ns =
+            previous_without_ages.registries[i].last_failure_age_ns = 0;
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++) {
-        status_without_ages.probes[i].last_success_age_ns =
-            sent_without_ages.probes[i].last_success_age_ns = 0;
-        status_without_ages.probes[i].failure_streak_age_ns =
-            status_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
-        sent_without_ages.probes[i].failure_streak_age_ns =
-            sent_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
+        current_without_ages.probes[i].last_success_age_ns =
+            previous_without_ages.probes[i].last_success_age_ns = 0;
+        current_without_ages.probes[i].failure_streak_age_ns =
+            current_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
+        previous_without_ages.probes[i].failure_streak_age_ns =
+            previous_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
     }
-    status_without_ages.sequence_number = sent_without_ages.sequence_number;
-    status_without_ages.wall_clock_s = sent_without_ages.wall_clock_s;
-    return memcmp(&status_without_ages, &sent_without_ages, sizeof(status_without_ages)) != 0;
+    current_without_ages.sequence_number = previous_without_ages.sequence_number;
+    current_without_ages.wall_clock_s = previous_without_ages.wall_clock_s;
+    return memcmp(&current_without_ages, &previous_without_ages, sizeof(current_without_ages)) != 0;
 }
 
 static void refresh_heartbeat_status(struct core *core, struct monotime now)
@@ -320,8 +322,8 @@ static void refresh_heartbeat_status(struct core *core, struct monotime now)
     core->status_sent_at = now;
 }
 
-bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret_goal,
-                                struct monotime now)
+bool peers_build_heartbeat_config(struct core *core, struct vrrp_cluster_goal *ret_goal,
+                                  struct monotime now)
 {
     const struct settings *settings = core->world.settings;
 
@@ -359,8 +361,8 @@ static uint8_t get_peer_vrrp_state(const struct core *core, const struct vrrp_pe
     return VRRP_INITIALIZE;
 }
 
-static void log_reachability(struct core *core, const struct world_node *node,
-                             bool is_shutting_down, struct monotime now)
+static void log_node_reachability(struct core *core, const struct world_node *node,
+                                  bool is_shutting_down, struct monotime now)
 {
     const struct journal_entry entry = {
         WORLD_EVENT_NODE,
@@ -374,7 +376,7 @@ static void log_reachability(struct core *core, const struct world_node *node,
 }
 
 /* Whether two statuses of a peer differ in a field that can affect this node's policy decisions. */
-static bool differs_in_policy_inputs(const struct peer_status *a, const struct peer_status *b)
+static bool has_policy_relevant_difference(const struct peer_status *a, const struct peer_status *b)
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
            memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 ||
@@ -396,7 +398,7 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
     world_node_update(node, state, now);
     if (node->is_local)
         return;
-    breakers_handle_peer_state(core, state, now);
+    breakers_handle_node_heartbeat_state(core, state, now);
     const bool reachability_changed = node->is_reachable != state->is_reachable;
     const bool had_recent_status = world_node_has_recent_status(node, now);
     node->is_reachable = state->is_reachable;
@@ -405,8 +407,8 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
     node->reachable_changed_at = (struct monotime){state->reachable_changed_ns};
     node->vrrp_state = get_peer_vrrp_state(core, state);
     if (reachability_changed && (node->is_reachable || state->last_heartbeat_ns != 0))
-        log_reachability(core, node, state->is_shutting_down, now);
-    core->is_dirty |=
+        log_node_reachability(core, node, state->is_shutting_down, now);
+    core->needs_reconcile |=
         reachability_changed || node->is_heartbeat_overdue != (state->overdue_since_ns != 0);
     node->is_heartbeat_overdue = state->overdue_since_ns != 0;
     /*
@@ -420,14 +422,15 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
         node->clock_ahead_ns =
             status.wall_clock_s != 0 ? status.wall_clock_s * NS_PER_S - core->world.wall_ns : 0;
     }
-    core->is_dirty |= differs_in_policy_inputs(&status, &node->status);
+    core->needs_reconcile |= has_policy_relevant_difference(&status, &node->status);
     if (core->world.probes)
         storage_watch_handle_peer_status(core, &node->status, &status, now);
-    update_peer_success_times(core->world.probes, node, &status, !had_recent_status, now);
+    update_peer_probe_success_times(core->world.probes, node, &status, !had_recent_status, now);
     save_node_status(node, &status);
 }
 
-static void update_local_node(struct core *core, struct world_node *node, struct monotime now)
+static void refresh_local_node_status(struct core *core, struct world_node *node,
+                                      struct monotime now)
 {
     const struct world *world = &core->world;
     struct peer_status status;
@@ -496,27 +499,28 @@ static struct monotime update_config_drift(struct world *world, size_t i, struct
         registry->config_differs_since.ns = 0;
     else if (registry->config_differs_since.ns == 0)
         registry->config_differs_since = now;
-    const struct monotime grace_end =
+    const struct monotime grace_period_end =
         monotime_add(registry->config_differs_since, CONFIG_DRIFT_GRACE_NS);
     registry->has_config_drift =
-        description[0] != '\0' && monotime_is_deadline_reached(grace_end, now);
+        description[0] != '\0' && monotime_is_deadline_reached(grace_period_end, now);
     memset(registry->drift_description, 0, sizeof(registry->drift_description));
     if (registry->has_config_drift)
         memcpy(registry->drift_description, description, sizeof(description));
     if (registry->has_config_drift && !had_config_drift)
         journal_add(world, now, &entry, "%s", registry->drift_description);
-    return description[0] != '\0' && !registry->has_config_drift ? grace_end : MONOTIME_NEVER;
+    return description[0] != '\0' && !registry->has_config_drift ? grace_period_end
+                                                                 : MONOTIME_NEVER;
 }
 
 struct monotime peers_check_config_drift(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
-    struct monotime next_check = MONOTIME_NEVER;
+    struct monotime next_check_at = MONOTIME_NEVER;
 
     for (size_t i = 0; i < world->node_count; i++)
         if (world->nodes[i]->is_local)
-            update_local_node(core, world->nodes[i], now);
+            refresh_local_node_status(core, world->nodes[i], now);
     for (size_t i = 0; i < world->registry_count; i++)
-        next_check = monotime_min(next_check, update_config_drift(world, i, now));
-    return next_check;
+        next_check_at = monotime_min(next_check_at, update_config_drift(world, i, now));
+    return next_check_at;
 }

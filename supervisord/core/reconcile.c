@@ -29,8 +29,8 @@
  * remove the virtual addresses before it resigns, so that they are free when another node takes
  * over.
  */
-static struct vrrp_goal build_router_goal(const struct core *core,
-                                          const struct world_router *router)
+static struct vrrp_goal build_router_desired_state(const struct core *core,
+                                                   const struct world_router *router)
 {
     const struct role_verdict *verdict = &router->role_verdict;
     struct vrrp_goal goal = {
@@ -42,7 +42,7 @@ static struct vrrp_goal build_router_goal(const struct core *core,
         .orphan_grace_ns = core->world.settings->policy.supervisor_loss_grace_ns,
     };
 
-    goal.params.preempt = goal.params.preempt && core_preempt_uses_vrrp_election(core, router);
+    goal.params.preempt = goal.params.preempt && core_preempt_uses_plain_vrrp(core, router);
     advert_sources_update_allowed_peers(&core->world, &goal.params);
     return goal;
 }
@@ -51,18 +51,18 @@ static struct vrrp_goal build_router_goal(const struct core *core,
  * Sends regha-vrrp the heartbeat configuration and payload if they have changed or `send_all` is
  * set. Returns whether a message was sent.
  */
-static bool send_heartbeat_goal(struct core *core, bool send_all, struct monotime now)
+static bool send_heartbeat_config(struct core *core, bool send_all, struct monotime now)
 {
     struct vrrp_cluster_goal goal;
 
-    if (!peers_build_heartbeat_goal(core, &goal, now) ||
-        (!send_all && core->is_heartbeat_goal_sent &&
-         memcmp(&goal, &core->sent_heartbeat_goal, sizeof(goal)) == 0) ||
+    if (!peers_build_heartbeat_config(core, &goal, now) ||
+        (!send_all && core->is_heartbeat_config_sent &&
+         memcmp(&goal, &core->sent_heartbeat_config, sizeof(goal)) == 0) ||
         channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_VRRP], &vrrp_message_cluster,
                                  &goal) < 0)
         return false;
-    core->sent_heartbeat_goal = goal;
-    core->is_heartbeat_goal_sent = true;
+    core->sent_heartbeat_config = goal;
+    core->is_heartbeat_config_sent = true;
     return true;
 }
 
@@ -70,17 +70,17 @@ static bool send_heartbeat_goal(struct core *core, bool send_all, struct monotim
  * Sends the desired state of the virtual routers to regha-vrrp. Changes are detected with memcmp(),
  * so a difference in padding may cause a redundant message, which is harmless.
  */
-static void send_router_goals(struct core *core, bool send_all, struct monotime now)
+static void send_router_desired_states(struct core *core, bool send_all, struct monotime now)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_VRRP];
     size_t sent_count = 0;
 
     if (!channel_client_is_ready(client))
         return;
-    sent_count += send_heartbeat_goal(core, send_all, now);
+    sent_count += send_heartbeat_config(core, send_all, now);
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
-        const struct vrrp_goal goal = build_router_goal(core, router);
+        const struct vrrp_goal goal = build_router_desired_state(core, router);
 
         if (router->settings.interface_missing ||
             (!send_all && router->is_goal_sent &&
@@ -103,7 +103,7 @@ static void send_router_goals(struct core *core, bool send_all, struct monotime 
  * A registry's replicated configuration files (its bundle) are sent too, unless the local files
  * have the same content.
  */
-static void send_registry_goals(struct core *core, bool send_all, struct monotime now)
+static void send_registry_desired_states(struct core *core, bool send_all, struct monotime now)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_LAUNCHER];
     bool is_restart_postponed = false;
@@ -128,24 +128,24 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         if (send_all || !registry->is_goal_sent ||
             strcmp(goal.bundle_digest, registry->last_goal.bundle_digest) != 0)
             registry->must_send_bundle = true;
-        const bool should_send_bundle =
+        const bool should_send_config =
             registry->must_send_bundle &&
             strcmp(goal.bundle_digest, registry->status.local_config_digest) != 0;
-        if (!send_all && registry->is_goal_sent && !should_send_bundle &&
+        if (!send_all && registry->is_goal_sent && !should_send_config &&
             memcmp(&goal, &registry->last_goal, sizeof(goal)) == 0)
             continue;
         if (channel_client_send_goal(client, &registry_message_goal_layout, &goal) < 0 ||
-            (should_send_bundle && bundle_replication_send_to_launcher(registry, client) < 0))
+            (should_send_config && bundle_replication_send_to_launcher(registry, client) < 0))
             return;
-        registry->must_send_bundle &= !should_send_bundle;
+        registry->must_send_bundle &= !should_send_config;
         registry->last_goal = goal;
         registry->is_goal_sent = true;
         sent_count++;
     }
-    const int hook_goal_count = hooks_send_goals(core, send_all);
-    if (hook_goal_count < 0 || (send_all && exec_probes_resend_pending(core) < 0))
+    const int hook_message_count = hooks_send_states_to_launcher(core, send_all);
+    if (hook_message_count < 0 || (send_all && exec_probes_resend_pending(core) < 0))
         return;
-    if (sent_count > 0 || hook_goal_count > 0 || send_all)
+    if (sent_count > 0 || hook_message_count > 0 || send_all)
         (void)channel_client_commit_goals(client, !send_all);
     if (is_restart_postponed)
         (void)loop_timer_set(core->loop, &core->evaluation_timer, now);
@@ -155,7 +155,7 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
  * Makes regha-vrrp and regha-launcher drop all routers and registries, by committing an empty
  * desired state.
  */
-static void withdraw_all_goals(struct core *core)
+static void send_empty_desired_state(struct core *core)
 {
     static const enum world_process_kind process_kinds[] = {WORLD_PROCESS_VRRP,
                                                             WORLD_PROCESS_LAUNCHER};
@@ -163,8 +163,8 @@ static void withdraw_all_goals(struct core *core)
     for (size_t i = 0; i < ARRAY_SIZE(process_kinds); i++) {
         struct channel_client *client = core->ipc_clients[process_kinds[i]];
 
-        if (core->needs_full_goal_resend[process_kinds[i]] && channel_client_is_ready(client))
-            core->needs_full_goal_resend[process_kinds[i]] =
+        if (core->needs_full_state_resend[process_kinds[i]] && channel_client_is_ready(client))
+            core->needs_full_state_resend[process_kinds[i]] =
                 channel_client_commit_goals(client, false) < 0;
     }
 }
@@ -174,22 +174,22 @@ static void withdraw_all_goals(struct core *core)
  * connected gets its complete desired state. At startup nothing is sent until the processes have
  * reported their current state.
  */
-static void send_pending_goals(struct core *core, struct monotime now)
+static void send_desired_state_changes(struct core *core, struct monotime now)
 {
     if (core->is_removed_from_cluster)
-        withdraw_all_goals(core);
-    if (!core->may_send_goals || core->world.is_waiting_for_node_address)
+        send_empty_desired_state(core);
+    if (!core->may_send_desired_state || core->world.is_waiting_for_node_address)
         return;
-    send_router_goals(core, core->needs_full_goal_resend[WORLD_PROCESS_VRRP], now);
-    send_registry_goals(core, core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER], now);
-    memset(core->needs_full_goal_resend, 0, sizeof(core->needs_full_goal_resend));
+    send_router_desired_states(core, core->needs_full_state_resend[WORLD_PROCESS_VRRP], now);
+    send_registry_desired_states(core, core->needs_full_state_resend[WORLD_PROCESS_LAUNCHER], now);
+    memset(core->needs_full_state_resend, 0, sizeof(core->needs_full_state_resend));
 }
 
-void reconcile_send_all_goals(struct core *core)
+void reconcile_resend_desired_state(struct core *core)
 {
-    core->needs_full_goal_resend[WORLD_PROCESS_VRRP] =
-        core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER] = true;
-    send_pending_goals(core, monotime_now());
+    core->needs_full_state_resend[WORLD_PROCESS_VRRP] =
+        core->needs_full_state_resend[WORLD_PROCESS_LAUNCHER] = true;
+    send_desired_state_changes(core, monotime_now());
 }
 
 /* Evaluation of virtual routers and registries. */
@@ -205,11 +205,11 @@ void reconcile_send_all_goals(struct core *core)
  * it.
  */
 static void log_failover_decision(struct core *core, struct world_router *router,
-                                  const struct gathered_inputs *gathered_inputs,
+                                  const struct collected_failover_inputs *failover_inputs,
                                   const struct role_verdict *verdict, struct monotime now)
 {
     const struct role_verdict *previous_verdict = &router->role_verdict;
-    const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
+    const char *cause_name = policy_inputs_get_decision_cause_name(failover_inputs, verdict);
     const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
         WORLD_EVENT_ROLE_DECISION,
@@ -218,7 +218,7 @@ static void log_failover_decision(struct core *core, struct world_router *router
         role_cause_text(verdict->cause)};
     char inputs_text[160], duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    policy_inputs_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
+    policy_inputs_describe(failover_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s",
                 cause_name, cause_name[0] ? " " : "", verdict->may_become_active ? "yes" : "no",
                 verdict->priority,
@@ -239,12 +239,12 @@ static bool is_eligible_as_successor(const struct role_verdict *verdict)
                                           verdict->cause == ROLE_CAUSE_OTHER_NODES_HANDOVER);
 }
 
-static void record_failover_verdict(struct core *core, struct world_router *router,
-                                    const struct gathered_inputs *gathered_inputs,
-                                    const struct role_verdict *verdict, struct monotime now)
+static void record_failover_decision(struct core *core, struct world_router *router,
+                                     const struct collected_failover_inputs *failover_inputs,
+                                     const struct role_verdict *verdict, struct monotime now)
 {
     const struct role_verdict *previous_verdict = &router->role_verdict;
-    const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
+    const char *cause_name = policy_inputs_get_decision_cause_name(failover_inputs, verdict);
 
     router->is_eligible = is_eligible_as_successor(verdict);
     router->eligibility_cause = verdict->cause;
@@ -253,7 +253,7 @@ static void record_failover_verdict(struct core *core, struct world_router *rout
              cause_name);
     if (verdict->cause != previous_verdict->cause ||
         verdict->may_become_active != previous_verdict->may_become_active)
-        log_failover_decision(core, router, gathered_inputs, verdict, now);
+        log_failover_decision(core, router, failover_inputs, verdict, now);
     router->role_verdict = *verdict;
 }
 
@@ -261,8 +261,8 @@ static void record_failover_verdict(struct core *core, struct world_router *rout
  * Whether registry `name` should be read-only. An operator's override takes precedence over the
  * state of the storage.
  */
-static bool should_be_readonly(struct core *core, const char *name,
-                               const struct role_verdict *verdict, struct monotime now)
+static bool should_registry_be_readonly(struct core *core, const char *name,
+                                        const struct role_verdict *verdict, struct monotime now)
 {
     const struct operator_registry_override *override =
         operator_registry_override(&core->world.overrides, name);
@@ -276,19 +276,20 @@ static bool should_be_readonly(struct core *core, const char *name,
      * longer needed.
      */
     if (!verdict->is_readonly)
-        core_operator_clear_write_override(core, name, now);
+        core_operator_clear_readonly_override(core, name, now);
     return false;
 }
 
 /* Switches a registry between read-only and read-write by restarting it. */
 static void apply_readonly_mode(struct core *core, struct world_registry *registry,
-                                const struct gathered_inputs *gathered_inputs,
+                                const struct collected_failover_inputs *failover_inputs,
                                 const struct role_verdict *verdict, struct monotime now)
 {
     const char *name = registry->settings.params.name;
     const bool is_readonly_for_gc =
         world_gc_pause_has_effect(&core->world.gc_pause, name, WORLD_GC_PAUSE_READONLY);
-    const bool readonly = is_readonly_for_gc || should_be_readonly(core, name, verdict, now);
+    const bool readonly =
+        is_readonly_for_gc || should_registry_be_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
@@ -302,7 +303,7 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
     }
     if (registry->readonly_switch_pid == registry->status.pid)
         return; /* The restart has already been requested. */
-    policy_inputs_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
+    policy_inputs_describe(failover_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "restarted: %s",
                 is_readonly_for_gc ? "for gc" : inputs_text);
     registry->readonly_switch_pid = registry->status.pid;
@@ -314,11 +315,11 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
  * registry stays read-only until the storage has been probed.
  */
 static void adopt_existing_readonly_mode(struct world_router *router,
-                                         const struct gathered_inputs *gathered_inputs)
+                                         const struct collected_failover_inputs *failover_inputs)
 {
-    for (size_t index_in_group = 0; index_in_group < gathered_inputs->inputs.registry_count;
-         index_in_group++) {
-        struct world_registry *registry = gathered_inputs->registries[index_in_group];
+    for (size_t registry_index = 0; registry_index < failover_inputs->inputs.registry_count;
+         registry_index++) {
+        struct world_registry *registry = failover_inputs->registries[registry_index];
 
         if (registry->is_readonly_mode_synced || !registry->has_launcher_status)
             continue;
@@ -331,12 +332,13 @@ static void adopt_existing_readonly_mode(struct world_router *router,
  * Applies the failover policy's decision to each registry of the router group: restarts it, records
  * or clears its failure, and sets its read-only mode.
  */
-static void apply_verdict_to_registries(struct core *core,
-                                        const struct gathered_inputs *gathered_inputs,
-                                        const struct role_verdict *verdict, struct monotime now)
+static void
+apply_failover_decision_to_registries(struct core *core,
+                                      const struct collected_failover_inputs *failover_inputs,
+                                      const struct role_verdict *verdict, struct monotime now)
 {
-    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
-        struct world_registry *registry = gathered_inputs->registries[i];
+    for (size_t i = 0; i < failover_inputs->inputs.registry_count; i++) {
+        struct world_registry *registry = failover_inputs->registries[i];
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
                                             registry->settings.params.name, "", "restarted"};
         const uint32_t registry_bit = UINT32_C(1) << i;
@@ -351,7 +353,7 @@ static void apply_verdict_to_registries(struct core *core,
             registry->failed_at = (struct monotime){0};
         if (verdict->failed_registry_mask & registry_bit)
             registry->failed_at = now;
-        apply_readonly_mode(core, registry, gathered_inputs, verdict, now);
+        apply_readonly_mode(core, registry, failover_inputs, verdict, now);
     }
 }
 
@@ -405,8 +407,9 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
 /*
  * Writes to `registry->reason` a human-readable explanation of why the registry runs or is stopped.
  */
-static void describe_run_reason(const struct core *core, struct world_registry *registry,
-                                enum run_decision_reason reason)
+static void describe_why_registry_runs_or_stops(const struct core *core,
+                                                struct world_registry *registry,
+                                                enum run_decision_reason reason)
 {
     const struct world_router *router = registry->tracked_router->group_leader;
     const char *name = registry->settings.params.name,
@@ -461,7 +464,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
     const struct run_decision decision = run_policy_evaluate(&inputs);
 
     registry->should_run = decision.should_run;
-    describe_run_reason(core, registry, decision.reason);
+    describe_why_registry_runs_or_stops(core, registry, decision.reason);
     if (decision.reason == RUN_REASON_RECENTLY_ACTIVE)
         schedule_delayed_registry_stop(core, registry->tracked_router->group_leader, now);
 }
@@ -477,7 +480,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     const bool is_active = router->status.state == VRRP_ACTIVE;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
-    const struct monotime last_restart = registry->purging_restart_at;
+    const struct monotime last_restart_at = registry->purging_restart_at;
     const struct monotime router_state_since = {router->status.state_changed_ns};
     const struct run_policy_upload_purge_inputs purging_inputs = {
         .mode = registry->settings.mode,
@@ -488,28 +491,29 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .restarts_gracefully = registry->settings.params.supports_overlapping_restart,
         .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
-        .router_state_since = monotime_max(last_restart, router_state_since),
+        .router_state_since = monotime_max(last_restart_at, router_state_since),
     };
-    struct monotime next_check;
+    struct monotime next_check_at;
 
     registry->is_upload_purging_disabled =
         run_policy_must_disable_purging(registry->settings.mode, is_active);
-    if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check)) {
+    if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check_at)) {
         registry->restart_serial++;
         registry->purging_restart_at = now;
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
                     is_active ? "this registry" : "that of another node");
     }
     (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                         monotime_min(core->evaluation_timer.deadline, next_check));
+                         monotime_min(core->evaluation_timer.deadline, next_check_at));
 }
 
 /*
  * Restarts the registry if it runs with the wrong blob descriptor cache setting. This can happen
  * after an upgrade, a reload or a new configuration bundle.
  */
-static void restart_if_cache_setting_differs(struct core *core, struct world_registry *registry,
-                                             struct monotime now)
+static void restart_registry_if_cache_setting_differs(struct core *core,
+                                                      struct world_registry *registry,
+                                                      struct monotime now)
 {
     const struct registry_status *status = &registry->status;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
@@ -538,7 +542,7 @@ static void restart_if_cache_setting_differs(struct core *core, struct world_reg
  * The virtual routers of a group fail over together, so the policy is evaluated only for one of
  * them, the group leader. This copies its result to `router`.
  */
-static void copy_verdict_from_group_leader(struct world_router *router)
+static void copy_sync_group_failover_decision(struct world_router *router)
 {
     const struct world_router *group_leader = router->group_leader;
 
@@ -551,29 +555,30 @@ static void copy_verdict_from_group_leader(struct world_router *router)
 
 static void evaluate_router(struct core *core, struct world_router *router, struct monotime now)
 {
-    struct gathered_inputs gathered_inputs;
+    struct collected_failover_inputs failover_inputs;
 
     if (router->group_leader != router) {
-        copy_verdict_from_group_leader(router);
+        copy_sync_group_failover_decision(router);
         return;
     }
-    policy_inputs_gather(core, router, now, &gathered_inputs);
-    adopt_existing_readonly_mode(router, &gathered_inputs);
-    core_preempt_evaluate(core, router, now);
-    core_handover_advance(core, router, &gathered_inputs, now);
+    policy_inputs_gather(core, router, now, &failover_inputs);
+    adopt_existing_readonly_mode(router, &failover_inputs);
+    core_preempt_start_handover_if_due(core, router, now);
+    core_handover_advance(core, router, &failover_inputs, now);
     const struct role_verdict verdict =
-        role_evaluate(&gathered_inputs.inputs, &router->role_memory, now);
-    record_failover_verdict(core, router, &gathered_inputs, &verdict, now);
-    apply_verdict_to_registries(core, &gathered_inputs, &verdict, now);
+        role_evaluate(&failover_inputs.inputs, &router->role_memory, now);
+    record_failover_decision(core, router, &failover_inputs, &verdict, now);
+    apply_failover_decision_to_registries(core, &failover_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->evaluation_timer,
                          monotime_min(core->evaluation_timer.deadline, verdict.next_check_at));
-    for (size_t index_in_group = 0; index_in_group < gathered_inputs.inputs.registry_count;
-         index_in_group++) {
-        update_registry_should_run(core, gathered_inputs.registries[index_in_group], now);
+    for (size_t registry_index = 0; registry_index < failover_inputs.inputs.registry_count;
+         registry_index++) {
+        update_registry_should_run(core, failover_inputs.registries[registry_index], now);
         if (!router->is_initial_state_known)
             continue;
-        update_upload_purging(core, gathered_inputs.registries[index_in_group], now);
-        restart_if_cache_setting_differs(core, gathered_inputs.registries[index_in_group], now);
+        update_upload_purging(core, failover_inputs.registries[registry_index], now);
+        restart_registry_if_cache_setting_differs(core, failover_inputs.registries[registry_index],
+                                                  now);
     }
 }
 
@@ -619,7 +624,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
  * Whether reghad may start sending desired state: regha-vrrp and regha-launcher have reported their
  * current state, or the time in the setting `startup_hold` has passed.
  */
-static bool may_send_goals(const struct core *core, struct monotime now)
+static bool is_startup_wait_over(const struct core *core, struct monotime now)
 {
     const struct monotime deadline =
         monotime_add(core->probes_started_at, core->world.settings->policy.startup_wait_ns);
@@ -631,16 +636,16 @@ static bool may_send_goals(const struct core *core, struct monotime now)
 
 void reconcile_run(struct core *core, struct monotime now)
 {
-    core->is_dirty = false;
-    core->may_send_goals = core->may_send_goals || may_send_goals(core, now);
-    lb_ports_evaluate_drain(core, now);
+    core->needs_reconcile = false;
+    core->may_send_desired_state = core->may_send_desired_state || is_startup_wait_over(core, now);
+    lb_ports_update_drain_state(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);
     lb_ports_reconcile(core, now);
-    syn_hold_send_goal(core, now);
+    syn_hold_send_request(core, now);
     (void)loop_timer_set(
         core->loop, &core->evaluation_timer,
         monotime_min(core->evaluation_timer.deadline, peers_check_config_drift(core, now)));
-    send_pending_goals(core, now);
+    send_desired_state_changes(core, now);
 }

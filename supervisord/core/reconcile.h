@@ -31,6 +31,6 @@ void reconcile_run(struct core *core, struct monotime now);
  * Sends regha-vrrp and regha-launcher their complete desired state after a settings change. This
  * also deletes the routers and registries that are no longer configured.
  */
-void reconcile_send_all_goals(struct core *core);
+void reconcile_resend_desired_state(struct core *core);
 
 #endif

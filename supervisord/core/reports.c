@@ -18,7 +18,7 @@
 #include "supervisord/world/journal.h"
 
 /* Minimum interval between log messages about the same conflicting host. */
-#define CONFLICT_LOG_INTERVAL_NS (60 * 10 * NS_PER_S)
+#define ADDRESS_CONFLICT_LOG_INTERVAL_NS (60 * 10 * NS_PER_S)
 /*
  * How long router states stay valid after regha-vrrp exits. regha-net needs 3 s to notice the exit,
  * a virtual address then expires within 9 s, and the rest is a margin.
@@ -54,20 +54,20 @@ const struct wire_layout *const reports_launcher_message_layouts[] = {
     &registry_message_bundle_layout,
     NULL};
 
-static void handle_process_state(struct core *core, enum world_process_kind kind,
-                                 const struct process_stats *state, struct monotime now)
+static void handle_process_stats(struct core *core, enum world_process_kind process_kind,
+                                 const struct process_stats *stats, struct monotime now)
 {
-    struct world_process *process = &core->world.processes[kind];
+    struct world_process *process = &core->world.processes[process_kind];
 
-    if (process->state.pid != 0 && (process->state.pid != state->pid ||
-                                    process->state.started_at_ns != state->started_at_ns)) {
+    if (process->state.pid != 0 && (process->state.pid != stats->pid ||
+                                    process->state.started_at_ns != stats->started_at_ns)) {
         const struct journal_entry entry = {WORLD_EVENT_PROCESS, LOG_LEVEL_WARNING,
-                                            world_process_name(kind), "", ""};
+                                            world_process_name(process_kind), "", ""};
         process->restart_count++;
         journal_add(&core->world, now, &entry, "was restarted, pid %lld after %lld",
-                    (long long)state->pid, (long long)process->state.pid);
+                    (long long)stats->pid, (long long)process->state.pid);
     }
-    process->state = *state;
+    process->state = *stats;
 }
 
 /* Reports from regha-vrrp. */
@@ -105,7 +105,7 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
         run_vip_probes_now(core, router, now);
     router->status = *status;
     router->has_vrrp_status = true;
-    core->is_dirty = true;
+    core->needs_reconcile = true;
 }
 
 static void handle_vrrp_transition(struct core *core, const struct vrrp_transition *transition)
@@ -131,17 +131,17 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
 }
 
 static void record_unknown_vrid_adverts(struct world *world,
-                                        const struct vrrp_unmatched_counters *adverts)
+                                        const struct vrrp_unmatched_counters *advert_counters)
 {
     const size_t capacity = ARRAY_SIZE(world->unmatched_packets);
     size_t i = 0;
 
     while (i < world->unmatched_packets_count &&
-           strcmp(world->unmatched_packets[i].interface, adverts->interface) != 0)
+           strcmp(world->unmatched_packets[i].interface, advert_counters->interface) != 0)
         i++;
     if (i == capacity)
         return;
-    world->unmatched_packets[i] = *adverts;
+    world->unmatched_packets[i] = *advert_counters;
     if (i == world->unmatched_packets_count)
         world->unmatched_packets_count++;
 }
@@ -206,8 +206,9 @@ static void handle_address_conflict(struct world *world, const struct vrrp_addre
     if (!is_duplicate)
         conflict->previously_seen_ns = conflict->last_report.detected_ns;
     conflict->last_report = *report;
-    if (is_duplicate || (is_same_host && conflict->logged_at.ns != 0 &&
-                         monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
+    if (is_duplicate ||
+        (is_same_host && conflict->logged_at.ns != 0 &&
+         monotime_since(conflict->logged_at, now) < ADDRESS_CONFLICT_LOG_INTERVAL_NS))
         return;
     conflict->logged_at = now;
     log_address_conflict(world, report, now);
@@ -218,7 +219,7 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
     struct core *core = owner;
 
     if (message->layout == &process_stats_layout) {
-        handle_process_state(core, WORLD_PROCESS_VRRP, message->value, now);
+        handle_process_stats(core, WORLD_PROCESS_VRRP, message->value, now);
     } else if (message->layout == &vrrp_message_status) {
         handle_router_status(core, message->value, now);
     } else if (message->layout == &vrrp_message_transition) {
@@ -228,7 +229,7 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
     } else if (message->layout == &vrrp_message_address_conflict) {
         handle_address_conflict(&core->world, message->value, now);
     } else if (message->layout == &vrrp_message_lb_state) {
-        lb_ports_handle_path_test_results(core, message->value);
+        lb_ports_handle_forwarding_test_results(core, message->value);
     } else if (message->layout == &vrrp_message_unmatched_counters) {
         record_unknown_vrid_adverts(&core->world, message->value);
     } else if (message->layout == &vrrp_message_counters) {
@@ -289,7 +290,7 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
     struct core *core = owner;
 
     if (message->layout == &process_stats_layout)
-        handle_process_state(core, WORLD_PROCESS_NET, message->value, now);
+        handle_process_stats(core, WORLD_PROCESS_NET, message->value, now);
     else if (message->layout == &kernel_message_status)
         handle_address_status(&core->world, message->value, now);
     else if (message->layout == &kernel_message_breaker_status)
@@ -301,7 +302,7 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
     else if (message->layout == &kernel_message_link)
         handle_link_status(&core->world, message->value);
     else if (message->layout == &kernel_message_macs)
-        host_watch_schedule_scan(core, now);
+        host_watch_schedule_network_scan(core, now);
 }
 
 /* Reports from regha-launcher. */
@@ -329,14 +330,14 @@ static void describe_registry_state_change(const struct world_registry *registry
                                            const struct registry_status *status, char *text,
                                            size_t size_bytes)
 {
-    const bool is_start = status->state == REGISTRY_STARTING &&
-                          !has_registry_exited_unexpectedly(&registry->status, status);
+    const bool is_normal_start = status->state == REGISTRY_STARTING &&
+                                 !has_registry_exited_unexpectedly(&registry->status, status);
 
     if (status->state == REGISTRY_RUNNING)
         snprintf(text, size_bytes, "pid %lld", (long long)status->pid);
     else if (status->state == REGISTRY_STOPPING && registry->should_run)
         snprintf(text, size_bytes, "to be started anew");
-    else if (status->state == REGISTRY_STOPPING || is_start)
+    else if (status->state == REGISTRY_STOPPING || is_normal_start)
         snprintf(text, size_bytes, "%s", registry->decision_reason);
     else
         snprintf(text, size_bytes, "%s", status->detail[0] != '\0' ? status->detail : "as asked");
@@ -375,7 +376,7 @@ static void handle_registry_status(struct core *core, const struct registry_stat
         log_registry_change(&core->world, registry, status, now);
     registry->status = *status;
     registry->has_launcher_status = true;
-    core->is_dirty = true;
+    core->needs_reconcile = true;
 }
 
 static void handle_registry_config_files(struct core *core,
@@ -394,7 +395,7 @@ static void handle_registry_config_files(struct core *core,
      * Reevaluate even if the update failed, because an invalid registry configuration also affects
      * failover.
      */
-    core->is_dirty = true;
+    core->needs_reconcile = true;
     if (update_result < 0) {
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR, config_files->name,
                                             "", ""};
@@ -414,7 +415,7 @@ void reports_handle_launcher_message(void *owner, struct channel_message *messag
     struct core *core = owner;
 
     if (message->layout == &process_stats_layout)
-        handle_process_state(core, WORLD_PROCESS_LAUNCHER, message->value, now);
+        handle_process_stats(core, WORLD_PROCESS_LAUNCHER, message->value, now);
     else if (message->layout == &registry_message_status_layout)
         handle_registry_status(core, message->value, now);
     else if (message->layout == &registry_message_hook_status_layout)
@@ -431,15 +432,15 @@ void reports_handle_launcher_message(void *owner, struct channel_message *messag
  * Ends the measurement of the failover time for virtual router `name`. The time is added to the
  * histogram only if `is_measurable` is set.
  */
-static void finish_failover_timing(struct core *core, const char *name, struct monotime ready_at,
-                                   bool is_measurable)
+static void record_failover_duration(struct core *core, const char *name, struct monotime ready_at,
+                                     bool is_duration_known)
 {
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
 
         if (router->previous_active_seen_ns == 0 || strcmp(router->settings.params.name, name) != 0)
             continue;
-        if (is_measurable)
+        if (is_duration_known)
             histogram_add(&router->failover_durations,
                           ready_at.ns - router->previous_active_seen_ns);
         router->previous_active_seen_ns = 0;
@@ -450,8 +451,8 @@ static void finish_failover_timing(struct core *core, const char *name, struct m
  * Records the startup and failover times when a registry's readiness probe first succeeds after a
  * start.
  */
-static void record_first_readiness(struct core *core, struct world_registry *registry,
-                                   const struct probe_state *state)
+static void record_registry_startup_time(struct core *core, struct world_registry *registry,
+                                         const struct probe_state *state)
 {
     if (strcmp(registry->settings.readiness_probe, state->params.name) != 0 ||
         state->outcome != PROBE_OUTCOME_SUCCESS || registry->status.pid == 0 ||
@@ -461,24 +462,24 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
      * The time until readiness is unknown if the registry was already running before the failover
      * or before reghad started.
      */
-    const bool is_measurable = registry->ready_pid != registry->status.pid &&
-                               registry->status.started_ns >= core->world.started_at.ns;
+    const bool is_duration_known = registry->ready_pid != registry->status.pid &&
+                                   registry->status.started_ns >= core->world.started_at.ns;
     if (registry->ready_pid != registry->status.pid)
         storage_watch_handle_registry_ready(core, registry, state->attempt_ended_at);
     registry->ready_pid = registry->status.pid;
-    if (is_measurable)
+    if (is_duration_known)
         histogram_add(&registry->time_to_ready,
                       state->attempt_ended_at.ns - registry->status.started_ns);
-    finish_failover_timing(core, registry->settings.router_name, state->attempt_ended_at,
-                           is_measurable);
+    record_failover_duration(core, registry->settings.router_name, state->attempt_ended_at,
+                             is_duration_known);
 }
 
 /*
  * Copies the name of the probe's previous health state from the event history. The name is empty if
  * the history has no such event.
  */
-static void find_previous_health(const struct world *world, const char *probe, char *ret_health,
-                                 size_t size_bytes)
+static void find_previous_probe_health(const struct world *world, const char *probe,
+                                       char *ret_health, size_t size_bytes)
 {
     const struct world_event *event;
 
@@ -499,7 +500,7 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
     char previous_health[48];
 
     for (size_t i = 0; i < core->world.registry_count; i++)
-        record_first_readiness(core, core->world.registries[i], state);
+        record_registry_startup_time(core, core->world.registries[i], state);
     storage_watch_handle_probe_result(core, state, now);
     /*
      * Log a probe that repeatedly gives no usable result, for example because it is misconfigured.
@@ -511,45 +512,46 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
                                  state->reason != PROBE_REASON_BAD_CONTENT;
     if (!health_changed && !is_inconclusive)
         return;
-    find_previous_health(&core->world, state->params.name, previous_health,
-                         sizeof(previous_health));
+    find_previous_probe_health(&core->world, state->params.name, previous_health,
+                               sizeof(previous_health));
     const struct journal_entry entry = {
         WORLD_EVENT_PROBE,
         state->health == PROBE_HEALTH_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         state->params.name, health_changed ? previous_health : "",
         health_changed ? probe_health_name(state->health) : ""};
     core->world.probe_health_change_count += health_changed;
-    core->is_dirty |= health_changed;
+    core->needs_reconcile |= health_changed;
     journal_add(&core->world, now, &entry, "%s%s", is_inconclusive ? "needs attention: " : "",
                 state->text);
 }
 
-void reports_handle_connection_change(struct core *core, enum world_process_kind kind,
-                                      bool connected, struct monotime now)
+void reports_handle_ipc_connection_change(struct core *core, enum world_process_kind process_kind,
+                                          bool is_connected, struct monotime now)
 {
-    struct world_process *process = &core->world.processes[kind];
+    struct world_process *process = &core->world.processes[process_kind];
     const struct journal_entry entry = {
-        WORLD_EVENT_PROCESS, connected ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
-        world_process_name(kind), "", connected ? "connected" : "away"};
+        WORLD_EVENT_PROCESS, is_connected ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        world_process_name(process_kind), "", is_connected ? "connected" : "away"};
 
-    process->is_connected = connected;
+    process->is_connected = is_connected;
     process->connection_changed_at = now;
-    breakers_handle_connection_change(core, kind, connected, now);
-    core->is_dirty = true;
+    breakers_handle_ipc_connection_change(core, process_kind, is_connected, now);
+    core->needs_reconcile = true;
     journal_add(&core->world, now, &entry, "%s",
-                connected ? "" : "its work goes on as it was until it is back");
+                is_connected ? "" : "its work goes on as it was until it is back");
     /*
      * A restarted regha-vrrp may resume as Active, so each router's VRRP state is unknown until the
      * next status report.
      */
-    for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_VRRP; i++)
-        if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
+    for (size_t i = 0; i < core->world.router_count && process_kind == WORLD_PROCESS_VRRP; i++)
+        if (is_connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
             core->world.routers[i]->is_initial_state_known = false;
-    if (connected)
+    if (is_connected)
         return;
-    for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_NET; i++)
+    for (size_t i = 0; i < core->world.router_count && process_kind == WORLD_PROCESS_NET; i++)
         core->world.routers[i]->has_kernel_status = false;
-    for (size_t i = 0; i < core->world.registry_count && kind == WORLD_PROCESS_LAUNCHER; i++)
+    for (size_t i = 0; i < core->world.registry_count && process_kind == WORLD_PROCESS_LAUNCHER;
+         i++)
         core->world.registries[i]->has_launcher_status = false;
 }
 
@@ -558,7 +560,7 @@ void reports_handle_connection_change(struct core *core, enum world_process_kind
  * and may be on another node. The routers are reset to Initialize, so that their registries stop on
  * this node.
  */
-void reports_expire_router_states(struct core *core, struct monotime now)
+void reports_expire_stale_vrrp_states(struct core *core, struct monotime now)
 {
     const struct world_process *process = &core->world.processes[WORLD_PROCESS_VRRP];
 

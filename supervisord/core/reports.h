@@ -29,13 +29,13 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
                                  struct monotime now);
 
 /* Records that the IPC channel to another regha process has connected or disconnected. */
-void reports_handle_connection_change(struct core *core, enum world_process_kind kind,
-                                      bool connected, struct monotime now);
+void reports_handle_ipc_connection_change(struct core *core, enum world_process_kind process_kind,
+                                          bool is_connected, struct monotime now);
 
 /*
  * Call periodically. Resets the virtual routers' states once regha-vrrp has been down for so long
  * that their addresses have expired.
  */
-void reports_expire_router_states(struct core *core, struct monotime now);
+void reports_expire_stale_vrrp_states(struct core *core, struct monotime now);
 
 #endif

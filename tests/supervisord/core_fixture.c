@@ -9,11 +9,11 @@
 #include "supervisord/core/state/launcher.h"
 #include "tests/supervisord/replace.h"
 
-REPLACE(core_reload);
+REPLACE(core_reload_config);
 REPLACE(core_check_config);
 REPLACE(core_handover_begin);
 REPLACE(maintenance_query_start);
-REPLACE(launcher_request_file_reread);
+REPLACE(launcher_request_config_reread);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_resume_after_lost_votes);
 REPLACE(bundle_publish_write_diff);
@@ -40,7 +40,7 @@ void core_fixture_make_peers_eligible(void)
     }
 }
 
-int __wrap_core_reload(struct core *core, struct monotime now, struct err *err)
+int __wrap_core_reload_config(struct core *core, struct monotime now, struct err *err)
 {
     (void)core;
     (void)now;
@@ -81,8 +81,8 @@ void __wrap_maintenance_query_start(struct maintenance_query *query,
     core_fixture.core.world.minio_maint_check.kind = MINIO_MAINT_PENDING;
 }
 
-int __wrap_launcher_request_file_reread(struct core *core, struct world_registry *registry,
-                                        uint32_t *ret_serial, struct err *err)
+int __wrap_launcher_request_config_reread(struct core *core, struct world_registry *registry,
+                                          uint32_t *ret_serial, struct err *err)
 {
     (void)core;
     (void)registry;

@@ -122,20 +122,20 @@ static void log_breaker_change(struct world *world, const struct breaker_inputs 
 
 /* Probe intervals and state of the monitored storage peers. */
 
-#define NORMAL_PROBE_INTERVAL_NS  (500 * NS_PER_MS)
-#define SUSPECT_PROBE_INTERVAL_NS (100 * NS_PER_MS)
-#define SECOND_ATTEMPT_DELAY_NS   (75 * NS_PER_MS)
-#define SLOW_PROBE_INTERVAL_NS    (500 * NS_PER_MS)
+#define HEALTHY_PEER_PROBE_INTERVAL_NS (500 * NS_PER_MS)
+#define SUSPECT_PEER_PROBE_INTERVAL_NS (100 * NS_PER_MS)
+#define SECOND_PROBE_ATTEMPT_DELAY_NS  (75 * NS_PER_MS)
+#define FAILED_PEER_PROBE_INTERVAL_NS  (500 * NS_PER_MS)
 /* A peer that has not answered for longer than this is probed only every SLOW_PROBE_INTERVAL_NS. */
 #define FAST_PROBING_DURATION_NS (5 * NS_PER_S)
 /* The kernel rules that cut off a peer expire, so they are renewed four times per lifetime. */
-#define RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_BLOCK_LIFETIME_NS / 4)
+#define BLOCK_RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_BLOCK_LIFETIME_NS / 4)
 /*
  * Delay before a starting reghad first sends the breaker states to regha-net, so that a peer that
  * was blocked before the restart stays blocked meanwhile. If a breaker opens, the states are sent
  * at once.
  */
-#define STARTUP_SEND_DELAY_NS KERNEL_BREAKER_BLOCK_LIFETIME_NS
+#define FIRST_BREAKER_UPDATE_DELAY_NS KERNEL_BREAKER_BLOCK_LIFETIME_NS
 /*
  * How long the storage counts as possibly stalled after a peer stopped responding. Storage reads
  * may wait 38 s for such a peer; the rest is a margin.
@@ -164,8 +164,8 @@ struct breakers {
     struct monitored_storage_peer *peers[BREAKER_PEERS_MAX];
     struct loop_timer timer;
     /* When the breaker states were last sent to regha-net; 0 if never. */
-    struct monotime goal_sent_at;
-    bool has_unsent_goal;
+    struct monotime states_sent_at;
+    bool has_unsent_states;
     unsigned read_quorum; /* The read quorum that MinIO last reported. */
 };
 
@@ -175,14 +175,14 @@ _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
 _Static_assert(BREAKER_KERNEL_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS, "one life");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
-static void schedule_evaluation(struct breakers *breakers, struct monotime now)
+static void schedule_breaker_evaluation(struct breakers *breakers, struct monotime now)
 {
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, now);
 }
 
 static void handle_probe_response(void *owner, struct monotime now)
 {
-    schedule_evaluation(owner, now);
+    schedule_breaker_evaluation(owner, now);
 }
 
 /* Collecting the inputs for the circuit breaker policy. */
@@ -227,7 +227,7 @@ static struct breaker_peer collect_peer_inputs(const struct monitored_storage_pe
         .host_reachability = peer->host_reachability,
         .heartbeat_missed_at = peer->heartbeat_missed_at,
         .unanswered_since = results->unanswered_since,
-        .attempt_count = results->attempt_count,
+        .attempt_count = results->unanswered_attempt_count,
         .second_attempt_at = results->second_attempt_at,
         .last_attempt_at = peer->probe.last_attempt_at,
         .connected_at = results->connected_at,
@@ -246,8 +246,8 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
 
     memset(inputs, 0, sizeof(*inputs));
     inputs->params = (struct breaker_params){
-        .probe_interval_ns = NORMAL_PROBE_INTERVAL_NS,
-        .suspect_probe_interval_ns = SUSPECT_PROBE_INTERVAL_NS,
+        .probe_interval_ns = HEALTHY_PEER_PROBE_INTERVAL_NS,
+        .suspect_probe_interval_ns = SUSPECT_PEER_PROBE_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
         .answer_timeout_ns = settings->answer_timeout_ns,
         .host_silence_timeout_ns = settings->min_host_silence_ns,
@@ -272,27 +272,28 @@ static int64_t choose_probe_interval_ns(const struct monitored_storage_peer *pee
 {
     const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
     const struct breaker_probe_results *results = &peer->probe.results;
-    const bool is_within_fast_probing =
+    const bool needs_fast_probing =
         results->unanswered_since.ns == 0 ||
         monotime_since(results->unanswered_since, now) < FAST_PROBING_DURATION_NS;
 
-    if (peer_verdict->state == BREAKER_OPEN ||
-        (peer_verdict->is_suspect && !is_within_fast_probing))
-        return SLOW_PROBE_INTERVAL_NS;
+    if (peer_verdict->state == BREAKER_OPEN || (peer_verdict->is_suspect && !needs_fast_probing))
+        return FAILED_PEER_PROBE_INTERVAL_NS;
     if (peer_verdict->is_suspect)
-        return results->attempt_count == 1 ? SECOND_ATTEMPT_DELAY_NS : SUSPECT_PROBE_INTERVAL_NS;
-    return verdict->may_open_soon ? SUSPECT_PROBE_INTERVAL_NS : NORMAL_PROBE_INTERVAL_NS;
+        return results->unanswered_attempt_count == 1 ? SECOND_PROBE_ATTEMPT_DELAY_NS
+                                                      : SUSPECT_PEER_PROBE_INTERVAL_NS;
+    return verdict->may_open_soon ? SUSPECT_PEER_PROBE_INTERVAL_NS : HEALTHY_PEER_PROBE_INTERVAL_NS;
 }
 
 static bool is_probe_due(const struct monitored_storage_peer *peer,
                          const struct breaker_verdict *verdict, size_t i, struct monotime now)
 {
-    const struct monotime last_attempt = peer->probe.last_attempt_at;
+    const struct monotime last_attempt_at = peer->probe.last_attempt_at;
 
-    return last_attempt.ns == 0 || verdict->peers[i].probe_now || verdict->has_reghad_stalled ||
-           (peer->heartbeat_missed_at.ns != 0 && last_attempt.ns < peer->heartbeat_missed_at.ns) ||
+    return last_attempt_at.ns == 0 || verdict->peers[i].probe_now || verdict->has_reghad_stalled ||
+           (peer->heartbeat_missed_at.ns != 0 &&
+            last_attempt_at.ns < peer->heartbeat_missed_at.ns) ||
            monotime_is_deadline_reached(
-               monotime_add(last_attempt, choose_probe_interval_ns(peer, verdict, i, now)), now);
+               monotime_add(last_attempt_at, choose_probe_interval_ns(peer, verdict, i, now)), now);
 }
 
 /*
@@ -305,8 +306,8 @@ static bool should_restart_probe(const struct monitored_storage_peer *peer,
     return verdict->peers[i].has_changed && peer->probe.results.unanswered_since.ns != 0;
 }
 
-static void probe_peers(struct breakers *breakers, const struct breaker_verdict *verdict,
-                        struct monotime now)
+static void probe_storage_peers(struct breakers *breakers, const struct breaker_verdict *verdict,
+                                struct monotime now)
 {
     for (size_t i = 0; i < breakers->peer_count; i++) {
         struct monitored_storage_peer *peer = breakers->peers[i];
@@ -314,7 +315,7 @@ static void probe_peers(struct breakers *breakers, const struct breaker_verdict 
         if (should_restart_probe(peer, verdict, i))
             breaker_probe_restart(&peer->probe, now);
         else if (is_probe_due(peer, verdict, i, now))
-            breaker_probe_start(&peer->probe, now);
+            breaker_probe_start_attempt(&peer->probe, now);
     }
 }
 
@@ -331,15 +332,16 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     struct monitored_storage_peer *peer = breakers->peers[i];
     struct breaker_view_peer *display_status = &breakers->core->world.breakers.peers[i];
     const struct breaker_peer_state *peer_state = &breakers->policy_state.peers[i];
-    const bool is_refusing = peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
+    const bool refuses_connections =
+        peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
     const bool was_suspect = display_status->verdict.is_suspect;
     const bool has_changed = verdict->peers[i].has_changed ||
-                             display_status->is_refusing_connections != is_refusing ||
+                             display_status->is_refusing_connections != refuses_connections ||
                              was_suspect != verdict->peers[i].is_suspect;
 
     display_status->verdict = verdict->peers[i];
     display_status->host_reachability = peer->host_reachability;
-    display_status->is_refusing_connections = is_refusing;
+    display_status->is_refusing_connections = refuses_connections;
     display_status->state_entered_at = peer_state->state_entered_at;
     display_status->unanswered_since = peer->probe.results.unanswered_since;
     display_status->last_reply_at = peer->probe.results.answered_at;
@@ -361,8 +363,10 @@ static bool may_storage_be_stalled(const struct breakers *breakers, struct monot
     return false;
 }
 
-static void update_displayed_status(struct breakers *breakers, const struct breaker_inputs *inputs,
-                                    const struct breaker_verdict *verdict, struct monotime now)
+static void update_displayed_breaker_status(struct breakers *breakers,
+                                            const struct breaker_inputs *inputs,
+                                            const struct breaker_verdict *verdict,
+                                            struct monotime now)
 {
     struct breaker_view *display_status = &breakers->core->world.breakers;
     bool has_changed = false;
@@ -384,33 +388,33 @@ static void update_displayed_status(struct breakers *breakers, const struct brea
     if (has_changed ||
         display_status->has_recent_peer_failure != may_storage_be_stalled(breakers, now)) {
         display_status->has_recent_peer_failure = may_storage_be_stalled(breakers, now);
-        breakers->core->is_dirty = true;
+        breakers->core->needs_reconcile = true;
     }
 }
 
 /* Sending the desired breaker states to regha-net. */
 
-static bool should_send_breaker_goal(const struct breakers *breakers, size_t open_count,
-                                     struct monotime now)
+static bool should_send_breaker_states(const struct breakers *breakers, size_t open_count,
+                                       struct monotime now)
 {
     const struct core *core = breakers->core;
 
     if (open_count > 0 &&
-        (breakers->has_unsent_goal ||
+        (breakers->has_unsent_states ||
          monotime_is_deadline_reached(
-             monotime_add(breakers->goal_sent_at, RULE_RENEWAL_INTERVAL_NS), now)))
+             monotime_add(breakers->states_sent_at, BLOCK_RULE_RENEWAL_INTERVAL_NS), now)))
         return true;
-    return breakers->has_unsent_goal &&
+    return breakers->has_unsent_states &&
            monotime_is_deadline_reached(
-               monotime_add(core->probes_started_at, STARTUP_SEND_DELAY_NS), now);
+               monotime_add(core->probes_started_at, FIRST_BREAKER_UPDATE_DELAY_NS), now);
 }
 
-static void send_breaker_goal(struct breakers *breakers, size_t open_count, struct monotime now)
+static void send_breaker_states(struct breakers *breakers, size_t open_count, struct monotime now)
 {
     struct channel_client *client = breakers->core->ipc_clients[WORLD_PROCESS_NET];
     struct kernel_breaker_goal goal;
 
-    if (!channel_client_is_ready(client) || !should_send_breaker_goal(breakers, open_count, now))
+    if (!channel_client_is_ready(client) || !should_send_breaker_states(breakers, open_count, now))
         return;
     memset(&goal, 0, sizeof(goal));
     goal.peer_count = (uint8_t)breakers->peer_count;
@@ -423,8 +427,8 @@ static void send_breaker_goal(struct breakers *breakers, size_t open_count, stru
     if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
         channel_client_commit_goals(client, false) < 0)
         return;
-    breakers->goal_sent_at = now;
-    breakers->has_unsent_goal = false;
+    breakers->states_sent_at = now;
+    breakers->has_unsent_states = false;
 }
 
 static void evaluate_breakers(struct breakers *breakers, struct monotime now)
@@ -434,14 +438,14 @@ static void evaluate_breakers(struct breakers *breakers, struct monotime now)
     collect_breaker_inputs(breakers, &inputs, now);
     const struct breaker_verdict verdict = breaker_evaluate(&breakers->policy_state, &inputs, now);
     for (size_t i = 0; i < breakers->peer_count; i++)
-        breakers->has_unsent_goal |= verdict.peers[i].has_changed;
+        breakers->has_unsent_states |= verdict.peers[i].has_changed;
     /*
      * Notify regha-net before anything else, because stalled storage reads continue only once the
      * peer is cut off.
      */
-    send_breaker_goal(breakers, verdict.open_count, now);
-    update_displayed_status(breakers, &inputs, &verdict, now);
-    probe_peers(breakers, &verdict, now);
+    send_breaker_states(breakers, verdict.open_count, now);
+    update_displayed_breaker_status(breakers, &inputs, &verdict, now);
+    probe_storage_peers(breakers, &verdict, now);
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_evaluation_at);
 }
 
@@ -490,30 +494,33 @@ static size_t find_peer(struct monitored_storage_peer *const *peers, size_t coun
  * Builds the list of storage peers from the settings. A peer that is still configured is moved out
  * of `old_peers` and keeps its state.
  */
-static void rebuild_peers(struct breakers *breakers, struct monitored_storage_peer **old_peers,
-                          size_t old_count)
+static void rebuild_storage_peer_list(struct breakers *breakers,
+                                      struct monitored_storage_peer **old_peers,
+                                      size_t old_peer_count)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
     size_t old_peer_indexes[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;
     for (size_t i = 0; i < settings->monitored_peer_count; i++) {
-        const size_t old_position = find_peer(old_peers, old_count, &settings->monitored_peers[i]);
+        const size_t old_peer_index =
+            find_peer(old_peers, old_peer_count, &settings->monitored_peers[i]);
         struct monitored_storage_peer *peer =
-            old_position < BREAKER_PEERS_MAX ? old_peers[old_position]
-                                             : peer_new(breakers, &settings->monitored_peers[i]);
+            old_peer_index < BREAKER_PEERS_MAX ? old_peers[old_peer_index]
+                                               : peer_new(breakers, &settings->monitored_peers[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */
-        if (old_position < BREAKER_PEERS_MAX)
-            old_peers[old_position] = NULL;
-        old_peer_indexes[breakers->peer_count] = old_position;
+        if (old_peer_index < BREAKER_PEERS_MAX)
+            old_peers[old_peer_index] = NULL;
+        old_peer_indexes[breakers->peer_count] = old_peer_index;
         breakers->peers[breakers->peer_count++] = peer;
     }
     breaker_remap_peers(&breakers->policy_state, old_peer_indexes, breakers->peer_count);
 }
 
-static void set_node_name(const struct settings *settings, struct breaker_view_peer *display_status)
+static void set_storage_peer_node_name(const struct settings *settings,
+                                       struct breaker_view_peer *display_status)
 {
     for (size_t i = 0; i < settings->node_count; i++)
         if (router_family_node_has_address(&settings->nodes[i], &display_status->address))
@@ -527,7 +534,7 @@ static void reset_host_reachability(struct monitored_storage_peer *peer)
     peer->heartbeat_missed_at.ns = 0;
 }
 
-static void rebuild_displayed_status(struct breakers *breakers)
+static void rebuild_displayed_breaker_status(struct breakers *breakers)
 {
     struct breaker_view *display_status = &breakers->core->world.breakers;
     const struct core *core = breakers->core;
@@ -544,7 +551,7 @@ static void rebuild_displayed_status(struct breakers *breakers)
         peer->verdict.state = breakers->policy_state.peers[i].state;
         snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
-        set_node_name(core->world.settings, peer);
+        set_storage_peer_node_name(core->world.settings, peer);
         /*
          * The storage peer is not a regha node, so it sends no heartbeats that show whether its
          * host is up.
@@ -565,20 +572,20 @@ void breakers_apply_settings(struct core *core, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
     struct monitored_storage_peer *old_peers[BREAKER_PEERS_MAX];
-    const size_t old_count = breakers->peer_count;
+    const size_t old_peer_count = breakers->peer_count;
 
     memcpy(old_peers, breakers->peers, sizeof(old_peers));
     memset(breakers->peers, 0, sizeof(breakers->peers));
-    rebuild_peers(breakers, old_peers, old_count);
-    for (size_t i = 0; i < old_count; i++)
+    rebuild_storage_peer_list(breakers, old_peers, old_peer_count);
+    for (size_t i = 0; i < old_peer_count; i++)
         peer_free(old_peers[i]);
-    rebuild_displayed_status(breakers);
-    breakers->has_unsent_goal = true;
-    schedule_evaluation(breakers, now);
+    rebuild_displayed_breaker_status(breakers);
+    breakers->has_unsent_states = true;
+    schedule_breaker_evaluation(breakers, now);
 }
 
-void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
-                                struct monotime now)
+void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_peer_state *state,
+                                          struct monotime now)
 {
     struct breakers *breakers = core->breakers;
     const struct settings *settings = core->world.settings;
@@ -586,7 +593,7 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
     for (size_t i = 0; breakers && i < breakers->peer_count; i++) {
         struct monitored_storage_peer *peer = breakers->peers[i];
         const struct breaker_view_peer *display_status = &core->world.breakers.peers[i];
-        const struct monotime previous_missed_at = peer->heartbeat_missed_at;
+        const struct monotime old_heartbeat_missed_at = peer->heartbeat_missed_at;
         const enum breaker_host_reachability previous_reachability = peer->host_reachability;
 
         if (strcmp(display_status->node_name, state->name) != 0 ||
@@ -597,9 +604,9 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
             : state->last_heartbeat_ns != 0 || state->overdue_since_ns != 0 ? BREAKER_HOST_REACHABLE
                                                                             : BREAKER_HOST_UNKNOWN;
         peer->heartbeat_missed_at.ns = state->is_shutting_down ? 0 : state->overdue_since_ns;
-        if (peer->heartbeat_missed_at.ns != previous_missed_at.ns ||
+        if (peer->heartbeat_missed_at.ns != old_heartbeat_missed_at.ns ||
             peer->host_reachability != previous_reachability)
-            schedule_evaluation(breakers, now);
+            schedule_breaker_evaluation(breakers, now);
     }
 }
 
@@ -623,22 +630,22 @@ void breakers_handle_kernel_status(struct core *core, const struct kernel_breake
         }
 }
 
-void breakers_handle_connection_change(struct core *core, enum world_process_kind kind,
-                                       bool connected, struct monotime now)
+void breakers_handle_ipc_connection_change(struct core *core, enum world_process_kind kind,
+                                           bool is_connected, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
 
     if (!breakers)
         return;
     if (kind == WORLD_PROCESS_NET) {
-        core->world.breakers.has_kernel_status &= connected;
-        breakers->has_unsent_goal = true;
-        schedule_evaluation(breakers, now);
+        core->world.breakers.has_kernel_status &= is_connected;
+        breakers->has_unsent_states = true;
+        schedule_breaker_evaluation(breakers, now);
     }
     /*
      * regha-vrrp has disconnected, so it is no longer known whether the host's heartbeats arrive.
      */
-    for (size_t i = 0; i < breakers->peer_count && kind == WORLD_PROCESS_VRRP && !connected; i++)
+    for (size_t i = 0; i < breakers->peer_count && kind == WORLD_PROCESS_VRRP && !is_connected; i++)
         reset_host_reachability(breakers->peers[i]);
 }
 

@@ -41,14 +41,14 @@ void breakers_free(struct core *core);
 void breakers_apply_settings(struct core *core, struct monotime now);
 
 /* Handles regha-vrrp's report on another node. */
-void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
-                                struct monotime now);
+void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_peer_state *state,
+                                          struct monotime now);
 
 /* Handles regha-net's report on the kernel rules of the circuit breakers. */
 void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status);
 
 /* Handles a connect or disconnect of the IPC channel to another regha process. */
-void breakers_handle_connection_change(struct core *core, enum world_process_kind kind,
-                                       bool connected, struct monotime now);
+void breakers_handle_ipc_connection_change(struct core *core, enum world_process_kind kind,
+                                           bool is_connected, struct monotime now);
 
 #endif

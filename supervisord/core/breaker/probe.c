@@ -32,7 +32,7 @@ static void reset_pending_attempts(struct breaker_probe *probe)
 {
     probe->results.unanswered_since = probe->results.second_attempt_at =
         probe->results.connected_at = (struct monotime){0};
-    probe->results.attempt_count = 0;
+    probe->results.unanswered_attempt_count = 0;
     close_all_attempts(probe);
 }
 
@@ -79,7 +79,8 @@ static bool is_local_error(int error)
            error == EAGAIN || error == EINTR;
 }
 
-static void handle_error(struct breaker_probe_attempt *attempt, int error, struct monotime now)
+static void handle_socket_error(struct breaker_probe_attempt *attempt, int error,
+                                struct monotime now)
 {
     if (is_reset_by_peer(error))
         record_connection_refused(attempt, now);
@@ -97,33 +98,33 @@ static void send_liveness_request(struct breaker_probe_attempt *attempt, struct 
     /* The request is short enough to fit into an empty socket buffer. */
     if (send(attempt->io.fd, minio_liveness_request, strlen(minio_liveness_request),
              MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
-        handle_error(attempt, errno, now);
+        handle_socket_error(attempt, errno, now);
         return;
     }
     if (loop_io_start(probe->loop, &attempt->io, LOOP_READ) < 0)
         close_attempt(attempt);
 }
 
-static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_socket_event(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct breaker_probe_attempt *attempt = io->owner;
-    char bytes[256];
+    char response[256];
     int error = 0;
 
     if (!attempt->is_connected && (events & LOOP_WRITE)) {
         if (getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)}) < 0)
             error = errno;
         if (error != 0)
-            handle_error(attempt, error, now);
+            handle_socket_error(attempt, error, now);
         else
             send_liveness_request(attempt, now);
         return;
     }
-    const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+    const ssize_t length = recv(io->fd, response, sizeof(response), MSG_DONTWAIT);
     if (length >= 0)
         record_reply(attempt, now);
     else if (errno != EAGAIN && errno != EINTR)
-        handle_error(attempt, errno, now);
+        handle_socket_error(attempt, errno, now);
 }
 
 static socklen_t build_socket_address(const struct breaker_probe *probe,
@@ -174,14 +175,14 @@ static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *
 static void count_unanswered_attempt(struct breaker_probe *probe, struct monotime now)
 {
     probe->last_attempt_at = now;
-    probe->results.attempt_count++;
+    probe->results.unanswered_attempt_count++;
     if (probe->results.unanswered_since.ns == 0)
         probe->results.unanswered_since = now;
-    else if (probe->results.attempt_count == 2)
+    else if (probe->results.unanswered_attempt_count == 2)
         probe->results.second_attempt_at = now;
 }
 
-void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
+void breaker_probe_start_attempt(struct breaker_probe *probe, struct monotime now)
 {
     struct breaker_probe_attempt *attempt = acquire_attempt_slot(probe);
     struct sockaddr_storage peer_address;
@@ -190,8 +191,8 @@ void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
 
     if (fd < 0)
         return; /* A local error: nothing was sent, so it does not count against the peer. */
-    attempt->io =
-        (struct loop_io){.name = "breaker", .fd = fd, .handler = handle_io, .owner = attempt};
+    attempt->io = (struct loop_io){
+        .name = "breaker", .fd = fd, .handler = handle_socket_event, .owner = attempt};
     attempt->started_at = now;
     const int error = connect(fd, (const struct sockaddr *)&peer_address, peer_address_bytes) < 0 &&
                               errno != EINPROGRESS
@@ -210,7 +211,7 @@ void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
 void breaker_probe_restart(struct breaker_probe *probe, struct monotime now)
 {
     reset_pending_attempts(probe);
-    breaker_probe_start(probe, now);
+    breaker_probe_start_attempt(probe, now);
 }
 
 void breaker_probe_init(struct breaker_probe *probe)

@@ -34,7 +34,7 @@ struct breaker_probe_attempt {
  */
 struct breaker_probe_results {
     struct monotime unanswered_since, second_attempt_at, connected_at;
-    unsigned attempt_count;
+    unsigned unanswered_attempt_count;
     struct monotime answered_attempt_started_at, answered_at;
     int64_t response_time_ns; /* Time from the first unanswered attempt to the reply. */
     struct monotime refused_attempt_started_at, refused_at;
@@ -60,7 +60,7 @@ void breaker_probe_init(struct breaker_probe *probe);
 void breaker_probe_fini(struct breaker_probe *probe);
 
 /* Starts another connection attempt. */
-void breaker_probe_start(struct breaker_probe *probe, struct monotime now);
+void breaker_probe_start_attempt(struct breaker_probe *probe, struct monotime now);
 
 /* Abandons the pending attempts and starts a new one. */
 void breaker_probe_restart(struct breaker_probe *probe, struct monotime now);

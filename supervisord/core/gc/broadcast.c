@@ -17,32 +17,32 @@
  */
 struct gc_broadcast {
     /* NULL once the result has been delivered or the caller has stopped waiting. */
-    struct gc_broadcast_client *client;
-    size_t pending_replies;
+    struct gc_broadcast_handle *handle;
+    size_t pending_reply_count;
     char node_names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
 };
 
-void gc_broadcast_abandon(struct gc_broadcast_client *client)
+void gc_broadcast_stop_waiting(struct gc_broadcast_handle *handle)
 {
-    if (client->broadcast)
-        client->broadcast->client = NULL;
-    client->broadcast = NULL;
+    if (handle->broadcast)
+        handle->broadcast->handle = NULL;
+    handle->broadcast = NULL;
 }
 
 static void record_node_reply(void *owner, uint64_t node, const char *error_text)
 {
     struct gc_broadcast *broadcast = owner;
-    struct gc_broadcast_client *client = broadcast->client;
+    struct gc_broadcast_handle *handle = broadcast->handle;
     struct err err = {""};
 
-    broadcast->pending_replies--;
+    broadcast->pending_reply_count--;
     if (error_text[0])
         (void)err_set(&err, EAGAIN, "%s: %s", broadcast->node_names[node], error_text);
-    if (client && (error_text[0] || broadcast->pending_replies == 0)) {
-        gc_broadcast_abandon(client);
-        client->on_done(client->owner, err.text);
+    if (handle && (error_text[0] || broadcast->pending_reply_count == 0)) {
+        gc_broadcast_stop_waiting(handle);
+        handle->on_done(handle->owner, err.text);
     }
-    if (broadcast->pending_replies == 0)
+    if (broadcast->pending_reply_count == 0)
         free(broadcast);
 }
 
@@ -62,12 +62,12 @@ static void handle_reply(void *owner, const struct request_reply *reply, struct 
     record_node_reply(owner, reply->node, err.text);
 }
 
-static void send_to_node(struct gc_broadcast *broadcast, struct request_transport *requests,
+static void send_to_node(struct gc_broadcast *broadcast, struct request_transport *transport,
                          size_t node, const struct gc_request *request, struct monotime now)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&gc_message_request_layout, request, bytes, sizeof(bytes));
-    const struct outgoing_request outgoing = {
+    const struct outgoing_request outgoing_request = {
         .node = node,
         .type = REQUEST_TYPE_GARBAGE_COLLECTION,
         .body = bytes,
@@ -78,13 +78,13 @@ static void send_to_node(struct gc_broadcast *broadcast, struct request_transpor
         .on_reply = handle_reply,
         .owner = broadcast,
     };
-    const int r = length < 0 ? length : request_transport_send(requests, &outgoing);
+    const int r = length < 0 ? length : request_transport_send(transport, &outgoing_request);
 
     if (r < 0)
         handle_reply(broadcast, &(struct request_reply){.node = node, .result = r}, now);
 }
 
-void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
+void gc_broadcast_start(struct gc_broadcast_handle *handle, struct core *core,
                         struct gc_pause_fsm *pause_fsm, const struct gc_request *request,
                         struct monotime now)
 {
@@ -93,16 +93,16 @@ void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
     size_t self_index = 0;
 
     if (!broadcast) {
-        client->on_done(client->owner, "out of memory");
+        handle->on_done(handle->owner, "out of memory");
         return;
     }
-    client->broadcast = broadcast;
-    broadcast->client = client;
+    handle->broadcast = broadcast;
+    broadcast->handle = handle;
     /*
      * Start at 1 for this node's own reply; the local request is executed after the others are
      * sent.
      */
-    broadcast->pending_replies = 1;
+    broadcast->pending_reply_count = 1;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
@@ -110,10 +110,10 @@ void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
         self_index = node->is_local ? i : self_index;
         if (node->is_local || node->settings.is_witness)
             continue;
-        broadcast->pending_replies++;
+        broadcast->pending_reply_count++;
         send_to_node(broadcast, core->requests, i, request, now);
     }
     gc_pause_fsm_handle_request(
-        pause_fsm, request, (struct gc_pause_fsm_client){record_node_reply, broadcast, self_index},
-        now);
+        pause_fsm, request,
+        (struct gc_pause_fsm_requester){record_node_reply, broadcast, self_index}, now);
 }

@@ -20,18 +20,18 @@ struct gc_broadcast;
 typedef void gc_broadcast_result_handler(void *owner, const char *error_text);
 
 /* Handle for a gc request that was sent to all nodes; owned by the caller. */
-struct gc_broadcast_client {
+struct gc_broadcast_handle {
     struct gc_broadcast *broadcast; /* NULL if no request is in progress. */
     /* Result callback. It may be called before gc_broadcast_start() returns. */
     gc_broadcast_result_handler *on_done;
     void *owner;
 };
 
-void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
+void gc_broadcast_start(struct gc_broadcast_handle *handle, struct core *core,
                         struct gc_pause_fsm *pause_fsm, const struct gc_request *request,
                         struct monotime now);
 
 /* Stops waiting for the nodes' replies; on_done() will not be called. */
-void gc_broadcast_abandon(struct gc_broadcast_client *client);
+void gc_broadcast_stop_waiting(struct gc_broadcast_handle *handle);
 
 #endif

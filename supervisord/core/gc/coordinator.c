@@ -17,7 +17,7 @@
  * The garbage collector counts as hung after this long without a message. It reports several times
  * per second, unless it is blocked on a mounted file system.
  */
-#define COLLECTOR_TIMEOUT_NS (5 * NS_PER_MINUTE)
+#define GC_PROCESS_SILENCE_TIMEOUT_NS (5 * NS_PER_MINUTE)
 
 struct gc_coordinator {
     struct core *core;
@@ -28,14 +28,14 @@ struct gc_coordinator {
      * starts.
      */
     struct gc_request request_template;
-    struct gc_broadcast_client broadcast_client;
+    struct gc_broadcast_handle broadcast_handle;
     struct monotime last_message_at;
     bool is_stop_requested;
     struct gc_coordinator_storage_problems storage_problems;
 };
 
-static void log_progress(struct world *world, const struct world_registry *registry,
-                         struct monotime now)
+static void log_gc_progress(struct world *world, const struct world_registry *registry,
+                            struct monotime now)
 {
     const enum gc_phase phase = registry->gc.report.phase;
     const struct journal_entry entry = {
@@ -48,7 +48,7 @@ static void log_progress(struct world *world, const struct world_registry *regis
 
 static void disconnect_collector(struct gc_coordinator *coordinator)
 {
-    gc_broadcast_abandon(&coordinator->broadcast_client);
+    gc_broadcast_stop_waiting(&coordinator->broadcast_handle);
     loop_io_stop(coordinator->core->loop, &coordinator->io);
     cleanup_close(&coordinator->io.fd);
     coordinator->io.fd = -1;
@@ -58,8 +58,8 @@ static void disconnect_collector(struct gc_coordinator *coordinator)
  * Ends the garbage collection. If the collector has not reported a result, the collection fails
  * with `reason`.
  */
-static void finish_collection(struct gc_coordinator *coordinator, const char *reason,
-                              struct monotime now)
+static void finish_garbage_collection(struct gc_coordinator *coordinator, const char *reason,
+                                      struct monotime now)
 {
     struct world *world = &coordinator->core->world;
     struct world_registry *registry =
@@ -78,7 +78,7 @@ static void finish_collection(struct gc_coordinator *coordinator, const char *re
     gc->freed_bytes += gc->report.deleted.bytes;
     if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
         gc->last_success_wall_ns = world->wall_ns;
-    log_progress(world, registry, now);
+    log_gc_progress(world, registry, now);
 }
 
 static void handle_collector_report(struct gc_coordinator *coordinator,
@@ -94,12 +94,12 @@ static void handle_collector_report(struct gc_coordinator *coordinator,
      */
     if (!registry)
         return;
-    const bool has_finished_marking =
+    const bool has_mark_phase_ended =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
     display_sanitize_text(registry->gc.report.reason);
-    if (has_finished_marking && report->garbage.blobs > 0)
-        log_progress(world, registry, now);
+    if (has_mark_phase_ended && report->garbage.blobs > 0)
+        log_gc_progress(world, registry, now);
 }
 
 static void record_storage_problem(struct gc_coordinator *coordinator, struct gc_offender *finding)
@@ -115,7 +115,7 @@ static void record_storage_problem(struct gc_coordinator *coordinator, struct gc
         log_quote(display_sanitize_text(finding->tag), tag, sizeof(tag)),
         log_quote(display_sanitize_text(finding->problem), problem, sizeof(problem)),
         log_quote(display_sanitize_text(finding->remedy), remedy, sizeof(remedy)));
-    if (coordinator->storage_problems.count < GC_COORDINATOR_PROBLEMS_MAX)
+    if (coordinator->storage_problems.count < GC_COORDINATOR_STORAGE_PROBLEMS_MAX)
         coordinator->storage_problems.entries[coordinator->storage_problems.count] = *finding;
     coordinator->storage_problems.count++;
 }
@@ -142,7 +142,7 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME)
         reply_to_collector(coordinator, "it was stopped by gc --stop");
     else
-        gc_broadcast_start(&coordinator->broadcast_client, coordinator->core,
+        gc_broadcast_start(&coordinator->broadcast_handle, coordinator->core,
                            coordinator->pause_fsm, &request, now);
 }
 
@@ -160,27 +160,28 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
         return;
     coordinator->last_message_at = now;
     if (length <= 0)
-        finish_collection(coordinator,
-                          "the collector ended without a result; see the log of regha-launcher",
-                          now);
+        finish_garbage_collection(
+            coordinator, "the collector ended without a result; see the log of regha-launcher",
+            now);
     else if (wire_decode(&gc_message_report_layout, bytes, (size_t)length, &report,
                          sizeof(report)) == 0)
         handle_collector_report(coordinator, &report, now);
     else if (wire_decode(&gc_message_offender_layout, bytes, (size_t)length, &finding,
                          sizeof(finding)) == 0)
         record_storage_problem(coordinator, &finding);
-    else if (!coordinator->broadcast_client.broadcast &&
+    else if (!coordinator->broadcast_handle.broadcast &&
              wire_decode(&gc_message_request_layout, bytes, (size_t)length, &request,
                          sizeof(request)) == 0)
         handle_collector_request(coordinator, &request, now);
     else
-        finish_collection(coordinator, "the collector is of another version than reghad", now);
+        finish_garbage_collection(coordinator, "the collector is of another version than reghad",
+                                  now);
 }
 
 static int launch_collector(struct gc_coordinator *coordinator, const struct gc_job *job,
                             struct err *err)
 {
-    struct registry_run_gc_request goal;
+    struct registry_run_gc_request launch_request;
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
@@ -188,13 +189,14 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     CLEANUP(cleanup_close)
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
-    memcpy(goal.name, coordinator->request_template.registry, sizeof(goal.name));
+    memcpy(launch_request.name, coordinator->request_template.registry,
+           sizeof(launch_request.name));
     int r = gc_message_send(coordinator->io.fd, &gc_message_job_layout, job);
     if (r == 0)
         r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
     if (r == 0)
-        r = launcher_send_request_with_fd(coordinator->core, &registry_message_run_gc_layout, &goal,
-                                          collector_fd);
+        r = launcher_send_request_with_fd(coordinator->core, &registry_message_run_gc_layout,
+                                          &launch_request, collector_fd);
     if (r == 0)
         return 0;
     disconnect_collector(coordinator);
@@ -255,7 +257,7 @@ void gc_coordinator_abort_collection(struct core *core)
  * Returns the wall clock time of the next scheduled garbage collection. It depends only on the
  * clock and the settings, so all nodes compute the same time, even after a restart.
  */
-static int64_t next_collection_time_ns(const struct settings_gc *settings, int64_t wall_ns)
+static int64_t compute_next_gc_time_ns(const struct settings_gc *settings, int64_t wall_ns)
 {
     if (settings->interval_ns == 0)
         return 0;
@@ -267,8 +269,8 @@ static int64_t next_collection_time_ns(const struct settings_gc *settings, int64
  * Starts a scheduled garbage collection when it is due and this node is Active. The collection is
  * postponed until its preconditions are met.
  */
-static void start_collection_if_due(struct core *core, struct world_registry *registry,
-                                    struct monotime now)
+static void start_scheduled_gc_if_due(struct core *core, struct world_registry *registry,
+                                      struct monotime now)
 {
     struct world *world = &core->world;
     struct world_gc *gc = &registry->gc;
@@ -283,7 +285,7 @@ static void start_collection_if_due(struct core *core, struct world_registry *re
 
     if (!is_due || (!operator_is_paused(&world->overrides, world->wall_ns) &&
                     gc_coordinator_start_collection(core, registry, job, now, &err) == 0)) {
-        gc->next_run_wall_ns = next_collection_time_ns(&job.settings, world->wall_ns);
+        gc->next_run_wall_ns = compute_next_gc_time_ns(&job.settings, world->wall_ns);
         gc->postponed_reason[0] = '\0';
         return;
     }
@@ -292,15 +294,15 @@ static void start_collection_if_due(struct core *core, struct world_registry *re
     memcpy(gc->postponed_reason, err.text, sizeof(gc->postponed_reason));
 }
 
-void gc_coordinator_tick(struct core *core, struct monotime now)
+void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
 
-    if (coordinator->io.fd >= 0 && !coordinator->broadcast_client.broadcast &&
-        monotime_since(coordinator->last_message_at, now) > COLLECTOR_TIMEOUT_NS)
-        finish_collection(coordinator, "the collector hangs, perhaps in a mount", now);
+    if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
+        monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
+        finish_garbage_collection(coordinator, "the collector hangs, perhaps in a mount", now);
     for (size_t i = 0; i < core->world.registry_count; i++)
-        start_collection_if_due(core, core->world.registries[i], now);
+        start_scheduled_gc_if_due(core, core->world.registries[i], now);
 }
 
 int gc_coordinator_new(struct core *core, struct err *err)
@@ -315,7 +317,7 @@ int gc_coordinator_new(struct core *core, struct err *err)
                    .fd = -1,
                    .handler = handle_collector_message,
                    .owner = coordinator},
-            .broadcast_client = {.on_done = reply_to_collector, .owner = coordinator},
+            .broadcast_handle = {.on_done = reply_to_collector, .owner = coordinator},
         };
     core->gc_coordinator = coordinator;
     return coordinator && coordinator->pause_fsm ? 0 : err_set(err, ENOMEM, "no memory for gc");

@@ -14,7 +14,7 @@
 
 #include "supervisord/core/state/state.h"
 
-#define GC_COORDINATOR_PROBLEMS_MAX 50
+#define GC_COORDINATOR_STORAGE_PROBLEMS_MAX 50
 
 /*
  * The first storage problems that the latest garbage collection on this node reported. The log has
@@ -22,7 +22,7 @@
  */
 struct gc_coordinator_storage_problems {
     uint64_t count;
-    struct gc_offender entries[GC_COORDINATOR_PROBLEMS_MAX];
+    struct gc_offender entries[GC_COORDINATOR_STORAGE_PROBLEMS_MAX];
 };
 
 /*
@@ -53,6 +53,6 @@ gc_coordinator_storage_problems(const struct core *core, const char *registry);
 void gc_coordinator_abort_collection(struct core *core);
 
 /* Starts scheduled garbage collections and detects a hung collector. Call every second. */
-void gc_coordinator_tick(struct core *core, struct monotime now);
+void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now);
 
 #endif

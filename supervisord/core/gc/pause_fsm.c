@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/core/gc/marker.h"
+#include "supervisord/core/gc/pause_marker.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
@@ -16,16 +16,16 @@
  * Delay between blocking new connections and stopping the registry. An exiting registry drops
  * connections whose first request it has not read yet.
  */
-#define STOP_DELAY_AFTER_SYN_HOLD_NS (100 * NS_PER_MS)
+#define REGISTRY_STOP_DELAY_AFTER_SYN_DROP_NS (100 * NS_PER_MS)
 /*
  * Maximum wait for the registry to become ready after a pause. The limit is needed because new
  * connections are still being delayed, which may also block the readiness probe.
  */
-#define RESUME_TIMEOUT_NS (2 * NS_PER_S)
+#define REGISTRY_RESUME_TIMEOUT_NS (2 * NS_PER_S)
 
 enum state {
     GC_PAUSE_FSM_REGISTRY_RUNNING,
-    GC_PAUSE_FSM_HOLDING_SYNS,
+    GC_PAUSE_FSM_DROPPING_SYNS,
     GC_PAUSE_FSM_REGISTRY_STOPPING,
     GC_PAUSE_FSM_REGISTRY_PAUSED,
     GC_PAUSE_FSM_REGISTRY_RESUMING
@@ -34,7 +34,7 @@ enum state {
 struct gc_pause_fsm {
     struct core *core;
     enum state state;
-    struct monotime state_since;
+    struct monotime state_entered_at;
     struct gc_request pause_request; /* The collector's request that started the pause. */
     /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
     bool is_restored_from_marker;
@@ -44,13 +44,13 @@ struct gc_pause_fsm {
      */
     uint64_t last_resumed_pause_id;
     /* When regha-net confirmed that it drops new SYNs; 0 until then. */
-    struct monotime syn_hold_confirmed_at;
+    struct monotime syn_drop_confirmed_at;
     /* Serial number of the status query to regha-launcher; 0 if no query was sent yet. */
     uint32_t launcher_query_serial;
     uint32_t exit_count_before_pause; /* The registry's exit count before the pause. */
     /* The requester that waits for a reply; its `on_reply` is NULL if nobody waits. */
-    struct gc_pause_fsm_client client;
-    struct gc_marker marker_file;
+    struct gc_pause_fsm_requester requester;
+    struct gc_pause_marker marker_file;
     struct loop_timer timer;
 };
 
@@ -65,7 +65,7 @@ static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monot
     struct world_gc_pause *gc_pause = &fsm->core->world.gc_pause;
 
     fsm->state = state;
-    fsm->state_since = now;
+    fsm->state_entered_at = now;
     memcpy(gc_pause->registry_name, fsm->pause_request.registry, sizeof(gc_pause->registry_name));
     if (state == GC_PAUSE_FSM_REGISTRY_STOPPING || state == GC_PAUSE_FSM_REGISTRY_PAUSED)
         gc_pause->effect_mask = fsm->pause_request.readonly
@@ -74,16 +74,16 @@ static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monot
     else
         gc_pause->effect_mask =
             state == GC_PAUSE_FSM_REGISTRY_RUNNING ? 0 : WORLD_GC_PAUSE_DELAYS_SYNS;
-    fsm->core->is_dirty = true;
+    fsm->core->needs_reconcile = true;
 }
 
-static void reply_to_client(struct gc_pause_fsm *fsm, const char *error_text)
+static void reply_to_requester(struct gc_pause_fsm *fsm, const char *error_text)
 {
-    const struct gc_pause_fsm_client client = fsm->client;
+    const struct gc_pause_fsm_requester requester = fsm->requester;
 
-    fsm->client.on_reply = NULL;
-    if (client.on_reply)
-        client.on_reply(client.owner, client.call_id, error_text);
+    fsm->requester.on_reply = NULL;
+    if (requester.on_reply)
+        requester.on_reply(requester.owner, requester.call_id, error_text);
 }
 
 static void resume_registry(struct gc_pause_fsm *fsm, const char *error_text, struct monotime now)
@@ -92,15 +92,15 @@ static void resume_registry(struct gc_pause_fsm *fsm, const char *error_text, st
                 fsm->pause_request.readonly ? GC_PAUSE_FSM_REGISTRY_RUNNING
                                             : GC_PAUSE_FSM_REGISTRY_RESUMING,
                 now);
-    gc_marker_update(&fsm->marker_file, NULL, now);
-    reply_to_client(fsm, error_text);
+    gc_pause_marker_update(&fsm->marker_file, NULL, now);
+    reply_to_requester(fsm, error_text);
 }
 
 static void handle_pause_deadline(struct gc_pause_fsm *fsm, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
                                         fsm->pause_request.registry, "closed", "open"};
-    const char *reason = fsm->state == GC_PAUSE_FSM_HOLDING_SYNS
+    const char *reason = fsm->state == GC_PAUSE_FSM_DROPPING_SYNS
                              ? "new connections could not be held in time"
                          : fsm->state == GC_PAUSE_FSM_REGISTRY_STOPPING
                              ? "the registry did not finish its requests in time"
@@ -129,15 +129,15 @@ static bool is_registry_unable_to_write(const struct gc_pause_fsm *fsm,
             (fsm->pause_request.readonly && status->readonly));
 }
 
-static void step_syn_hold_state(struct gc_pause_fsm *fsm, struct monotime now)
+static void stop_registry_once_syns_are_dropped(struct gc_pause_fsm *fsm, struct monotime now)
 {
     const struct syn_hold_state *syn_hold = &fsm->core->syn_hold;
 
-    if (fsm->syn_hold_confirmed_at.ns == 0 && syn_hold->status.is_installed &&
-        syn_hold->confirmed_goal_sent_at.ns >= fsm->state_since.ns)
-        fsm->syn_hold_confirmed_at = now;
-    if (fsm->syn_hold_confirmed_at.ns != 0 &&
-        monotime_since(fsm->syn_hold_confirmed_at, now) >= STOP_DELAY_AFTER_SYN_HOLD_NS)
+    if (fsm->syn_drop_confirmed_at.ns == 0 && syn_hold->status.is_installed &&
+        syn_hold->answered_request_sent_at.ns >= fsm->state_entered_at.ns)
+        fsm->syn_drop_confirmed_at = now;
+    if (fsm->syn_drop_confirmed_at.ns != 0 &&
+        monotime_since(fsm->syn_drop_confirmed_at, now) >= REGISTRY_STOP_DELAY_AFTER_SYN_DROP_NS)
         enter_state(fsm, GC_PAUSE_FSM_REGISTRY_STOPPING, now);
 }
 
@@ -146,17 +146,19 @@ static void step_syn_hold_state(struct gc_pause_fsm *fsm, struct monotime now)
  * predate a start of the registry, so a new status is requested after the stop request. The
  * launcher handles messages in order, so that status reflects the stop request.
  */
-static void step_stopping_state(struct gc_pause_fsm *fsm, struct world_registry *registry,
-                                struct monotime now)
+static void enter_pause_once_writes_have_stopped(struct gc_pause_fsm *fsm,
+                                                 struct world_registry *registry,
+                                                 struct monotime now)
 {
     const struct registry_status *status = &registry->status;
-    const bool is_goal_sent =
+    const bool is_stop_request_sent =
         registry->is_goal_sent && (fsm->pause_request.readonly ? registry->last_goal.readonly
                                                                : !registry->last_goal.should_run);
     struct err err;
 
-    if (is_goal_sent && fsm->launcher_query_serial == 0 &&
-        launcher_request_file_reread(fsm->core, registry, &fsm->launcher_query_serial, &err) < 0) {
+    if (is_stop_request_sent && fsm->launcher_query_serial == 0 &&
+        launcher_request_config_reread(fsm->core, registry, &fsm->launcher_query_serial, &err) <
+            0) {
         resume_registry(fsm, err.text, now);
         return;
     }
@@ -172,31 +174,31 @@ static void step_stopping_state(struct gc_pause_fsm *fsm, struct world_registry 
         return;
     }
     enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
-    reply_to_client(fsm, "");
+    reply_to_requester(fsm, "");
 }
 
 /*
  * Replies to a request to extend the pause (GC_REQUEST_EXTEND_PAUSE) once the marker file is on disk or
  * writing it has failed.
  */
-static void step_paused_state(struct gc_pause_fsm *fsm)
+static void reply_once_pause_is_persisted(struct gc_pause_fsm *fsm)
 {
     struct err err = {""};
 
     if (fsm->marker_file.error != 0)
         (void)err_set(&err, fsm->marker_file.error, "the close cannot be noted in %s: %s",
                       fsm->marker_file.dir, strerror(fsm->marker_file.error));
-    if (fsm->marker_file.error != 0 || gc_marker_is_written(&fsm->marker_file))
-        reply_to_client(fsm, err.text);
+    if (fsm->marker_file.error != 0 || gc_pause_marker_is_written(&fsm->marker_file))
+        reply_to_requester(fsm, err.text);
 }
 
 static bool has_registry_resumed(const struct gc_pause_fsm *fsm,
                                  const struct world_registry *registry, struct monotime now)
 {
-    if (!registry || monotime_since(fsm->state_since, now) >= RESUME_TIMEOUT_NS)
+    if (!registry || monotime_since(fsm->state_entered_at, now) >= REGISTRY_RESUME_TIMEOUT_NS)
         return true;
     /* The desired state is about to be recomputed, so `should_run` may be out of date. */
-    if (fsm->core->is_dirty)
+    if (fsm->core->needs_reconcile)
         return false;
     return !registry->should_run || (world_readiness_is_registry_alive(registry) &&
                                      world_readiness_has_passed_probe(&fsm->core->world, registry));
@@ -209,18 +211,18 @@ void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
 
     if (is_pause_in_effect(fsm) && monotime_is_deadline_reached(world->gc_pause.expires_at, now))
         handle_pause_deadline(fsm, now);
-    else if (fsm->state == GC_PAUSE_FSM_HOLDING_SYNS)
-        step_syn_hold_state(fsm, now);
+    else if (fsm->state == GC_PAUSE_FSM_DROPPING_SYNS)
+        stop_registry_once_syns_are_dropped(fsm, now);
     else if (fsm->state == GC_PAUSE_FSM_REGISTRY_STOPPING && registry)
-        step_stopping_state(fsm, registry, now);
+        enter_pause_once_writes_have_stopped(fsm, registry, now);
     else if (fsm->state == GC_PAUSE_FSM_REGISTRY_PAUSED)
-        step_paused_state(fsm);
+        reply_once_pause_is_persisted(fsm);
     else if (fsm->state == GC_PAUSE_FSM_REGISTRY_RESUMING &&
              has_registry_resumed(fsm, registry, now))
         enter_state(fsm, GC_PAUSE_FSM_REGISTRY_RUNNING, now);
     if (fsm->state != GC_PAUSE_FSM_REGISTRY_RUNNING)
         (void)loop_timer_set(fsm->core->loop, &fsm->timer,
-                             fsm->state == GC_PAUSE_FSM_REGISTRY_PAUSED && !fsm->client.on_reply
+                             fsm->state == GC_PAUSE_FSM_REGISTRY_PAUSED && !fsm->requester.on_reply
                                  ? world->gc_pause.expires_at
                                  : monotime_add(now, POLL_INTERVAL_NS));
 }
@@ -247,31 +249,31 @@ static int handle_pause_request(struct gc_pause_fsm *fsm, const struct gc_reques
         return err_set(err, EBUSY, "a former process of the registry still serves a request");
     fsm->pause_request = *request;
     fsm->is_restored_from_marker = false;
-    fsm->syn_hold_confirmed_at = (struct monotime){0};
+    fsm->syn_drop_confirmed_at = (struct monotime){0};
     fsm->launcher_query_serial = 0;
     fsm->exit_count_before_pause = count_registry_exits(&registry->status);
     world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
-    enter_state(fsm, request->readonly ? GC_PAUSE_FSM_REGISTRY_STOPPING : GC_PAUSE_FSM_HOLDING_SYNS,
-                now);
+    enter_state(
+        fsm, request->readonly ? GC_PAUSE_FSM_REGISTRY_STOPPING : GC_PAUSE_FSM_DROPPING_SYNS, now);
     return 0;
 }
 
-static int handle_extend_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
-                                 struct monotime now, struct err *err)
+static int handle_extend_pause_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
+                                       struct monotime now, struct err *err)
 {
     struct world *world = &fsm->core->world;
 
     if (fsm->state != GC_PAUSE_FSM_REGISTRY_PAUSED || fsm->is_restored_from_marker ||
-        fsm->client.on_reply || request->pause_id != fsm->pause_request.pause_id ||
+        fsm->requester.on_reply || request->pause_id != fsm->pause_request.pause_id ||
         !is_registry_unable_to_write(fsm, world_find_registry(world, request->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
     world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
-    gc_marker_update(&fsm->marker_file, request, now);
+    gc_pause_marker_update(&fsm->marker_file, request, now);
     return 0;
 }
 
 void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
-                                 struct gc_pause_fsm_client client, struct monotime now)
+                                 struct gc_pause_fsm_requester requester, struct monotime now)
 {
     struct err err = {""};
     int r =
@@ -280,16 +282,16 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
     if (r == 0 && request->kind == GC_REQUEST_PAUSE)
         r = handle_pause_request(fsm, request, now, &err);
     if (r == 0 && request->kind == GC_REQUEST_EXTEND_PAUSE)
-        r = handle_extend_request(fsm, request, now, &err);
+        r = handle_extend_pause_request(fsm, request, now, &err);
     if (request->kind == GC_REQUEST_RESUME) {
         fsm->last_resumed_pause_id = request->pause_id;
         if (is_pause_in_effect(fsm) && request->pause_id == fsm->pause_request.pause_id)
             resume_registry(fsm, "the collector gave the close up", now);
     }
     if (r < 0 || request->kind == GC_REQUEST_CHECK || request->kind == GC_REQUEST_RESUME)
-        client.on_reply(client.owner, client.call_id, err.text);
+        requester.on_reply(requester.owner, requester.call_id, err.text);
     else
-        fsm->client = client;
+        fsm->requester = requester;
     gc_pause_fsm_step(fsm, now);
 }
 
@@ -302,19 +304,19 @@ static void reply_to_node(void *owner, uint64_t call_id, const char *error_text)
                                  (const uint8_t *)error_text, strlen(error_text));
 }
 
-static void handle_remote_request(void *owner, const struct incoming_request *call,
+static void handle_remote_request(void *owner, const struct incoming_request *incoming,
                                   struct monotime now)
 {
     struct gc_pause_fsm *fsm = owner;
     struct gc_request request;
 
-    if (wire_decode(&gc_message_request_layout, call->body, call->body_bytes, &request,
+    if (wire_decode(&gc_message_request_layout, incoming->body, incoming->body_bytes, &request,
                     sizeof(request)) < 0)
-        reply_to_node(fsm->core, call->call_id, "the order is not understood");
+        reply_to_node(fsm->core, incoming->call_id, "the order is not understood");
     else
         gc_pause_fsm_handle_request(
-            fsm, &request, (struct gc_pause_fsm_client){reply_to_node, fsm->core, call->call_id},
-            now);
+            fsm, &request,
+            (struct gc_pause_fsm_requester){reply_to_node, fsm->core, incoming->call_id}, now);
 }
 
 struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct monotime now)
@@ -327,7 +329,7 @@ struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct
     core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
         (struct core_request_handler){handle_remote_request, fsm};
     loop_timer_init(&fsm->timer, "close for gc", handle_timer, fsm);
-    gc_marker_init(&fsm->marker_file, core->loop, dir);
+    gc_pause_marker_init(&fsm->marker_file, core->loop, dir);
     if (fsm->marker_file.request_on_disk.pause_id != 0) {
         fsm->pause_request = fsm->marker_file.request_on_disk;
         fsm->is_restored_from_marker = true;
@@ -342,9 +344,9 @@ void gc_pause_fsm_free(struct gc_pause_fsm *fsm)
 {
     if (!fsm)
         return;
-    reply_to_client(fsm, "reghad ends");
+    reply_to_requester(fsm, "reghad ends");
     fsm->core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     loop_timer_cancel(fsm->core->loop, &fsm->timer);
-    gc_marker_fini(&fsm->marker_file);
+    gc_pause_marker_fini(&fsm->marker_file);
     free(fsm);
 }

@@ -24,7 +24,7 @@
 /* Callback with the result of a pause or resume request. `error_text` is empty on success. */
 typedef void gc_pause_fsm_reply_handler(void *owner, uint64_t call_id, const char *error_text);
 
-struct gc_pause_fsm_client {
+struct gc_pause_fsm_requester {
     gc_pause_fsm_reply_handler *on_reply; /* Called exactly once, possibly immediately. */
     void *owner;
     uint64_t call_id;
@@ -39,7 +39,7 @@ struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct
 void gc_pause_fsm_free(struct gc_pause_fsm *fsm); /* Accepts NULL. */
 
 void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
-                                 struct gc_pause_fsm_client client, struct monotime now);
+                                 struct gc_pause_fsm_requester requester, struct monotime now);
 
 /* Advances the gc pause state machine. Called by the module's own timer. */
 void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now);

@@ -115,23 +115,24 @@ static bool is_same_path(const char *a, const char *b)
     }
 }
 
-static int check_storage_is_not_shared(const struct core *core,
-                                       const struct world_registry *registry, struct err *err)
+static int check_no_other_registry_uses_storage(const struct core *core,
+                                                const struct world_registry *registry,
+                                                struct err *err)
 {
-    const struct registry_info *own_info = find_registry_info(core, registry);
+    const struct registry_info *own_config = find_registry_info(core, registry);
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *other_registry = core->world.registries[i];
-        const struct registry_info *other_info = find_registry_info(core, other_registry);
+        const struct registry_info *other_config = find_registry_info(core, other_registry);
 
         /*
          * Compare only the bucket and root directory, because different S3 endpoints may lead to
          * the same storage.
          */
         if (other_registry != registry &&
-            (!own_info || !other_info ||
-             (strcmp(own_info->bucket, other_info->bucket) == 0 &&
-              is_same_path(own_info->root_directory, other_info->root_directory))))
+            (!own_config || !other_config ||
+             (strcmp(own_config->bucket, other_config->bucket) == 0 &&
+              is_same_path(own_config->root_directory, other_config->root_directory))))
             return err_set(err, ENOTSUP,
                            "registry %s may have the same storage, and would not be closed",
                            other_registry->settings.params.name);
@@ -149,7 +150,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
 
     if (r < 0)
         return r;
-    if (!registry || !registry->has_launcher_status || !core->may_send_goals ||
+    if (!registry || !registry->has_launcher_status || !core->may_send_desired_state ||
         world->is_waiting_for_node_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
     gc_precondition_fill_request(world, registry, &local_request);
@@ -164,6 +165,6 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         return err_set(
             err, ENOTSUP,
             "the registry has no http.draintimeout, so a close would cut its requests; set one, or use --readonly");
-    r = check_storage_is_not_shared(core, registry, err);
+    r = check_no_other_registry_uses_storage(core, registry, err);
     return r < 0 ? r : check_storage_is_healthy(world, err);
 }

@@ -15,8 +15,8 @@
 
 _Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "each node has its bit");
 
-#define PREPARE_TIMEOUT_MARGIN_NS (5 * NS_PER_S)
-#define DRAIN_TIMEOUT_MARGIN_NS   (5 * NS_PER_S)
+#define REGISTRY_START_TIMEOUT_MARGIN_NS (5 * NS_PER_S)
+#define DRAIN_TIMEOUT_MARGIN_NS          (5 * NS_PER_S)
 
 /* Whether all registries that should run only on the Active node have stopped here. */
 static bool are_local_registries_stopped(const struct world *world,
@@ -43,21 +43,21 @@ static bool are_local_registries_ready(const struct world *world, const struct w
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
-        const struct probe_state *ready_probe = world_readiness_find_probe(world, registry);
-        const bool is_serving = ready_probe ? ready_probe->health == PROBE_HEALTH_UP
-                                            : registry->status.state == REGISTRY_RUNNING;
+        const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);
+        const bool is_ready = readiness_probe ? readiness_probe->health == PROBE_HEALTH_UP
+                                              : registry->status.state == REGISTRY_RUNNING;
 
         if (world_sync_group_has_registry(router, registry) &&
             !operator_has_stopped_registry(&world->overrides, registry->settings.params.name) &&
-            (registry->status.pid == 0 || !is_serving))
+            (registry->status.pid == 0 || !is_ready))
             return false;
     }
     return true;
 }
 
-static struct handover_peer collect_peer_inputs(const struct world *world,
-                                                const struct world_router *router, size_t i,
-                                                struct monotime now)
+static struct handover_peer collect_handover_candidate(const struct world *world,
+                                                       const struct world_router *router, size_t i,
+                                                       struct monotime now)
 {
     const struct world_node *node = world->nodes[i];
     const char *blocked_reason = world_candidate_blocked_reason(world, router, node, false, now);
@@ -89,7 +89,7 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
     inputs.vip_probe_result = vip_probe_get_result(router, &inputs.vip_probe_text);
     for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
         if (!world->nodes[i]->is_local && !world->nodes[i]->settings.is_witness)
-            inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
+            inputs.peers[inputs.peer_count++] = collect_handover_candidate(world, router, i, now);
     return inputs;
 }
 
@@ -104,7 +104,7 @@ int core_handover_choose_successor(const struct core *core, const struct world_r
 static void start_handover(struct core *core, struct world_router *router, int node,
                            struct monotime now)
 {
-    int64_t prepare_timeout_ns = PREPARE_TIMEOUT_MARGIN_NS,
+    int64_t prepare_timeout_ns = REGISTRY_START_TIMEOUT_MARGIN_NS,
             drain_timeout_ns = DRAIN_TIMEOUT_MARGIN_NS;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
@@ -112,14 +112,16 @@ static void start_handover(struct core *core, struct world_router *router, int n
 
         if (!world_sync_group_has_registry(router, registry))
             continue;
-        if (registry->settings.start_timeout_ns + PREPARE_TIMEOUT_MARGIN_NS > prepare_timeout_ns)
-            prepare_timeout_ns = registry->settings.start_timeout_ns + PREPARE_TIMEOUT_MARGIN_NS;
+        if (registry->settings.start_timeout_ns + REGISTRY_START_TIMEOUT_MARGIN_NS >
+            prepare_timeout_ns)
+            prepare_timeout_ns =
+                registry->settings.start_timeout_ns + REGISTRY_START_TIMEOUT_MARGIN_NS;
         if (registry->settings.params.drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS > drain_timeout_ns)
             drain_timeout_ns = registry->settings.params.drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS;
     }
     handover_begin(&router->handover, node, prepare_timeout_ns, drain_timeout_ns, now);
     vip_probe_start(core, router);
-    core->is_dirty = true;
+    core->needs_reconcile = true;
 }
 
 static int set_no_successor_error(const struct world *world, const struct world_router *router,
@@ -139,25 +141,25 @@ int core_handover_begin(struct core *core, struct world_router *router,
                         const struct core_handover_request *request, struct monotime now,
                         struct err *err)
 {
-    struct world_router *leader = router->group_leader;
-    const char *name = leader->settings.params.name;
+    struct world_router *group_leader = router->group_leader;
+    const char *name = group_leader->settings.params.name;
 
-    if (leader->status.state != VRRP_ACTIVE)
+    if (group_leader->status.state != VRRP_ACTIVE)
         return err_set(err, EPERM, "virtual router %s is not held here", name);
-    if (handover_is_in_progress(&leader->handover))
+    if (handover_is_in_progress(&group_leader->handover))
         return err_set(err, EALREADY, "a hand-over of virtual router %s is under way", name);
     if (!request->is_forced &&
-        core_handover_choose_successor(core, leader, request->target_node, now) < 0)
-        return set_no_successor_error(&core->world, leader, request->target_node, now, err);
-    start_handover(core, leader, request->target_node, now);
-    leader->handover.is_forced = request->is_forced;
+        core_handover_choose_successor(core, group_leader, request->target_node, now) < 0)
+        return set_no_successor_error(&core->world, group_leader, request->target_node, now, err);
+    start_handover(core, group_leader, request->target_node, now);
+    group_leader->handover.is_forced = request->is_forced;
     return 0;
 }
 
 /* Logs a phase change with the duration of the previous phase. */
-static void log_phase_change(struct core *core, struct world_router *router,
-                             enum handover_phase previous_phase,
-                             struct monotime previous_phase_start, struct monotime now)
+static void log_handover_phase_change(struct core *core, struct world_router *router,
+                                      enum handover_phase previous_phase,
+                                      struct monotime previous_phase_start, struct monotime now)
 {
     const struct handover *handover = &router->handover;
     const bool has_failed = handover->phase == HANDOVER_FAILED;
@@ -188,8 +190,8 @@ static void log_phase_change(struct core *core, struct world_router *router,
  * Logs that the handover has switched to another successor, because the previous successor was not
  * ready in time or became unhealthy.
  */
-static void log_new_successor(struct core *core, struct world_router *router,
-                              int previous_successor, struct monotime now)
+static void log_handover_target_change(struct core *core, struct world_router *router,
+                                       int previous_successor, struct monotime now)
 {
     const struct world *world = &core->world;
     const struct journal_entry entry = {WORLD_EVENT_ROLE_DECISION, LOG_LEVEL_WARNING,
@@ -225,18 +227,19 @@ static void advance_handover(struct core *core, struct world_router *router, str
      * which may still change in this phase. A forced handover never delays them.
      */
     if (handover->phase == HANDOVER_PREPARING)
-        handover->syn_hold_ns = !handover->is_forced && syn_hold_is_needed(core, router)
-                                    ? core->world.settings->policy.handover_syn_hold_ns
-                                    : 0;
+        handover->syn_hold_ns =
+            !handover->is_forced && syn_hold_is_needed_for_handover(core, router)
+                ? core->world.settings->policy.handover_syn_hold_ns
+                : 0;
     if (handover_step(handover, &inputs, now)) {
-        log_phase_change(core, router, previous_handover.phase, previous_handover.phase_started_at,
-                         now);
+        log_handover_phase_change(core, router, previous_handover.phase,
+                                  previous_handover.phase_started_at, now);
         update_vip_probes(core, router);
         /* Evaluate again at once, because the next handover phase may already be due. */
         (void)loop_timer_set(core->loop, &core->evaluation_timer, now);
     } else if (previous_handover.successor_node >= 0 &&
                handover->successor_node != previous_handover.successor_node) {
-        log_new_successor(core, router, previous_handover.successor_node, now);
+        log_handover_target_change(core, router, previous_handover.successor_node, now);
     }
     (void)loop_timer_set(
         core->loop, &core->evaluation_timer,
@@ -271,10 +274,10 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
  * Checks whether another node has announced a handover of the router, and returns whether this node
  * receives the router, must give it up, or is uninvolved.
  */
-static enum role_handover_part find_role_in_remote_handover(const struct world *world,
-                                                            const struct world_router *router,
-                                                            struct monotime now,
-                                                            bool *ret_is_forced)
+static enum role_handover_part find_local_part_in_peer_handover(const struct world *world,
+                                                                const struct world_router *router,
+                                                                struct monotime now,
+                                                                bool *ret_is_forced)
 {
     const int self_index = world->settings->self_index;
 
@@ -307,27 +310,28 @@ static enum role_handover_part find_role_in_remote_handover(const struct world *
  * Pins a virtual router to this node after a forced handover. The router stays here regardless of
  * health until the time in the setting `forget` has passed, or until the next operator command.
  */
-static void update_forced_handover_pin(struct core *core, struct world_router *router,
-                                       bool is_forced, struct gathered_inputs *gathered_inputs,
-                                       struct monotime now)
+static void pin_router_after_forced_handover(struct core *core, struct world_router *router,
+                                             bool is_forced,
+                                             struct collected_failover_inputs *failover_inputs,
+                                             struct monotime now)
 {
     struct world_router *group_leader = router;
 
-    if (gathered_inputs->inputs.handover == ROLE_HANDOVER_INCOMING && is_forced)
+    if (failover_inputs->inputs.handover == ROLE_HANDOVER_INCOMING && is_forced)
         group_leader->pinned_until =
             monotime_add(now, core->world.settings->policy.failure_lifetime_ns);
-    else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
+    else if (failover_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
         group_leader->pinned_until = (struct monotime){0};
-    gathered_inputs->inputs.is_forced_active =
+    failover_inputs->inputs.is_forced_active =
         !monotime_is_deadline_reached(group_leader->pinned_until, now);
-    if (gathered_inputs->inputs.is_forced_active)
+    if (failover_inputs->inputs.is_forced_active)
         (void)loop_timer_set(
             core->loop, &core->evaluation_timer,
             monotime_min(core->evaluation_timer.deadline, group_leader->pinned_until));
 }
 
 void core_handover_advance(struct core *core, struct world_router *router,
-                           struct gathered_inputs *gathered_inputs, struct monotime now)
+                           struct collected_failover_inputs *failover_inputs, struct monotime now)
 {
     bool is_forced = false;
 
@@ -335,11 +339,11 @@ void core_handover_advance(struct core *core, struct world_router *router,
     if (handover_is_in_progress(&router->handover))
         advance_handover(core, router, now);
     if (router->handover.phase == HANDOVER_RELEASING)
-        gathered_inputs->inputs.handover = ROLE_HANDOVER_OUTGOING;
+        failover_inputs->inputs.handover = ROLE_HANDOVER_OUTGOING;
     else if (router->handover.phase == HANDOVER_REVERTING)
-        gathered_inputs->inputs.handover = ROLE_HANDOVER_REVERTING;
+        failover_inputs->inputs.handover = ROLE_HANDOVER_REVERTING;
     else
-        gathered_inputs->inputs.handover =
-            find_role_in_remote_handover(&core->world, router, now, &is_forced);
-    update_forced_handover_pin(core, router, is_forced, gathered_inputs, now);
+        failover_inputs->inputs.handover =
+            find_local_part_in_peer_handover(&core->world, router, now, &is_forced);
+    pin_router_after_forced_handover(core, router, is_forced, failover_inputs, now);
 }

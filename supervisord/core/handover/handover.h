@@ -53,6 +53,6 @@ int core_handover_choose_successor(const struct core *core, const struct world_r
  * router, receiving it or uninvolved.
  */
 void core_handover_advance(struct core *core, struct world_router *router,
-                           struct gathered_inputs *gathered_inputs, struct monotime now);
+                           struct collected_failover_inputs *failover_inputs, struct monotime now);
 
 #endif

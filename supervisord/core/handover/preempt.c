@@ -6,7 +6,8 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/sync_group.h"
 
-static bool router_group_has_registry(const struct world *world, const struct world_router *router)
+static bool sync_group_has_any_registry(const struct world *world,
+                                        const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++)
         if (world_sync_group_has_registry(router, world->registries[i]))
@@ -39,17 +40,17 @@ static bool is_non_cluster_router_active(const struct world *world,
     return false;
 }
 
-bool core_preempt_uses_vrrp_election(const struct core *core, const struct world_router *router)
+bool core_preempt_uses_plain_vrrp(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
-    const struct world_router *leader = router->group_leader;
+    const struct world_router *group_leader = router->group_leader;
 
     /*
      * No handover is offered to a node that is not eligible for one, so such a node can preempt
      * only by VRRP election.
      */
-    return core->heartbeat_key_count == 0 || !router_group_has_registry(world, leader) ||
-           !router->is_eligible || is_non_cluster_router_active(world, leader);
+    return core->heartbeat_key_count == 0 || !sync_group_has_any_registry(world, group_leader) ||
+           !router->is_eligible || is_non_cluster_router_active(world, group_leader);
 }
 
 /*
@@ -62,17 +63,17 @@ static bool may_start_preemption_handover(const struct core *core,
 {
     const struct world *world = &core->world;
     const struct handover *handover = &router->handover;
-    const struct monotime failure_expiry =
+    const struct monotime retry_allowed_at =
         monotime_add(handover->phase_started_at, world->settings->policy.failure_lifetime_ns);
 
-    return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
+    return router->status.state == VRRP_ACTIVE && !core_preempt_uses_plain_vrrp(core, router) &&
            world->overrides.mode == OPERATOR_MODE_READY &&
            !operator_is_paused(&world->overrides, world->wall_ns) &&
            monotime_is_deadline_reached(router->pinned_until, now) &&
            !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED ||
             handover->phase_started_at.ns < router->status.state_changed_ns ||
-            monotime_is_deadline_reached(failure_expiry, now));
+            monotime_is_deadline_reached(retry_allowed_at, now));
 }
 
 /*
@@ -108,21 +109,22 @@ static void start_handover(struct core *core, struct world_router *router, int n
                     core->world.nodes[node]->settings.name);
 }
 
-void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now)
+void core_preempt_start_handover_if_due(struct core *core, struct world_router *router,
+                                        struct monotime now)
 {
-    struct monotime *preferred_since = &router->preferred_node_ready_since;
+    struct monotime *preferred_ready_since = &router->preferred_node_ready_since;
     int64_t delay_ns;
     const bool may_preempt = world_sync_group_may_preempt(&core->world, router, &delay_ns) &&
                              may_start_preemption_handover(core, router, now);
     const int node = may_preempt ? find_higher_priority_node(core, router, now) : -1;
 
     if (node < 0) {
-        *preferred_since = (struct monotime){0};
+        *preferred_ready_since = (struct monotime){0};
         return;
     }
-    if (preferred_since->ns == 0)
-        *preferred_since = now;
-    const struct monotime handover_due_at = monotime_add(*preferred_since, delay_ns);
+    if (preferred_ready_since->ns == 0)
+        *preferred_ready_since = now;
+    const struct monotime handover_due_at = monotime_add(*preferred_ready_since, delay_ns);
     if (monotime_is_deadline_reached(handover_due_at, now))
         start_handover(core, router, node, now);
     else

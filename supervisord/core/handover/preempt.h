@@ -18,9 +18,10 @@
  * Whether regha-vrrp should use plain VRRP preemption for `router`, instead of waiting for a
  * handover.
  */
-bool core_preempt_uses_vrrp_election(const struct core *core, const struct world_router *router);
+bool core_preempt_uses_plain_vrrp(const struct core *core, const struct world_router *router);
 
 /* On the Active node, starts a handover to a higher-priority node after `preempt_delay`. */
-void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now);
+void core_preempt_start_handover_if_due(struct core *core, struct world_router *router,
+                                        struct monotime now);
 
 #endif

@@ -12,7 +12,7 @@
  * The request to delay new connections is repeated this often, because regha-net's replies show
  * when clients have received all data.
  */
-#define SYN_HOLD_RESEND_INTERVAL_NS (25 * NS_PER_MS)
+#define SYN_DROP_REQUEST_INTERVAL_NS (25 * NS_PER_MS)
 
 static uint16_t parse_listen_port(const struct settings_registry *registry)
 {
@@ -21,8 +21,8 @@ static uint16_t parse_listen_port(const struct settings_registry *registry)
     return colon ? url_parse_port(colon + 1, strlen(colon + 1)) : 0;
 }
 
-static bool registry_tracks_router(const struct world_registry *registry,
-                                   const struct world_router *router)
+static bool is_registry_bound_to_router(const struct world_registry *registry,
+                                        const struct world_router *router)
 {
     return strcmp(registry->settings.router_name, router->settings.params.name) == 0;
 }
@@ -31,22 +31,23 @@ static bool registry_tracks_router(const struct world_registry *registry,
  * Returns the registry port on which new connections are delayed during the router's handover; 0 if
  * no delay is needed.
  */
-static uint16_t find_syn_hold_port(const struct world *world, const struct world_registry *registry,
-                                   const struct world_router *router)
+static uint16_t find_port_for_syn_dropping(const struct world *world,
+                                           const struct world_registry *registry,
+                                           const struct world_router *router)
 {
-    return lb_ports_survive_address_move(world, registry,
-                                         router->group_leader->handover.successor_node)
+    return lb_ports_keep_connections_on_handover(world, registry,
+                                                 router->group_leader->handover.successor_node)
                ? 0
                : parse_listen_port(&registry->settings);
 }
 
-bool syn_hold_is_needed(const struct core *core, const struct world_router *router)
+bool syn_hold_is_needed_for_handover(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->registry_count; i++)
         if (world_sync_group_has_registry(router, world->registries[i]) &&
-            find_syn_hold_port(world, world->registries[i], router) != 0)
+            find_port_for_syn_dropping(world, world->registries[i], router) != 0)
             return true;
     return false;
 }
@@ -55,7 +56,7 @@ bool syn_hold_is_needed(const struct core *core, const struct world_router *rout
  * Whether the router's handover delays new connections now. The routers of a group move together,
  * so the handover state is kept in one of them, the group leader.
  */
-static bool is_syn_hold_desired(const struct world_router *router)
+static bool should_drop_syns_for_handover(const struct world_router *router)
 {
     const struct handover *handover = &router->group_leader->handover;
 
@@ -77,7 +78,8 @@ static void add_endpoints(struct kernel_syn_hold_goal *goal, const struct vrrp_p
  * Adds the endpoints of a registry that is paused for garbage collection. Clients may use both the
  * virtual addresses and the node's own address.
  */
-static void add_gc_paused_endpoints(const struct world *world, struct kernel_syn_hold_goal *goal)
+static void add_endpoints_of_paused_registry(const struct world *world,
+                                             struct kernel_syn_hold_goal *goal)
 {
     const struct world_registry *registry =
         world_find_registry(world, world->gc_pause.registry_name);
@@ -88,7 +90,7 @@ static void add_gc_paused_endpoints(const struct world *world, struct kernel_syn
             goal->endpoints[goal->endpoint_count++] =
                 (struct kernel_syn_hold_endpoint){world->nodes[i]->settings.address, port};
     for (size_t i = 0; i < world->router_count && port != 0; i++)
-        if (registry_tracks_router(registry, world->routers[i]))
+        if (is_registry_bound_to_router(registry, world->routers[i]))
             add_endpoints(goal, &world->routers[i]->settings.params, port);
 }
 
@@ -96,18 +98,19 @@ void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hol
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
-        add_gc_paused_endpoints(world, ret_goal);
+        add_endpoints_of_paused_registry(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
-        for (size_t i = 0; i < world->registry_count && is_syn_hold_desired(world->routers[router]);
+        for (size_t i = 0;
+             i < world->registry_count && should_drop_syns_for_handover(world->routers[router]);
              i++)
-            if (registry_tracks_router(world->registries[i], world->routers[router]))
-                add_endpoints(
-                    ret_goal, &world->routers[router]->settings.params,
-                    find_syn_hold_port(world, world->registries[i], world->routers[router]));
+            if (is_registry_bound_to_router(world->registries[i], world->routers[router]))
+                add_endpoints(ret_goal, &world->routers[router]->settings.params,
+                              find_port_for_syn_dropping(world, world->registries[i],
+                                                         world->routers[router]));
 }
 
-bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
-                                        const struct kernel_syn_hold_goal *b)
+bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_goal *a,
+                                           const struct kernel_syn_hold_goal *b)
 {
     bool is_same = a->endpoint_count == b->endpoint_count;
 
@@ -126,7 +129,7 @@ bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
 static struct monotime compute_next_send_time(const struct core *core)
 {
     const struct syn_hold_state *syn_hold = &core->syn_hold;
-    const bool is_request_answered = syn_hold->status.serial == syn_hold->sent_goal.serial;
+    const bool is_request_answered = syn_hold->status.serial == syn_hold->sent_request.serial;
 
     for (size_t i = 0; i < core->world.router_count && is_request_answered; i++)
         if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
@@ -136,35 +139,35 @@ static struct monotime compute_next_send_time(const struct core *core)
      * While the registry is stopped for garbage collection, the request only has to be renewed;
      * nothing waits for the replies.
      */
-    const bool needs_frequent_status =
+    const bool should_poll_quickly =
         is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);
-    return monotime_add(syn_hold->sent_at, needs_frequent_status ? SYN_HOLD_RESEND_INTERVAL_NS
-                                                                 : KERNEL_SYN_HOLD_LIFETIME_NS / 4);
+    return monotime_add(syn_hold->sent_at, should_poll_quickly ? SYN_DROP_REQUEST_INTERVAL_NS
+                                                               : KERNEL_SYN_HOLD_LIFETIME_NS / 4);
 }
 
-void syn_hold_send_goal(struct core *core, struct monotime now)
+void syn_hold_send_request(struct core *core, struct monotime now)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_NET];
     struct syn_hold_state *syn_hold = &core->syn_hold;
     struct kernel_syn_hold_goal goal;
 
     syn_hold_collect_endpoints(&core->world, &goal);
-    if (goal.endpoint_count == 0 && syn_hold->sent_goal.endpoint_count == 0)
+    if (goal.endpoint_count == 0 && syn_hold->sent_request.endpoint_count == 0)
         return;
-    const bool has_changed = !syn_hold_goals_have_same_endpoints(&goal, &syn_hold->sent_goal);
+    const bool has_changed = !syn_hold_requests_have_same_endpoints(&goal, &syn_hold->sent_request);
     if (!channel_client_is_ready(client)) {
         *syn_hold = (struct syn_hold_state){.sent_at = {0}};
         return;
     }
     if (has_changed || monotime_is_deadline_reached(compute_next_send_time(core), now)) {
-        goal.serial = syn_hold->sent_goal.serial + 1;
+        goal.serial = syn_hold->sent_request.serial + 1;
         if (channel_client_send_goal(client, &kernel_message_syn_hold_goal, &goal) < 0 ||
             channel_client_commit_goals(client, true) < 0)
             return;
-        syn_hold->sent_goal = goal;
+        syn_hold->sent_request = goal;
         syn_hold->sent_at = now;
         if (has_changed)
-            syn_hold->confirmed_goal_sent_at = (struct monotime){0};
+            syn_hold->answered_request_sent_at = (struct monotime){0};
     }
     if (goal.endpoint_count > 0)
         (void)loop_timer_set(
@@ -177,9 +180,10 @@ void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_stat
     struct syn_hold_state *syn_hold = &core->syn_hold;
 
     syn_hold->status = *status;
-    if (status->serial == syn_hold->sent_goal.serial && syn_hold->sent_goal.endpoint_count > 0)
-        syn_hold->confirmed_goal_sent_at = syn_hold->sent_at;
-    core->is_dirty = true;
+    if (status->serial == syn_hold->sent_request.serial &&
+        syn_hold->sent_request.endpoint_count > 0)
+        syn_hold->answered_request_sent_at = syn_hold->sent_at;
+    core->needs_reconcile = true;
 }
 
 /*
@@ -205,13 +209,13 @@ struct handover_syn_hold syn_hold_get_state(const struct core *core,
                                             const struct world_router *router)
 {
     const struct syn_hold_state *syn_hold = &core->syn_hold;
-    const bool is_syn_hold_confirmed =
-        syn_hold->confirmed_goal_sent_at.ns != 0 && syn_hold->status.is_installed;
+    const bool is_syn_drop_confirmed =
+        syn_hold->answered_request_sent_at.ns != 0 && syn_hold->status.is_installed;
 
     return (struct handover_syn_hold){
-        .is_dropping_syns = is_syn_hold_confirmed && is_syn_hold_desired(router),
+        .is_dropping_syns = is_syn_drop_confirmed && should_drop_syns_for_handover(router),
         .has_unsent_data = syn_hold->status.unacked_connections > 0,
-        .queried_at = syn_hold->confirmed_goal_sent_at,
+        .queried_at = syn_hold->answered_request_sent_at,
         .registry_stops_gracefully = do_all_registries_stop_gracefully(core, router),
     };
 }

@@ -19,7 +19,7 @@
  * Sends regha-net the endpoints whose new connections must be delayed (SYN hold), if the list has
  * changed or must be renewed.
  */
-void syn_hold_send_goal(struct core *core, struct monotime now);
+void syn_hold_send_request(struct core *core, struct monotime now);
 
 void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_status *status);
 
@@ -37,13 +37,13 @@ struct handover_syn_hold syn_hold_get_state(const struct core *core,
 void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hold_goal *ret_goal);
 
 /* Whether both requests to delay new connections list the same addresses and ports. */
-bool syn_hold_goals_have_same_endpoints(const struct kernel_syn_hold_goal *a,
-                                        const struct kernel_syn_hold_goal *b);
+bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_goal *a,
+                                           const struct kernel_syn_hold_goal *b);
 
 /*
  * Whether a handover of the router must delay new connections: at least one of its registries has a
  * port whose connections would not survive the move.
  */
-bool syn_hold_is_needed(const struct core *core, const struct world_router *router);
+bool syn_hold_is_needed_for_handover(const struct core *core, const struct world_router *router);
 
 #endif

@@ -18,15 +18,15 @@ static void handle_probe_result(void *owner, const struct probe_state *state, bo
     (void)state;
     (void)health_changed;
     (void)now;
-    core->is_dirty = true;
+    core->needs_reconcile = true;
 }
 
 /*
  * Returns the virtual router that the registry is bound to; NULL if there is none. Of a dual-stack
  * pair, returns the first router that has an address.
  */
-static const struct vrrp_params *find_tracked_router(const struct world *world,
-                                                     const struct settings_registry *registry)
+static const struct vrrp_params *find_router_of_registry(const struct world *world,
+                                                         const struct settings_registry *registry)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_params *params = &world->routers[i]->settings.params;
@@ -47,14 +47,14 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
 
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
-        const struct probe_state *ready_probe =
+        const struct probe_state *readiness_probe =
             world_readiness_find_probe(world, world->registries[i]);
-        const struct vrrp_params *tracked_router = find_tracked_router(world, registry);
+        const struct vrrp_params *registry_router = find_router_of_registry(world, registry);
 
-        if (world_sync_group_has_registry(router, world->registries[i]) && tracked_router &&
-            ready_probe && count < ROLE_REGISTRIES_MAX &&
-            probe_retarget_to_address(&ready_probe->params,
-                                      vrrp_params_client_address(tracked_router), &params[count]))
+        if (world_sync_group_has_registry(router, world->registries[i]) && registry_router &&
+            readiness_probe && count < ROLE_REGISTRIES_MAX &&
+            probe_retarget_to_address(&readiness_probe->params,
+                                      vrrp_params_client_address(registry_router), &params[count]))
             count++;
     }
     return count;

@@ -18,7 +18,7 @@
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
 /* A registry counts as recovered after serving for this long. */
-#define MIN_HEALTHY_DURATION_NS (5 * NS_PER_S)
+#define REGISTRY_MIN_HEALTHY_DURATION_NS (5 * NS_PER_S)
 
 /* Time that the nodes need to agree on rolling back a registry configuration. */
 #define CONFIG_ROLLBACK_DELAY_NS (3 * NS_PER_S)
@@ -37,7 +37,7 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_MODE_DRAINED &&
  * Checks whether `probe` succeeds on other nodes. If it fails on this node, also records since when
  * another node has had successes that are newer than the local failure.
  */
-static void add_peer_probe_results(struct role_cluster_probe_state *shared_probe,
+static void add_peer_probe_results(struct role_cluster_probe_state *cluster_probe,
                                    const struct world *world, const char *probe,
                                    struct monotime now)
 {
@@ -49,25 +49,25 @@ static void add_peer_probe_results(struct role_cluster_probe_state *shared_probe
             peer_probe = peer_status_probe(&node->status, probe);
         if (!peer_probe || !peer_status_is_probe_healthy(peer_probe))
             continue;
-        const struct monotime peer_success_started =
+        const struct monotime peer_success_at =
             monotime_add(node->status_received_at, -peer_probe->last_success_age_ns);
-        const struct monotime peer_success_since =
+        const struct monotime peer_succeeding_since =
             node->probe_ok_on_peer_since[peer_probe - node->status.probes];
 
-        shared_probe->is_up_on_other_node = true;
-        if (peer_success_since.ns != 0 &&
-            role_storage_is_peer_success_newer(peer_success_started, shared_probe->failing_since) &&
-            (shared_probe->peer_succeeded_since.ns == 0 ||
-             peer_success_since.ns < shared_probe->peer_succeeded_since.ns))
-            shared_probe->peer_succeeded_since = peer_success_since;
+        cluster_probe->is_up_on_other_node = true;
+        if (peer_succeeding_since.ns != 0 &&
+            role_storage_is_peer_success_newer(peer_success_at, cluster_probe->failing_since) &&
+            (cluster_probe->peer_succeeded_since.ns == 0 ||
+             peer_succeeding_since.ns < cluster_probe->peer_succeeded_since.ns))
+            cluster_probe->peer_succeeded_since = peer_succeeding_since;
     }
 }
 
-static struct role_cluster_probe_state collect_shared_probe_inputs(const struct core *core,
-                                                                   const struct probe_state *state,
-                                                                   struct monotime now)
+static struct role_cluster_probe_state
+collect_cluster_wide_probe_state(const struct core *core, const struct probe_state *state,
+                                 struct monotime now)
 {
-    struct role_cluster_probe_state shared_probe = {
+    struct role_cluster_probe_state cluster_probe = {
         .health = state->health,
         .changed_at = state->health_changed_at,
         .failing_since = state->first_failure_started_at,
@@ -82,8 +82,8 @@ static struct role_cluster_probe_state collect_shared_probe_inputs(const struct 
             state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_TIMEOUT,
     };
 
-    add_peer_probe_results(&shared_probe, &core->world, state->params.name, now);
-    return shared_probe;
+    add_peer_probe_results(&cluster_probe, &core->world, state->params.name, now);
+    return cluster_probe;
 }
 
 /*
@@ -93,36 +93,37 @@ static struct role_cluster_probe_state collect_shared_probe_inputs(const struct 
 static bool is_registry_healthy(const struct world *world, const struct world_registry *registry,
                                 struct monotime now)
 {
-    const struct probe_state *ready_probe = world_readiness_find_probe(world, registry);
-    const struct monotime started = {registry->status.started_ns};
-    const bool is_up = !ready_probe || (ready_probe->health == PROBE_HEALTH_UP &&
-                                        ready_probe->first_failure_started_at.ns == 0);
+    const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);
+    const struct monotime started_at = {registry->status.started_ns};
+    const bool is_up = !readiness_probe || (readiness_probe->health == PROBE_HEALTH_UP &&
+                                            readiness_probe->first_failure_started_at.ns == 0);
 
     return is_up && world_readiness_is_registry_alive(registry) &&
            world_readiness_has_passed_probe(world, registry) &&
-           monotime_since(started, now) >= MIN_HEALTHY_DURATION_NS &&
-           (!ready_probe ||
-            monotime_since(ready_probe->health_changed_at, now) >= MIN_HEALTHY_DURATION_NS);
+           monotime_since(started_at, now) >= REGISTRY_MIN_HEALTHY_DURATION_NS &&
+           (!readiness_probe || monotime_since(readiness_probe->health_changed_at, now) >=
+                                    REGISTRY_MIN_HEALTHY_DURATION_NS);
 }
 
 /*
  * Returns the registry's start timeout. The timeout is longer while a new configuration is being
  * tested, so that a bad configuration is rolled back before it causes a failover.
  */
-static int64_t effective_start_timeout_ns(const struct world_registry *registry)
+static int64_t get_registry_start_timeout_ns(const struct world_registry *registry)
 {
-    const uint8_t config_test_state = registry->bundle.verification.state;
-    const bool is_testing_new_config = config_test_state == BUNDLE_CONSENSUS_TRIAL_NEW ||
-                                       config_test_state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+    const uint8_t config_trial_state = registry->bundle.verification.state;
+    const bool is_config_on_trial = config_trial_state == BUNDLE_CONSENSUS_TRIAL_NEW ||
+                                    config_trial_state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
 
     return registry->settings.start_timeout_ns +
-           (is_testing_new_config ? CONFIG_ROLLBACK_DELAY_NS : 0);
+           (is_config_on_trial ? CONFIG_ROLLBACK_DELAY_NS : 0);
 }
 
-static void gather_registries(const struct core *core, const struct world_router *router,
-                              struct monotime now, struct gathered_inputs *gathered_inputs)
+static void gather_registry_inputs(const struct core *core, const struct world_router *router,
+                                   struct monotime now,
+                                   struct collected_failover_inputs *collected_failover_inputs)
 {
-    struct role_inputs *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &collected_failover_inputs->inputs;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
@@ -130,7 +131,7 @@ static void gather_registries(const struct core *core, const struct world_router
         if (!world_sync_group_has_registry(router, registry) ||
             inputs->registry_count == ROLE_REGISTRIES_MAX)
             continue;
-        gathered_inputs->registries[inputs->registry_count] = registry;
+        collected_failover_inputs->registries[inputs->registry_count] = registry;
         inputs->registries[inputs->registry_count++] = (struct role_registry){
             .recovery = &registry->recovery,
             .is_state_known = registry->has_launcher_status &&
@@ -140,7 +141,7 @@ static void gather_registries(const struct core *core, const struct world_router
                 registry->bundle.generation == 0 && world_has_bad_registry_config(registry),
             .state = registry->status.state,
             .started_at = {registry->status.started_ns},
-            .start_timeout_ns = effective_start_timeout_ns(registry),
+            .start_timeout_ns = get_registry_start_timeout_ns(registry),
             .is_stopped_by_operator = operator_has_stopped_registry(&core->world.overrides,
                                                                     registry->settings.params.name),
             .is_healthy = is_registry_healthy(&core->world, registry, now),
@@ -149,10 +150,11 @@ static void gather_registries(const struct core *core, const struct world_router
     }
 }
 
-static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs, const char *probe)
+static int find_registry_by_probe(const struct collected_failover_inputs *collected_failover_inputs,
+                                  const char *probe)
 {
-    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
-        const struct world_registry *registry = gathered_inputs->registries[i];
+    for (size_t i = 0; i < collected_failover_inputs->inputs.registry_count; i++) {
+        const struct world_registry *registry = collected_failover_inputs->registries[i];
         if (strcmp(registry->settings.readiness_probe, probe) == 0)
             return (int)i;
     }
@@ -167,13 +169,13 @@ static void infer_storage_health_from_peers(const struct core *core,
                                             const struct probe_state *state, struct monotime now,
                                             struct role_storage_read_state *storage)
 {
-    struct role_cluster_probe_state shared_probe = {.failing_since =
-                                                        state->first_failure_started_at};
+    struct role_cluster_probe_state cluster_probe = {.failing_since =
+                                                         state->first_failure_started_at};
 
-    add_peer_probe_results(&shared_probe, &core->world, state->params.storage_probe_name, now);
+    add_peer_probe_results(&cluster_probe, &core->world, state->params.storage_probe_name, now);
     storage->health =
-        shared_probe.peer_succeeded_since.ns != 0 ? PROBE_HEALTH_UP : PROBE_HEALTH_UNKNOWN;
-    storage->changed_at = storage->success_started_at = shared_probe.peer_succeeded_since;
+        cluster_probe.peer_succeeded_since.ns != 0 ? PROBE_HEALTH_UP : PROBE_HEALTH_UNKNOWN;
+    storage->changed_at = storage->success_started_at = cluster_probe.peer_succeeded_since;
 }
 
 /* Whether a probe's failure may be caused by the storage that the probed service depends on. */
@@ -199,36 +201,38 @@ static bool may_storage_have_caused_failure(const struct core *core,
                                             recovery_time_ns, now);
 }
 
-static bool is_required_probe_listed(const struct gathered_inputs *gathered_inputs,
-                                     const char *name)
+static bool
+is_required_probe_listed(const struct collected_failover_inputs *collected_failover_inputs,
+                         const char *name)
 {
-    for (size_t i = 0; i < gathered_inputs->inputs.required_probe_count; i++)
-        if (strcmp(gathered_inputs->required_probe_names[i], name) == 0)
+    for (size_t i = 0; i < collected_failover_inputs->inputs.required_probe_count; i++)
+        if (strcmp(collected_failover_inputs->required_probe_names[i], name) == 0)
             return true;
     return false;
 }
 
 static void gather_required_probes(const struct core *core, const struct world_router *router,
-                                   struct gathered_inputs *gathered_inputs, struct monotime now)
+                                   struct collected_failover_inputs *collected_failover_inputs,
+                                   struct monotime now)
 {
-    struct role_inputs *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &collected_failover_inputs->inputs;
 
     for (size_t i = 0; i < router->settings.required_probe_count; i++) {
         const char *name = router->settings.required_probes[i];
         const struct probe_state *state = probe_set_find_state(core->world.probes, name);
 
         if (!state || inputs->required_probe_count == ROLE_REQUIRED_PROBES_MAX ||
-            is_required_probe_listed(gathered_inputs, name))
+            is_required_probe_listed(collected_failover_inputs, name))
             continue;
-        gathered_inputs->required_probe_names[inputs->required_probe_count] = name;
+        collected_failover_inputs->required_probe_names[inputs->required_probe_count] = name;
         inputs->required_probes[inputs->required_probe_count++] = (struct role_required_probe){
             .health = state->health,
             .scope = state->params.failure_scope,
             .is_storage_probe = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.storage_probe_name[0] != '\0',
             .is_storage_suspected = may_storage_have_caused_failure(core, state, now),
-            .registry_index = find_registry_by_probe(gathered_inputs, name),
-            .cluster_state = collect_shared_probe_inputs(core, state, now),
+            .registry_index = find_registry_by_probe(collected_failover_inputs, name),
+            .cluster_state = collect_cluster_wide_probe_state(core, state, now),
             .fault = state->failure_origin,
         };
     }
@@ -249,17 +253,17 @@ static unsigned get_tested_storage_operations(const struct probe_params *params)
     return params->minio_check == PROBE_MINIO_CHECK_CLUSTER_READ ? ROLE_STORAGE_OPERATION_READ : 0;
 }
 
-static void add_storage_probe(struct gathered_inputs *gathered_inputs, const char *name,
-                              unsigned tested_operations,
-                              const struct role_cluster_probe_state *shared_probe)
+static void add_storage_probe(struct collected_failover_inputs *collected_failover_inputs,
+                              const char *name, unsigned tested_operations,
+                              const struct role_cluster_probe_state *cluster_probe)
 {
-    struct role_inputs *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &collected_failover_inputs->inputs;
 
     if (inputs->storage_probe_count == ROLE_STORAGE_PROBES_MAX)
         return;
-    gathered_inputs->storage_probe_names[inputs->storage_probe_count] = name;
+    collected_failover_inputs->storage_probe_names[inputs->storage_probe_count] = name;
     inputs->storage_probes[inputs->storage_probe_count++] =
-        (struct role_storage_probe){tested_operations, *shared_probe};
+        (struct role_storage_probe){tested_operations, *cluster_probe};
 }
 
 /*
@@ -269,30 +273,34 @@ static void add_storage_probe(struct gathered_inputs *gathered_inputs, const cha
  * Writes that fail because the storage is full are not counted. They would make the registries
  * read-only, which would also block the deletions that free space.
  */
-static void gather_storage_probe(const struct core *core, struct gathered_inputs *gathered_inputs,
+static void gather_storage_probe(const struct core *core,
+                                 struct collected_failover_inputs *collected_failover_inputs,
                                  const struct probe_state *state, struct monotime now)
 {
     const unsigned tested_operations = get_tested_storage_operations(&state->params);
-    struct role_cluster_probe_state shared_probe = collect_shared_probe_inputs(core, state, now);
+    struct role_cluster_probe_state cluster_probe =
+        collect_cluster_wide_probe_state(core, state, now);
 
     if (tested_operations != (ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE) ||
         state->health != PROBE_HEALTH_DOWN || state->read_access == PROBE_STORAGE_ACCESS_UNKNOWN) {
-        add_storage_probe(gathered_inputs, state->params.name, tested_operations, &shared_probe);
+        add_storage_probe(collected_failover_inputs, state->params.name, tested_operations,
+                          &cluster_probe);
         return;
     }
-    add_storage_probe(gathered_inputs, state->params.name,
-                      state->is_storage_full ? 0 : ROLE_STORAGE_OPERATION_WRITE, &shared_probe);
-    shared_probe.health = PROBE_HEALTH_DOWN;
-    shared_probe.changed_at = shared_probe.failing_since = state->read_access_changed_at;
+    add_storage_probe(collected_failover_inputs, state->params.name,
+                      state->is_storage_full ? 0 : ROLE_STORAGE_OPERATION_WRITE, &cluster_probe);
+    cluster_probe.health = PROBE_HEALTH_DOWN;
+    cluster_probe.changed_at = cluster_probe.failing_since = state->read_access_changed_at;
     if (state->read_access == PROBE_STORAGE_ACCESS_WORKS) {
-        shared_probe.health = PROBE_HEALTH_UP;
-        shared_probe.failing_since = (struct monotime){0};
+        cluster_probe.health = PROBE_HEALTH_UP;
+        cluster_probe.failing_since = (struct monotime){0};
     }
-    add_storage_probe(gathered_inputs, state->params.name, ROLE_STORAGE_OPERATION_READ,
-                      &shared_probe);
+    add_storage_probe(collected_failover_inputs, state->params.name, ROLE_STORAGE_OPERATION_READ,
+                      &cluster_probe);
 }
 
-static void gather_storage_probes(const struct core *core, struct gathered_inputs *gathered_inputs,
+static void gather_storage_probes(const struct core *core,
+                                  struct collected_failover_inputs *collected_failover_inputs,
                                   struct monotime now)
 {
     const struct probe_set *probes = core->world.probes;
@@ -302,7 +310,7 @@ static void gather_storage_probes(const struct core *core, struct gathered_input
 
         if (state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
             probe_params_is_storage_probe(&state->params))
-            gather_storage_probe(core, gathered_inputs, state, now);
+            gather_storage_probe(core, collected_failover_inputs, state, now);
     }
 }
 
@@ -310,15 +318,14 @@ static void gather_storage_probes(const struct core *core, struct gathered_input
  * Extracts from a peer node's status which registries of the router group are failed, stopped or
  * ready there.
  */
-static void gather_peer_status(const struct core *core,
-                               const struct gathered_inputs *gathered_inputs,
-                               const struct world_node *node, struct monotime now,
-                               struct role_peer *peer)
+static void gather_peer_registry_states(
+    const struct core *core, const struct collected_failover_inputs *collected_failover_inputs,
+    const struct world_node *node, struct monotime now, struct role_peer *peer)
 {
     const int64_t status_age_ns = monotime_since(node->status_received_at, now);
 
-    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
-        const struct world_registry *registry = gathered_inputs->registries[i];
+    for (size_t i = 0; i < collected_failover_inputs->inputs.registry_count; i++) {
+        const struct world_registry *registry = collected_failover_inputs->registries[i];
         const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, registry->settings.params.name);
 
@@ -353,7 +360,7 @@ static bool is_any_storage_node_unresponsive(const struct world *world, struct m
 }
 
 /* Whether `node` is Active for the router, according to its heartbeats or its adverts. */
-static bool is_node_active(const struct world_router *router, const struct world_node *node)
+static bool is_node_vrrp_active(const struct world_router *router, const struct world_node *node)
 {
     const struct vrrp_status *status = &router->status;
 
@@ -362,11 +369,12 @@ static bool is_node_active(const struct world_router *router, const struct world
             world_node_has_source_address(node, &status->active_address));
 }
 
-static void gather_peers(const struct core *core, const struct world_router *router,
-                         struct monotime now, struct gathered_inputs *gathered_inputs)
+static void gather_peer_node_inputs(const struct core *core, const struct world_router *router,
+                                    struct monotime now,
+                                    struct collected_failover_inputs *collected_failover_inputs)
 {
     const struct world *world = &core->world;
-    struct role_inputs *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &collected_failover_inputs->inputs;
     size_t unresponsive_count = 0;
 
     inputs->is_storage_unstable = world->breakers.has_recent_peer_failure;
@@ -375,25 +383,25 @@ static void gather_peers(const struct core *core, const struct world_router *rou
 
         if (node->is_local)
             continue;
-        gathered_inputs->other_node_count++;
-        gathered_inputs->reachable_node_count += node->is_reachable;
+        collected_failover_inputs->other_node_count++;
+        collected_failover_inputs->reachable_node_count += node->is_reachable;
         const bool is_unresponsive =
             !node->is_reachable && !node->is_shutting_down && node->last_seen_at.ns != 0;
         unresponsive_count += is_unresponsive;
         if (node->settings.is_witness || inputs->peer_count == ROLE_PEERS_MAX)
             continue;
         struct role_peer *peer = &inputs->peers[inputs->peer_count++];
-        const bool is_active = is_node_active(router, node);
+        const bool is_active = is_node_vrrp_active(router, node);
         *peer = (struct role_peer){
             .is_reachable = world_node_has_recent_status(node, now),
             .is_active = is_active,
             .is_out_of_service = node->status.operator_mode != OPERATOR_MODE_READY && !is_active,
         };
-        gather_peer_status(core, gathered_inputs, node, now, peer);
+        gather_peer_registry_states(core, collected_failover_inputs, node, now, peer);
     }
     inputs->is_storage_unstable |= is_any_storage_node_unresponsive(world, now);
     inputs->are_all_peers_lost =
-        unresponsive_count > 0 && gathered_inputs->reachable_node_count == 0;
+        unresponsive_count > 0 && collected_failover_inputs->reachable_node_count == 0;
 }
 
 /* Counts the non-witness nodes with a higher priority than this one. */
@@ -428,29 +436,30 @@ static struct role_failover_policy convert_policy_settings(const struct settings
  * or a VRID conflict with a local keepalived affects the whole group, even if it concerns only one
  * router.
  */
-static void gather_router_group_inputs(const struct core *core, const struct world_router *router,
-                                       struct gathered_inputs *gathered_inputs, struct monotime now)
+static void gather_sync_group_inputs(const struct core *core, const struct world_router *router,
+                                     struct collected_failover_inputs *collected_failover_inputs,
+                                     struct monotime now)
 {
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->router_count; i++) {
         if (world->routers[i]->group_leader != router)
             continue;
-        gather_required_probes(core, world->routers[i], gathered_inputs, now);
-        gathered_inputs->inputs.vrid_in_use |= import_other_daemon_uses_vrid(
+        gather_required_probes(core, world->routers[i], collected_failover_inputs, now);
+        collected_failover_inputs->inputs.vrid_in_use |= import_other_daemon_uses_vrid(
             &world->other_vrrp_daemon, &world->routers[i]->settings.params);
     }
 }
 
 void policy_inputs_gather(const struct core *core, const struct world_router *router,
-                          struct monotime now, struct gathered_inputs *ret_gathered)
+                          struct monotime now, struct collected_failover_inputs *ret_inputs)
 {
     const struct settings *settings = core->world.settings;
     const struct operator_overrides *overrides = &core->world.overrides;
     const struct probe_state *gateway_probe =
         probe_set_find_state(core->world.probes, GATEWAY_PROBE_NAME);
 
-    *ret_gathered = (struct gathered_inputs){
+    *ret_inputs = (struct collected_failover_inputs){
         .inputs =
             {
                 .state = router->status.state,
@@ -469,31 +478,33 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .policy = convert_policy_settings(&settings->policy),
             },
     };
-    gather_registries(core, router, now, ret_gathered);
-    gather_router_group_inputs(core, router, ret_gathered, now);
-    gather_storage_probes(core, ret_gathered, now);
-    gather_peers(core, router, now, ret_gathered);
+    gather_registry_inputs(core, router, now, ret_inputs);
+    gather_sync_group_inputs(core, router, ret_inputs, now);
+    gather_storage_probes(core, ret_inputs, now);
+    gather_peer_node_inputs(core, router, now, ret_inputs);
     /* This node is not isolated if it receives adverts from another Active node. */
-    ret_gathered->inputs.are_all_peers_lost &=
+    ret_inputs->inputs.are_all_peers_lost &=
         router->status.state == VRRP_ACTIVE || router->status.active_address.family == 0;
 }
 
-const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_inputs,
-                                         const struct role_verdict *verdict)
+const char *policy_inputs_get_decision_cause_name(
+    const struct collected_failover_inputs *collected_failover_inputs,
+    const struct role_verdict *verdict)
 {
     const size_t cause_index = (size_t)verdict->cause_index,
-                 storage_probe_count = gathered_inputs->inputs.storage_probe_count;
+                 storage_probe_count = collected_failover_inputs->inputs.storage_probe_count;
 
     if (verdict->cause_index < 0)
         return "";
     if (verdict->cause == ROLE_CAUSE_STORAGE_UNREACHABLE)
         return cause_index < storage_probe_count
-                   ? gathered_inputs->storage_probe_names[cause_index]
-                   : gathered_inputs->required_probe_names[cause_index - storage_probe_count];
+                   ? collected_failover_inputs->storage_probe_names[cause_index]
+                   : collected_failover_inputs
+                         ->required_probe_names[cause_index - storage_probe_count];
     if (verdict->cause == ROLE_CAUSE_REQUIRED_PROBE_DOWN ||
         verdict->cause == ROLE_CAUSE_LOCAL_STORAGE_DOWN)
-        return gathered_inputs->required_probe_names[cause_index];
-    return gathered_inputs->registries[cause_index]->settings.params.name;
+        return collected_failover_inputs->required_probe_names[cause_index];
+    return collected_failover_inputs->registries[cause_index]->settings.params.name;
 }
 
 /* A fixed-size buffer for the text that describes the policy inputs. */
@@ -531,35 +542,36 @@ static void append_probe_health(struct text_buffer *buffer, const char *name,
         append_text(buffer, "(elsewhere up)");
 }
 
-static void append_registry_states(struct text_buffer *buffer,
-                                   const struct gathered_inputs *gathered_inputs)
+static void
+append_registry_states(struct text_buffer *buffer,
+                       const struct collected_failover_inputs *collected_failover_inputs)
 {
-    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
-        const struct role_registry *registry = &gathered_inputs->inputs.registries[i];
+    for (size_t i = 0; i < collected_failover_inputs->inputs.registry_count; i++) {
+        const struct role_registry *registry = &collected_failover_inputs->inputs.registries[i];
 
-        append_text(buffer, " %s=%s", gathered_inputs->registries[i]->settings.params.name,
-                    registry->is_state_known ? registry_message_state_name(registry->state)
-                                             : "unknown");
+        append_text(
+            buffer, " %s=%s", collected_failover_inputs->registries[i]->settings.params.name,
+            registry->is_state_known ? registry_message_state_name(registry->state) : "unknown");
     }
 }
 
-void policy_inputs_describe(const struct gathered_inputs *gathered_inputs, struct monotime now,
-                            char *text, size_t size_bytes)
+void policy_inputs_describe(const struct collected_failover_inputs *collected_failover_inputs,
+                            struct monotime now, char *text, size_t size_bytes)
 {
-    const struct role_inputs *inputs = &gathered_inputs->inputs;
+    const struct role_inputs *inputs = &collected_failover_inputs->inputs;
     struct text_buffer buffer = {text, 0, size_bytes};
 
     text[0] = '\0';
     append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
     for (size_t i = 0; i < inputs->required_probe_count; i++)
-        append_probe_health(&buffer, gathered_inputs->required_probe_names[i],
+        append_probe_health(&buffer, collected_failover_inputs->required_probe_names[i],
                             &inputs->required_probes[i].cluster_state, now);
     for (size_t i = 0; i < inputs->storage_probe_count; i++)
-        append_probe_health(&buffer, gathered_inputs->storage_probe_names[i],
+        append_probe_health(&buffer, collected_failover_inputs->storage_probe_names[i],
                             &inputs->storage_probes[i].cluster_state, now);
-    append_registry_states(&buffer, gathered_inputs);
-    append_text(&buffer, " nodes=%zu/%zu", gathered_inputs->reachable_node_count,
-                gathered_inputs->other_node_count);
+    append_registry_states(&buffer, collected_failover_inputs);
+    append_text(&buffer, " nodes=%zu/%zu", collected_failover_inputs->reachable_node_count,
+                collected_failover_inputs->other_node_count);
     if (inputs->is_storage_unstable)
         append_text(&buffer, " store=unsettled");
     if (inputs->are_all_peers_lost)

@@ -16,7 +16,7 @@
  * The failover policy's inputs for one virtual router, with the registries and probe names that
  * they refer to.
  */
-struct gathered_inputs {
+struct collected_failover_inputs {
     struct role_inputs inputs;
     struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Same order as inputs.registries. */
     const char *required_probe_names[ROLE_REQUIRED_PROBES_MAX];
@@ -30,20 +30,21 @@ struct gathered_inputs {
  * `router` must be the one that represents the group (the group leader).
  */
 void policy_inputs_gather(const struct core *core, const struct world_router *router,
-                          struct monotime now, struct gathered_inputs *ret_gathered);
+                          struct monotime now, struct collected_failover_inputs *ret_inputs);
 
 /*
  * Returns the name of the probe or registry that caused the failover policy's decision; empty if
  * there is none.
  */
-const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_inputs,
-                                         const struct role_verdict *verdict);
+const char *policy_inputs_get_decision_cause_name(
+    const struct collected_failover_inputs *collected_failover_inputs,
+    const struct role_verdict *verdict);
 
 /*
  * Describes the policy inputs for the log: probes that are not UP and for how long, registry states
  * and reachable nodes.
  */
-void policy_inputs_describe(const struct gathered_inputs *gathered_inputs, struct monotime now,
-                            char *text, size_t size_bytes);
+void policy_inputs_describe(const struct collected_failover_inputs *collected_failover_inputs,
+                            struct monotime now, char *text, size_t size_bytes);
 
 #endif

@@ -6,15 +6,15 @@
 
 #define FAILED_BUCKET_PROBE_INTERVAL_NS (2 * NS_PER_S)
 
-static bool is_shared_storage_probe(const struct probe_state *state)
+static bool is_cluster_wide_storage_probe(const struct probe_state *state)
 {
     return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
            probe_params_is_storage_probe(&state->params);
 }
 
-static int find_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3)
+static int find_s3_credentials(void *owner, const char *config_path, struct s3_config *ret_s3)
 {
-    return registry_cache_get_s3_config(owner, config, ret_s3);
+    return registry_cache_get_s3_config(owner, config_path, ret_s3);
 }
 
 void storage_watch_init(struct core *core)
@@ -28,7 +28,7 @@ void storage_watch_init(struct core *core)
  * Whether the nodes exchange and compare this probe's results. This applies to the storage probes
  * and to the probes through the virtual address.
  */
-static bool is_compared_between_nodes(const struct probe_state *state)
+static bool is_cluster_wide_probe(const struct probe_state *state)
 {
     return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED;
 }
@@ -39,7 +39,7 @@ void storage_watch_run_probes_now(struct core *core, struct monotime now)
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
-        if (is_compared_between_nodes(state))
+        if (is_cluster_wide_probe(state))
             probe_set_run_probe_now(probes, state->params.name, now);
     }
 }
@@ -77,10 +77,10 @@ void storage_watch_handle_peer_status(struct core *core, const struct peer_statu
 void storage_watch_handle_probe_result(struct core *core, const struct probe_state *state,
                                        struct monotime now)
 {
-    if (state->outcome == PROBE_OUTCOME_FAILURE && is_shared_storage_probe(state))
+    if (state->outcome == PROBE_OUTCOME_FAILURE && is_cluster_wide_storage_probe(state))
         core->storage_probe_failed_at = now;
     if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->streak_length != 1 ||
-        is_shared_storage_probe(state))
+        is_cluster_wide_storage_probe(state))
         return;
     if (probe_params_is_storage_probe(&state->params) ||
         state->params.storage_probe_name[0] != '\0')
@@ -91,13 +91,13 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
  * Whether a failed S3 bucket probe should run again. It runs more often than usual, so that the
  * affected registries recover promptly.
  */
-static bool is_bucket_retry_due(const struct probe_state *state, struct monotime now)
+static bool is_bucket_probe_retry_due(const struct probe_state *state, struct monotime now)
 {
     return state->health == PROBE_HEALTH_DOWN && state->params.type == PROBE_TYPE_S3 &&
            monotime_since(state->attempt_started_at, now) >= FAILED_BUCKET_PROBE_INTERVAL_NS;
 }
 
-bool storage_watch_peer_needs_fresh_result(const struct world *world,
+bool storage_watch_should_reprobe_for_peer(const struct world *world,
                                            const struct probe_state *state, struct monotime now)
 {
     bool should_run_probe = false;
@@ -111,16 +111,16 @@ bool storage_watch_peer_needs_fresh_result(const struct world *world,
 
         if (!peer_probe || peer_probe->failure_streak_age_ns < 0)
             continue;
-        const struct monotime success_needed_after =
+        const struct monotime peer_failed_at_latest =
             monotime_add(node->status_received_at,
                          ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_streak_age_ns);
-        should_run_probe |= monotime_since(success_needed_after, now) > 0 &&
-                            state->last_success_started_at.ns <= success_needed_after.ns;
+        should_run_probe |= monotime_since(peer_failed_at_latest, now) > 0 &&
+                            state->last_success_started_at.ns <= peer_failed_at_latest.ns;
     }
     return should_run_probe;
 }
 
-void storage_watch_tick(struct core *core, struct monotime now)
+void storage_watch_rerun_due_probes(struct core *core, struct monotime now)
 {
     struct probe_set *probes = core->world.probes;
 
@@ -132,10 +132,10 @@ void storage_watch_tick(struct core *core, struct monotime now)
 
         const bool should_run_probe =
             is_health_about_to_change ||
-            storage_watch_peer_needs_fresh_result(&core->world, state, now);
+            storage_watch_should_reprobe_for_peer(&core->world, state, now);
 
-        if ((is_compared_between_nodes(state) && should_run_probe) ||
-            (is_shared_storage_probe(state) && is_bucket_retry_due(state, now)))
+        if ((is_cluster_wide_probe(state) && should_run_probe) ||
+            (is_cluster_wide_storage_probe(state) && is_bucket_probe_retry_due(state, now)))
             probe_set_run_probe_now(probes, state->params.name, now);
     }
 }

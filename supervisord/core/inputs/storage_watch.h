@@ -47,10 +47,10 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
  * that the fault is its own only if the probe has succeeded here after it began to fail there; see
  * role_storage_fails_only_locally().
  */
-bool storage_watch_peer_needs_fresh_result(const struct world *world,
+bool storage_watch_should_reprobe_for_peer(const struct world *world,
                                            const struct probe_state *state, struct monotime now);
 
 /* Call every second. */
-void storage_watch_tick(struct core *core, struct monotime now);
+void storage_watch_rerun_due_probes(struct core *core, struct monotime now);
 
 #endif

@@ -15,26 +15,26 @@
  * How long to wait at startup for another node to report a load-balanced port. A node that does not
  * report the port runs an older version or another configuration.
  */
-#define PEER_REPORT_WAIT_NS (3 * NS_PER_S)
+#define PEER_PORT_REPORT_TIMEOUT_NS (3 * NS_PER_S)
 /* Replaces PEER_REPORT_WAIT_NS for a node that reports that it is still starting. */
-#define STARTING_PEER_REPORT_WAIT_NS (30 * NS_PER_S)
+#define STARTING_PEER_PORT_REPORT_TIMEOUT_NS (30 * NS_PER_S)
 /*
  * Time that a previously isolated node needs to check with test packets that it can forward to all
  * other nodes.
  */
-#define REJOIN_PATH_TEST_DURATION_NS (1500 * NS_PER_MS)
+#define FORWARDING_TEST_AFTER_REJOIN_NS (1500 * NS_PER_MS)
 /*
  * How long a node's last report on a load-balanced port stays valid. The status of a restarting
  * reghad omits its ports for a while.
  */
-#define PEER_REPORT_EXPIRY_NS (30 * NS_PER_S)
+#define PEER_PORT_REPORT_LIFETIME_NS (30 * NS_PER_S)
 /* Upper bound for the duration of a regha-net restart. */
-#define NET_PROCESS_RESTART_MAX_NS (3 * NS_PER_S)
+#define REGHA_NET_RESTART_DURATION_MAX_NS (3 * NS_PER_S)
 /*
  * Connection resets within this time after a node failure are counted as caused by that failure.
  * Even an idle client sends a keepalive within this time.
  */
-#define RESETS_AFTER_FAILURE_WINDOW_NS (60 * NS_PER_S)
+#define TCP_RESET_ATTRIBUTION_WINDOW_NS (60 * NS_PER_S)
 
 /* Building this node's report on a load-balanced port. */
 
@@ -61,8 +61,8 @@ static bool can_accept_connections(const struct world *world, const struct world
  * Whether the local registry's read-only mode matches that of the Active node. As without load
  * balancing, the virtual address must accept pushes if and only if the Active node does.
  */
-static bool has_same_readonly_mode_as_active(const struct world_lb_port *lb_port,
-                                             struct monotime now)
+static bool matches_active_node_readonly_mode(const struct world_lb_port *lb_port,
+                                              struct monotime now)
 {
     for (size_t i = 0; i < lb_port->node_count && lb_port->router->status.state != VRRP_ACTIVE;
          i++) {
@@ -86,13 +86,13 @@ static bool has_same_readonly_mode_as_active(const struct world_lb_port *lb_port
  * - its registry does not run the current configuration yet, because clients must see only one
  *   configuration.
  */
-static bool should_be_fallback_only(const struct world_lb_port *lb_port, struct monotime now)
+static bool should_be_last_resort_lb_node(const struct world_lb_port *lb_port, struct monotime now)
 {
     const struct world_registry *registry = lb_port->registry;
 
     return registry &&
            ((lb_port->router->role_verdict.may_become_active && !lb_port->router->is_eligible) ||
-            !has_same_readonly_mode_as_active(lb_port, now) ||
+            !matches_active_node_readonly_mode(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
              strcmp(registry->bundle.digest, registry->status.running_config_digest) != 0));
 }
@@ -118,13 +118,13 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
         .is_serving =
             lb_port->status.state == KERNEL_LB_INSTALLED && lb_port->router->link.is_up &&
             (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
-                                              NET_PROCESS_RESTART_MAX_NS) &&
+                                              REGHA_NET_RESTART_DURATION_MAX_NS) &&
             world->overrides.mode == OPERATOR_MODE_READY &&
             can_accept_connections(world, lb_port) &&
             monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, now),
         .address = lb_port->status.state <= KERNEL_LB_INSTALLED ? lb_port->status.address
                                                                 : (struct address){0},
-        .is_fallback_only = should_be_fallback_only(lb_port, now),
+        .is_fallback_only = should_be_last_resort_lb_node(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
         .orphaned_connection_reset_count = lb_port->orphan_reset_count,
         .connection_count = lb_port->status.counters.connections,
@@ -139,8 +139,8 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
  * Adds `count` reset connections to the statistics of the node that most recently dropped out of
  * load balancing.
  */
-static void count_reset_connections(struct world_lb_port *lb_port, uint32_t count,
-                                    struct monotime now)
+static void attribute_tcp_resets_to_failed_node(struct world_lb_port *lb_port, uint32_t count,
+                                                struct monotime now)
 {
     struct world_lb_node *last_failed_node = &lb_port->nodes[0];
 
@@ -148,7 +148,7 @@ static void count_reset_connections(struct world_lb_port *lb_port, uint32_t coun
         if (lb_port->nodes[i].left_ring_at.ns > last_failed_node->left_ring_at.ns)
             last_failed_node = &lb_port->nodes[i];
     if (last_failed_node->left_ring_at.ns != 0 &&
-        monotime_since(last_failed_node->left_ring_at, now) < RESETS_AFTER_FAILURE_WINDOW_NS)
+        monotime_since(last_failed_node->left_ring_at, now) < TCP_RESET_ATTRIBUTION_WINDOW_NS)
         last_failed_node->lost_connections += count;
 }
 
@@ -159,17 +159,17 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
         if (report->orphaned_connection_reset_count >
                 node->report.orphaned_connection_reset_count &&
             node->report_received_at.ns != 0)
-            count_reset_connections(lb_port,
-                                    report->orphaned_connection_reset_count -
-                                        node->report.orphaned_connection_reset_count,
-                                    now);
+            attribute_tcp_resets_to_failed_node(lb_port,
+                                                report->orphaned_connection_reset_count -
+                                                    node->report.orphaned_connection_reset_count,
+                                                now);
         node->report = *report;
         node->report_received_at = now;
         return;
     }
     node->report.is_serving = false;
     if (!node->node->is_local &&
-        monotime_since(node->report_received_at, now) < PEER_REPORT_EXPIRY_NS)
+        monotime_since(node->report_received_at, now) < PEER_PORT_REPORT_LIFETIME_NS)
         return;
     node->report.address = (struct address){0};
     node->path_state = VRRP_LB_PATH_UNTESTED;
@@ -179,16 +179,16 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
  * Whether the node's reghad has been down for a long time. Such a node still forwards packets, but
  * to an outdated list of nodes.
  */
-static bool has_reghad_been_down_long(const struct world *world, const struct world_node *node,
-                                      struct monotime now)
+static bool is_peer_daemon_down_too_long(const struct world *world, const struct world_node *node,
+                                         struct monotime now)
 {
     return !node->is_local && !world_node_has_recent_status(node, now) &&
            node->status_received_at.ns != 0 &&
            monotime_since(node->status_received_at, now) >
-               PEER_REPORT_EXPIRY_NS + world->settings->policy.lb_drain_timeout_ns;
+               PEER_PORT_REPORT_LIFETIME_NS + world->settings->policy.lb_drain_timeout_ns;
 }
 
-static bool has_regular_serving_node(const struct world_lb_port *lb_port)
+static bool has_non_fallback_lb_node(const struct world_lb_port *lb_port)
 {
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (lb_port->nodes[i].state == LB_NODE_TAKING_CONNECTIONS &&
@@ -207,19 +207,19 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
         .has_forwarding_address = node->report.address.family != 0,
         .reports_ready = node->report.is_serving && node->node->settings.lb_weight > 0,
         .is_excluded =
-            (node->report.is_fallback_only && has_regular_serving_node(lb_port)) ||
+            (node->report.is_fallback_only && has_non_fallback_lb_node(lb_port)) ||
             node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
         .has_just_reconnected =
             !is_self && node->left_ring_at.ns != 0 &&
             (!lb_is_forwarding_target(node->state) ||
-             monotime_since(node->rejoined_at, now) < REJOIN_PATH_TEST_DURATION_NS),
+             monotime_since(node->rejoined_at, now) < FORWARDING_TEST_AFTER_REJOIN_NS),
         .is_reachable = node->node->is_reachable,
         .is_heartbeat_late = !is_self && (node->node->is_heartbeat_overdue ||
                                           !world_node_has_recent_status(node->node, now)),
-        .is_supervisor_down = has_reghad_been_down_long(world, node->node, now),
+        .is_supervisor_down = is_peer_daemon_down_too_long(world, node->node, now),
         .is_local_daemon_starting =
             lb_port->startup_completed_at.ns == 0 ||
-            monotime_since(lb_port->startup_completed_at, now) < PEER_REPORT_WAIT_NS,
+            monotime_since(lb_port->startup_completed_at, now) < PEER_PORT_REPORT_TIMEOUT_NS,
         .forwarding_path_state = is_self ? VRRP_LB_PATH_WORKING : node->path_state,
     };
 
@@ -234,25 +234,24 @@ static void set_node_lb_state(struct world *world, const struct world_lb_port *l
                               struct world_lb_node *node, enum lb_node_state state,
                               struct monotime now)
 {
-    const bool is_participating = lb_is_forwarding_target(state),
-               was_participating = lb_is_forwarding_target(node->state);
+    const bool is_lb_target = lb_is_forwarding_target(state),
+               was_lb_target = lb_is_forwarding_target(node->state);
     const struct journal_entry entry = {
         WORLD_EVENT_LB_PORT,
-        is_participating || node->node->is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        is_lb_target || node->node->is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
         node->node->settings.name, lb_node_state_name(node->state), lb_node_state_name(state)};
 
     if (state == node->state)
         return;
     node->state = state;
     node->state_entered_at = now;
-    if (is_participating != was_participating)
+    if (is_lb_target != was_lb_target)
         journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", lb_port->settings.port,
                     lb_port->settings.router, lb_port->settings.family == AF_INET6 ? 6 : 4,
-                    is_participating ? "it takes part"
-                                     : "it takes no part, its connections are ended");
-    if (is_participating && !was_participating)
+                    is_lb_target ? "it takes part" : "it takes no part, its connections are ended");
+    if (is_lb_target && !was_lb_target)
         node->rejoined_at = now;
-    if (is_participating || !was_participating)
+    if (is_lb_target || !was_lb_target)
         return;
     node->left_ring_at = now;
     node->lost_connections = 0;
@@ -270,18 +269,20 @@ static bool is_startup_wait_over(const struct world *world, const struct world_l
         world->processes[WORLD_PROCESS_VRRP].is_connected &&
         age_ns >= 3 * world->settings->cluster.heartbeat_interval_ns;
 
-    for (size_t i = 0; i < lb_port->node_count && age_ns < STARTING_PEER_REPORT_WAIT_NS; i++) {
+    for (size_t i = 0; i < lb_port->node_count && age_ns < STARTING_PEER_PORT_REPORT_TIMEOUT_NS;
+         i++) {
         const struct world_node *node = lb_port->nodes[i].node;
 
         if (lb_port->nodes[i].report_received_at.ns == 0 && !node->settings.is_witness &&
-            (age_ns < PEER_REPORT_WAIT_NS ? node->is_reachable || !heartbeat_wait_elapsed
-                                          : node->is_reachable && node->status.lb_ports_not_ready))
+            (age_ns < PEER_PORT_REPORT_TIMEOUT_NS
+                 ? node->is_reachable || !heartbeat_wait_elapsed
+                 : node->is_reachable && node->status.lb_ports_not_ready))
             return false;
     }
     return true;
 }
 
-static void count_failovers(struct world_lb_port *lb_port)
+static void update_failover_count(struct world_lb_port *lb_port)
 {
     const struct vrrp_status *status = &lb_port->router->status;
     const struct address *active_address =
@@ -325,7 +326,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
         if (lb_port->nodes[i].report.is_fallback_only)
             set_node_lb_state(world, lb_port, &lb_port->nodes[i],
                               evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], now), now);
-    count_failovers(lb_port);
+    update_failover_count(lb_port);
     if (lb_port->startup_completed_at.ns == 0 && is_startup_wait_over(world, lb_port, now))
         lb_port->startup_completed_at = now;
 }
@@ -336,7 +337,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
  * Time from activating a registry's replicated configuration (bundle) until the settings include
  * the registry's port.
  */
-#define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
+#define REGISTRY_CONFIG_APPLY_DELAY_NS (2 * NS_PER_S)
 
 _Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX &&
                    PEER_STATUS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX,
@@ -385,10 +386,11 @@ static void build_lb_port(struct core *core, const struct settings_lb_port *sett
     struct world_lb_port *previous_port =
         router ? find_lb_port(world, compute_lb_port_id(router, settings)) : NULL;
 
-    *lb_port = previous_port ? *previous_port
-                             : (struct world_lb_port){.created_at = now,
-                                                      .startup_completed_at.ns =
-                                                          core->has_sent_lb_goals ? now.ns : 0};
+    *lb_port = previous_port
+                   ? *previous_port
+                   : (struct world_lb_port){.created_at = now,
+                                            .startup_completed_at.ns =
+                                                core->has_ever_sent_lb_state ? now.ns : 0};
     lb_port->id = router ? compute_lb_port_id(router, settings) : 0;
     lb_port->settings = *settings;
     lb_port->router = router;
@@ -414,17 +416,17 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
     const struct settings *settings = world->settings;
-    const bool is_participant = settings->self_index != SETTINGS_NO_NODE &&
-                                core->heartbeat_key_count > 0 &&
-                                !settings->nodes[settings->self_index].is_witness;
+    const bool can_load_balance = settings->self_index != SETTINGS_NO_NODE &&
+                                  core->heartbeat_key_count > 0 &&
+                                  !settings->nodes[settings->self_index].is_witness;
     struct world_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     size_t count = 0;
 
-    for (size_t i = 0; i < settings->lb_port_count && is_participant; i++) {
+    for (size_t i = 0; i < settings->lb_port_count && can_load_balance; i++) {
         build_lb_port(core, &settings->lb_ports[i], &lb_ports[count], now);
         count += lb_ports[count].router != NULL;
     }
-    core->are_lb_goals_current &= count == world->lb_count;
+    core->is_sent_lb_state_current &= count == world->lb_count;
     for (size_t i = 0; i < count; i++)
         world->lb_ports[i] = lb_ports[i];
     world->lb_count = count;
@@ -445,12 +447,12 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
             LB_BUSY_BYTES_PER_S)
         lb_port->drain.last_busy_at = now;
-    core->is_dirty |= status->state != lb_port->status.state ||
-                      !address_is_same(&status->address, &lb_port->status.address);
+    core->needs_reconcile |= status->state != lb_port->status.state ||
+                             !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
     if (!lb_syn_backoff_update(&lb_port->syn_backoff, status->unanswered_syns, now))
         return;
-    core->is_dirty = true;
+    core->needs_reconcile = true;
     log_warning("connections to a shared port are not answered, a firewall may drop them",
                 "vrouter=%s port=%u rest_seconds=%lld", lb_port->settings.router,
                 lb_port->settings.port, (long long)(lb_port->syn_backoff.backoff_ns / NS_PER_S));
@@ -460,7 +462,7 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
  * Records whether regha-vrrp's test packets reached each node. A node that has not been tested
  * keeps its previous result, because a restarted regha-vrrp needs time to repeat the tests.
  */
-void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_state *state)
+void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrrp_lb_state *state)
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, state->id);
 
@@ -472,20 +474,20 @@ void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_s
 
         if (!node || state->nodes[i].path_state == VRRP_LB_PATH_UNTESTED)
             continue;
-        core->is_dirty |= node->path_state != state->nodes[i].path_state;
+        core->needs_reconcile |= node->path_state != state->nodes[i].path_state;
         node->path_state = state->nodes[i].path_state;
     }
 }
 
 /* Draining this node's connections. */
 
-static void schedule_recheck(struct core *core, struct monotime recheck_at)
+static void schedule_reevaluation(struct core *core, struct monotime evaluate_at)
 {
     (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                         monotime_min(core->evaluation_timer.deadline, recheck_at));
+                         monotime_min(core->evaluation_timer.deadline, evaluate_at));
 }
 
-void lb_ports_evaluate_drain(struct core *core, struct monotime now)
+void lb_ports_update_drain_state(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
 
@@ -503,13 +505,14 @@ void lb_ports_evaluate_drain(struct core *core, struct monotime now)
             lb_port->status.state <= KERNEL_LB_INSTALLED && !world->is_override_forced &&
             !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain), now);
         if (lb_port->is_finishing_connections)
-            schedule_recheck(core, lb_drain_deadline(&lb_port->drain));
+            schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain));
     }
 }
 
 /* Sending the desired state of the load-balanced ports. */
 
-static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kernel_lb_goal *goal)
+static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
+                                        struct kernel_lb_goal *goal)
 {
     const struct vrrp_params *params = &lb_port->router->settings.params;
 
@@ -543,9 +546,9 @@ static void build_lb_port_goal(const struct world_lb_port *lb_port, struct kerne
  * Sends the desired state of all load-balanced ports to one process. A disconnected process is
  * skipped and gets the state when it reconnects.
  */
-static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
+static void send_lb_port_desired_states(struct core *core, enum world_process_kind kind)
 {
-    static const struct kernel_lb_goal empty_goal;
+    static const struct kernel_lb_goal empty_desired_state;
     struct channel_client *client = core->ipc_clients[kind];
     const struct world *world = &core->world;
 
@@ -554,7 +557,7 @@ static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
     for (size_t i = 0; i < world->lb_count || i == 0; i++)
         if (channel_client_send_goal(client, &kernel_message_lb_goal,
                                      world->lb_count > 0 ? &world->lb_ports[i].last_goal
-                                                         : &empty_goal) < 0)
+                                                         : &empty_desired_state) < 0)
             return;
     (void)channel_client_commit_goals(client, true);
 }
@@ -566,14 +569,14 @@ static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
  */
 static bool are_all_listen_ports_known(const struct core *core, struct monotime now)
 {
-    for (size_t i = 0; i < core->world.registry_count && !core->has_sent_lb_goals; i++) {
+    for (size_t i = 0; i < core->world.registry_count && !core->has_ever_sent_lb_state; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
         if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE &&
             !registry->settings.is_config_parsed &&
             (!world_has_bad_registry_config(registry) ||
              monotime_since(core->world.started_at, now) <
-                 registry->settings.bundle_quorum_wait_ns + BUNDLE_APPLY_DELAY_NS))
+                 registry->settings.bundle_quorum_wait_ns + REGISTRY_CONFIG_APPLY_DELAY_NS))
             return false;
     }
     return true;
@@ -588,17 +591,17 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
 
         evaluate_lb_port_nodes(&core->world, lb_port, now);
         if (lb_port->startup_completed_at.ns == 0)
-            schedule_recheck(
+            schedule_reevaluation(
                 core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
-        build_lb_port_goal(lb_port, &goal);
-        core->are_lb_goals_current &= memcmp(&goal, &lb_port->last_goal, sizeof(goal)) == 0;
+        build_lb_port_desired_state(lb_port, &goal);
+        core->is_sent_lb_state_current &= memcmp(&goal, &lb_port->last_goal, sizeof(goal)) == 0;
         memcpy(&lb_port->last_goal, &goal, sizeof(goal));
     }
-    if (core->are_lb_goals_current || !are_all_listen_ports_known(core, now))
+    if (core->is_sent_lb_state_current || !are_all_listen_ports_known(core, now))
         return;
-    send_lb_port_goals(core, WORLD_PROCESS_NET);
-    send_lb_port_goals(core, WORLD_PROCESS_VRRP);
-    core->are_lb_goals_current = core->has_sent_lb_goals = true;
+    send_lb_port_desired_states(core, WORLD_PROCESS_NET);
+    send_lb_port_desired_states(core, WORLD_PROCESS_VRRP);
+    core->is_sent_lb_state_current = core->has_ever_sent_lb_state = true;
 }
 
 const struct world_lb_port *lb_ports_find_draining_port(const struct world *world,
@@ -621,8 +624,8 @@ bool lb_ports_have_recent_traffic(const struct world *world, const struct world_
     return false;
 }
 
-bool lb_ports_survive_address_move(const struct world *world, const struct world_registry *registry,
-                                   int node)
+bool lb_ports_keep_connections_on_handover(const struct world *world,
+                                           const struct world_registry *registry, int node)
 {
     bool has_lb_port = false;
 

@@ -26,13 +26,13 @@ void lb_ports_apply_settings(struct core *core, struct monotime now);
 
 void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_status *status,
                                    struct monotime now);
-void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_lb_state *state);
+void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrrp_lb_state *state);
 
 /*
  * Determines for each load-balanced port whether this node is being drained and still has
  * connections to finish. Call before the registries are evaluated.
  */
-void lb_ports_evaluate_drain(struct core *core, struct monotime now);
+void lb_ports_update_drain_state(struct core *core, struct monotime now);
 
 /*
  * Decides which nodes get connections on each load-balanced port, and sends the result to regha-net
@@ -51,8 +51,8 @@ const struct world_lb_port *lb_ports_find_draining_port(const struct world *worl
  * Whether load balancing keeps the registry's connections alive when its virtual address moves to
  * the node with index `node`.
  */
-bool lb_ports_survive_address_move(const struct world *world, const struct world_registry *registry,
-                                   int node);
+bool lb_ports_keep_connections_on_handover(const struct world *world,
+                                           const struct world_registry *registry, int node);
 
 /*
  * Whether the registry's load-balanced port has had traffic on this node in the last few seconds.

@@ -4,34 +4,34 @@
 #include <errno.h>
 #include <string.h>
 
-int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *goal)
+int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *request)
 {
-    return launcher_send_request_with_fd(core, layout, goal, -1);
+    return launcher_send_request_with_fd(core, layout, request, -1);
 }
 
 int launcher_send_request_with_fd(struct core *core, const struct wire_layout *layout,
-                                  const void *goal, int fd)
+                                  const void *request, int fd)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_LAUNCHER];
 
-    if (!core->may_send_goals || core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER] || !client ||
-        !channel_client_is_ready(client) ||
-        channel_client_send_goal_with_fd(client, layout, goal, fd) < 0)
+    if (!core->may_send_desired_state || core->needs_full_state_resend[WORLD_PROCESS_LAUNCHER] ||
+        !client || !channel_client_is_ready(client) ||
+        channel_client_send_goal_with_fd(client, layout, request, fd) < 0)
         return -ENOTCONN;
     return channel_client_commit_goals(client, true);
 }
 
-int launcher_request_file_reread(struct core *core, struct world_registry *registry,
-                                 uint32_t *ret_serial, struct err *err)
+int launcher_request_config_reread(struct core *core, struct world_registry *registry,
+                                   uint32_t *ret_serial, struct err *err)
 {
-    struct registry_read_config_request goal = {.request_id = 0};
+    struct registry_read_config_request request = {.request_id = 0};
 
     /* Continue from the launcher's serial number, which may be higher if reghad has restarted. */
     if (registry->config_reread_serial < registry->status.config_read_request_id)
         registry->config_reread_serial = registry->status.config_read_request_id;
-    memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));
-    *ret_serial = goal.request_id = ++registry->config_reread_serial;
-    return launcher_send_request(core, &registry_message_read_config_layout, &goal) < 0
+    memcpy(request.name, registry->settings.params.name, sizeof(request.name));
+    *ret_serial = request.request_id = ++registry->config_reread_serial;
+    return launcher_send_request(core, &registry_message_read_config_layout, &request) < 0
                ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
                : 0;
 }

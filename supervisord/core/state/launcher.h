@@ -13,18 +13,18 @@
  * complete desired state, because the launcher would stop every registry that its first update
  * omits.
  */
-int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *goal);
+int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *request);
 
 /* Like launcher_send_request(), but also passes `fd`. The caller keeps ownership of `fd`. */
 int launcher_send_request_with_fd(struct core *core, const struct wire_layout *layout,
-                                  const void *goal, int fd);
+                                  const void *request, int fd);
 
 /*
  * Makes regha-launcher reread a registry's configuration files now. The request and its effects are
  * complete once `read_serial` in the registry's status reaches `*ret_serial`. Returns -ENOTCONN if
  * the launcher is unavailable.
  */
-int launcher_request_file_reread(struct core *core, struct world_registry *registry,
-                                 uint32_t *ret_serial, struct err *err);
+int launcher_request_config_reread(struct core *core, struct world_registry *registry,
+                                   uint32_t *ret_serial, struct err *err);
 
 #endif

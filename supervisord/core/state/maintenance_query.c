@@ -15,15 +15,15 @@
 #define QUERY_TIMEOUT_NS           (12 * NS_PER_S)
 #define ONE_SHOT_PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
-static void set_result(struct maintenance_query *query, enum minio_maint_result kind,
-                       const char *server, const char *text)
+static void set_query_result(struct maintenance_query *query, enum minio_maint_result kind,
+                             const char *server, const char *text)
 {
     query->result->kind = kind;
     snprintf(query->result->text, sizeof(query->result->text), "%.60s: %.90s", server, text);
 }
 
-static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
-                          struct monotime now)
+static void handle_minio_probe_result(void *owner, const struct probe_state *state,
+                                      bool health_changed, struct monotime now)
 {
     struct maintenance_query *query = owner;
 
@@ -31,16 +31,16 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     if (query->result->kind != MINIO_MAINT_PENDING)
         return;
     if (state->outcome == PROBE_OUTCOME_SUCCESS)
-        set_result(query, MINIO_MAINT_ALLOWED, state->params.url, state->text);
+        set_query_result(query, MINIO_MAINT_ALLOWED, state->params.url, state->text);
     else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
-        set_result(query,
-                   state->healing_drive_count > 0 ? MINIO_MAINT_DRIVES_HEALING
-                                                  : MINIO_MAINT_WOULD_LOSE_QUORUM,
-                   state->params.url, state->text);
+        set_query_result(query,
+                         state->healing_drive_count > 0 ? MINIO_MAINT_DRIVES_HEALING
+                                                        : MINIO_MAINT_WOULD_LOSE_QUORUM,
+                         state->params.url, state->text);
     else if (query->uses_node_address && state->reason == PROBE_REASON_CONNECTION_REFUSED)
-        set_result(query, MINIO_MAINT_NO_LOCAL_SERVER, state->params.url, state->text);
+        set_query_result(query, MINIO_MAINT_NO_LOCAL_SERVER, state->params.url, state->text);
     else
-        set_result(query, MINIO_MAINT_INCONCLUSIVE, state->params.url, state->text);
+        set_query_result(query, MINIO_MAINT_INCONCLUSIVE, state->params.url, state->text);
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
@@ -54,9 +54,9 @@ static void handle_cleanup_timer(struct loop_timer *timer, struct monotime now)
 }
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct minio_maint_check *result_out)
+                            struct minio_maint_check *ret_result)
 {
-    *query = (struct maintenance_query){.loop = loop, .result = result_out};
+    *query = (struct maintenance_query){.loop = loop, .result = ret_result};
     loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup_timer, query);
 }
 
@@ -73,7 +73,7 @@ void maintenance_query_fini(struct maintenance_query *query)
  * Whether the MinIO probe targets this host. The probe's `scope` setting is not enough to decide
  * this: a cluster health probe defaults to "shared" even if its URL is local.
  */
-static bool targets_local_host(const struct probe_params *minio_probe)
+static bool is_probe_target_local(const struct probe_params *minio_probe)
 {
     struct address address;
     struct url url;
@@ -96,7 +96,7 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
 
         if (params->type != PROBE_TYPE_MINIO)
             continue;
-        if (targets_local_host(params))
+        if (is_probe_target_local(params))
             return params;
         first_minio_probe = first_minio_probe ? first_minio_probe : params;
     }
@@ -113,7 +113,7 @@ static bool build_local_minio_probe_params(struct maintenance_query *query,
                                            const struct probe_params *minio_probe,
                                            struct probe_params *ret_params)
 {
-    query->uses_node_address = !targets_local_host(minio_probe);
+    query->uses_node_address = !is_probe_target_local(minio_probe);
     if (!query->uses_node_address) {
         *ret_params = *minio_probe;
         return true;
@@ -146,8 +146,8 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
         return;
     }
     if (!build_local_minio_probe_params(query, settings, minio_probe, &params)) {
-        set_result(query, MINIO_MAINT_INCONCLUSIVE, minio_probe->url,
-                   "this node's own address is not known");
+        set_query_result(query, MINIO_MAINT_INCONCLUSIVE, minio_probe->url,
+                         "this node's own address is not known");
         return;
     }
     snprintf(params.name, sizeof(params.name), "maintenance");
@@ -155,9 +155,9 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
     params.interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
     params.timeout_ns = QUERY_TIMEOUT_NS;
     query->result->kind = MINIO_MAINT_PENDING;
-    int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
+    int r = probe_set_new(query->loop, handle_minio_probe_result, query, &query->probes, &err);
     if (r == 0)
         r = probe_set_reconfigure(query->probes, &params, 1, &err);
     if (r < 0)
-        set_result(query, MINIO_MAINT_INCONCLUSIVE, "it could not be asked", err.text);
+        set_query_result(query, MINIO_MAINT_INCONCLUSIVE, "it could not be asked", err.text);
 }

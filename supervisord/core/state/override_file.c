@@ -9,7 +9,7 @@
 
 #include "base/file.h"
 
-#define RETRY_INTERVAL_NS (5 * NS_PER_S)
+#define WRITE_RETRY_INTERVAL_NS (5 * NS_PER_S)
 
 /*
  * File format: one record per line, a keyword followed by its values. The first line names the
@@ -61,32 +61,32 @@ static bool parse_uid(const char *token, uid_t *ret_uid)
 }
 
 /* Parses the line "mode NAME TIMESTAMP UID [once]". */
-static bool parse_mode_line(const struct line *line, struct operator_overrides *state)
+static bool parse_mode_line(const struct line *line, struct operator_overrides *overrides)
 {
     if (line->token_count < 4 || line->token_count > 5)
         return false;
     for (int mode = 0; mode < OPERATOR_MODE_COUNT; mode++)
         if (strcmp(line->tokens[1], operator_mode_name((enum operator_mode)mode)) == 0) {
-            state->mode = (enum operator_mode)mode;
-            state->mode_is_transient =
+            overrides->mode = (enum operator_mode)mode;
+            overrides->mode_is_transient =
                 line->token_count == 5 && strcmp(line->tokens[4], "once") == 0;
-            return parse_number(line->tokens[2], INT64_MAX, &state->mode_set_at_wall_ns) &&
-                   parse_uid(line->tokens[3], &state->mode_set_by_uid);
+            return parse_number(line->tokens[2], INT64_MAX, &overrides->mode_set_at_wall_ns) &&
+                   parse_uid(line->tokens[3], &overrides->mode_set_by_uid);
         }
     return false;
 }
 
 /* Parses the line "paused UNTIL TIMESTAMP UID". */
-static bool parse_paused_line(const struct line *line, struct operator_overrides *state)
+static bool parse_paused_line(const struct line *line, struct operator_overrides *overrides)
 {
     return line->token_count == 4 &&
-           parse_number(line->tokens[1], INT64_MAX, &state->paused_until_wall_ns) &&
-           parse_number(line->tokens[2], INT64_MAX, &state->paused_at_wall_ns) &&
-           parse_uid(line->tokens[3], &state->paused_by_uid);
+           parse_number(line->tokens[1], INT64_MAX, &overrides->paused_until_wall_ns) &&
+           parse_number(line->tokens[2], INT64_MAX, &overrides->paused_at_wall_ns) &&
+           parse_uid(line->tokens[3], &overrides->paused_by_uid);
 }
 
 /* Parses the line "registry NAME RUN_OVERRIDE WRITE_OVERRIDE TIMESTAMP UID". */
-static bool parse_registry_line(const struct line *line, struct operator_overrides *state)
+static bool parse_registry_line(const struct line *line, struct operator_overrides *overrides)
 {
     int64_t run_override, write_override;
 
@@ -95,7 +95,7 @@ static bool parse_registry_line(const struct line *line, struct operator_overrid
         !parse_number(line->tokens[3], OPERATOR_WRITE_OVERRIDE_READWRITE, &write_override))
         return false;
     struct operator_registry_override *registry =
-        operator_add_registry_override(state, line->tokens[1]);
+        operator_add_registry_override(overrides, line->tokens[1]);
     if (!registry)
         return false;
     registry->run_override = (enum operator_run_override)run_override;
@@ -105,7 +105,7 @@ static bool parse_registry_line(const struct line *line, struct operator_overrid
 }
 
 /* Parses the line "probe NAME TIMESTAMP UID", which records a disabled probe. */
-static bool parse_disabled_probe_line(const struct line *line, struct operator_overrides *state)
+static bool parse_disabled_probe_line(const struct line *line, struct operator_overrides *overrides)
 {
     struct operator_probe_override probe = {.name = ""};
 
@@ -114,55 +114,55 @@ static bool parse_disabled_probe_line(const struct line *line, struct operator_o
         !parse_uid(line->tokens[3], &probe.uid))
         return false;
     memcpy(probe.name, line->tokens[1], strlen(line->tokens[1]));
-    return operator_disable_probe(state, &probe);
+    return operator_disable_probe(overrides, &probe);
 }
 
-static bool parse_line(char *text, struct operator_overrides *state)
+static bool parse_line(char *text, struct operator_overrides *overrides)
 {
     const struct line line = split_line(text);
 
     if (line.token_count == 0)
         return true;
     if (strcmp(line.tokens[0], "mode") == 0)
-        return parse_mode_line(&line, state);
+        return parse_mode_line(&line, overrides);
     if (strcmp(line.tokens[0], "paused") == 0)
-        return parse_paused_line(&line, state);
+        return parse_paused_line(&line, overrides);
     if (strcmp(line.tokens[0], "registry") == 0)
-        return parse_registry_line(&line, state);
+        return parse_registry_line(&line, overrides);
     if (strcmp(line.tokens[0], "probe") == 0)
-        return parse_disabled_probe_line(&line, state);
+        return parse_disabled_probe_line(&line, overrides);
     return true; /* Ignore unknown keywords, which a newer regha version may have written. */
 }
 
-static bool parse_file(char *text, struct operator_overrides *ret_state)
+static bool parse_file(char *text, struct operator_overrides *ret_overrides)
 {
-    struct operator_overrides state = {0};
+    struct operator_overrides overrides = {0};
     char *rest = text, *line = strsep(&rest, "\n");
 
     if (!line || strcmp(line, FILE_HEADER) != 0)
         return false;
     while ((line = strsep(&rest, "\n")) && strcmp(line, FILE_TRAILER) != 0)
-        if (!parse_line(line, &state))
+        if (!parse_line(line, &overrides))
             return false;
     if (!line)
         return false; /* The trailer line is missing, so the file is truncated. */
-    *ret_state = state;
+    *ret_overrides = overrides;
     return true;
 }
 
-int override_file_read(const char *path, struct operator_overrides *ret_state, struct err *err)
+int override_file_read(const char *path, struct operator_overrides *ret_overrides, struct err *err)
 {
     struct file file;
     struct err read_error;
 
-    *ret_state = (struct operator_overrides){0};
+    *ret_overrides = (struct operator_overrides){0};
     const int r = file_read(path, FILE_BYTES_MAX, &file, &read_error);
     if (r == -ENOENT)
         return 0;
     if (r < 0)
         return err_set(err, -r, "%s %s", path, read_error.text);
     const bool is_valid =
-        strlen(file.bytes) == file.length_bytes && parse_file(file.bytes, ret_state);
+        strlen(file.bytes) == file.length_bytes && parse_file(file.bytes, ret_overrides);
     file_free(&file);
     if (!is_valid)
         return err_set(err, EINVAL, "%s cannot be understood", path);
@@ -171,41 +171,42 @@ int override_file_read(const char *path, struct operator_overrides *ret_state, s
 
 /* Formats the operator overrides as the file's text. Returns its length. */
 
-static size_t format_overrides(const struct operator_overrides *state, char *text,
+static size_t format_overrides(const struct operator_overrides *overrides, char *text,
                                size_t size_bytes)
 {
     size_t used_bytes = (size_t)snprintf(
         text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
-        operator_mode_name(state->mode), (long long)state->mode_set_at_wall_ns,
-        (unsigned long)state->mode_set_by_uid, state->mode_is_transient ? " once" : "",
-        (long long)state->paused_until_wall_ns, (long long)state->paused_at_wall_ns,
-        (unsigned long)state->paused_by_uid);
+        operator_mode_name(overrides->mode), (long long)overrides->mode_set_at_wall_ns,
+        (unsigned long)overrides->mode_set_by_uid, overrides->mode_is_transient ? " once" : "",
+        (long long)overrides->paused_until_wall_ns, (long long)overrides->paused_at_wall_ns,
+        (unsigned long)overrides->paused_by_uid);
 
-    for (size_t i = 0; i < state->registry_count; i++) {
-        const struct operator_registry_override *registry = &state->registries[i];
+    for (size_t i = 0; i < overrides->registry_count; i++) {
+        const struct operator_registry_override *registry = &overrides->registries[i];
         used_bytes += (size_t)snprintf(
             text + used_bytes, size_bytes - used_bytes, "registry %s %d %d %lld %lu\n",
             registry->name, (int)registry->run_override, (int)registry->write_override,
             (long long)registry->set_at_wall_ns, (unsigned long)registry->uid);
     }
-    for (size_t i = 0; i < state->disabled_probe_count; i++)
+    for (size_t i = 0; i < overrides->disabled_probe_count; i++)
         used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes,
-                                       "probe %s %lld %lu\n", state->disabled_probes[i].name,
-                                       (long long)state->disabled_probes[i].disabled_at_wall_ns,
-                                       (unsigned long)state->disabled_probes[i].uid);
+                                       "probe %s %lld %lu\n", overrides->disabled_probes[i].name,
+                                       (long long)overrides->disabled_probes[i].disabled_at_wall_ns,
+                                       (unsigned long)overrides->disabled_probes[i].uid);
     return used_bytes +
            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, FILE_TRAILER "\n");
 }
 
-int override_file_write(const char *path, const struct operator_overrides *state, struct err *err)
+int override_file_write(const char *path, const struct operator_overrides *overrides,
+                        struct err *err)
 {
-    const struct file_replace_params target = {.path = path,
-                                               .mode = 0600,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
+    const struct file_replace_params replace_params = {.path = path,
+                                                       .mode = 0600,
+                                                       .flags = FILE_REPLACE_FSYNC_FILE |
+                                                                FILE_REPLACE_FSYNC_DIRECTORY};
     char text[FILE_BYTES_MAX];
-    const int r =
-        file_replace(AT_FDCWD, &target, text, format_overrides(state, text, sizeof(text)));
+    const int r = file_replace(AT_FDCWD, &replace_params, text,
+                               format_overrides(overrides, text, sizeof(text)));
 
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
@@ -218,16 +219,16 @@ static int write_overrides_in_child(void *argument)
     const struct override_file *writer = argument;
     struct err err;
 
-    return -override_file_write(writer->path, &writer->state, &err) & 0xff;
+    return -override_file_write(writer->path, &writer->overrides, &err) & 0xff;
 }
 
 static int start_write(struct override_file *writer, struct monotime now)
 {
-    writer->is_dirty = false;
+    writer->has_unwritten_changes = false;
     return child_job_start(&writer->child_process, now);
 }
 
-static void report_result(struct override_file *writer, int result, struct monotime now)
+static void report_write_result(struct override_file *writer, int result, struct monotime now)
 {
     const bool should_report = result == 0 || !writer->has_failed;
 
@@ -235,7 +236,7 @@ static void report_result(struct override_file *writer, int result, struct monot
     loop_timer_cancel(writer->loop, &writer->retry_timer);
     if (result < 0)
         (void)loop_timer_set(writer->loop, &writer->retry_timer,
-                             monotime_add(now, RETRY_INTERVAL_NS));
+                             monotime_add(now, WRITE_RETRY_INTERVAL_NS));
     if (should_report && writer->on_done)
         writer->on_done(writer->owner, result, now);
 }
@@ -246,7 +247,7 @@ static void handle_retry_timer(struct loop_timer *timer, struct monotime now)
     const int r = child_job_is_busy(&writer->child_process) ? 0 : start_write(writer, now);
 
     if (r < 0)
-        report_result(writer, r, now);
+        report_write_result(writer, r, now);
 }
 
 static void handle_write_result(void *argument, int status, struct monotime now)
@@ -254,10 +255,10 @@ static void handle_write_result(void *argument, int status, struct monotime now)
     struct override_file *writer = argument;
     int result = status > 0 ? -status : status;
 
-    if (writer->is_dirty)
+    if (writer->has_unwritten_changes)
         result = start_write(writer, now);
     if (!child_job_is_busy(&writer->child_process))
-        report_result(writer, result, now);
+        report_write_result(writer, result, now);
 }
 
 void override_file_init(struct override_file *writer, struct loop *loop, const char *path)
@@ -280,15 +281,15 @@ void override_file_fini(struct override_file *writer)
 }
 
 void override_file_schedule_write(struct override_file *writer,
-                                  const struct operator_overrides *state, struct monotime now)
+                                  const struct operator_overrides *overrides, struct monotime now)
 {
     int r = 0;
 
-    writer->state = *state;
-    writer->is_dirty = true;
+    writer->overrides = *overrides;
+    writer->has_unwritten_changes = true;
     writer->has_failed = false;
     if (!child_job_is_busy(&writer->child_process))
         r = start_write(writer, now);
     if (r < 0)
-        report_result(writer, r, now);
+        report_write_result(writer, r, now);
 }

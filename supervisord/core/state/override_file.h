@@ -18,10 +18,10 @@ struct override_file {
     struct loop *loop;
     char path[OVERRIDE_FILE_PATH_BYTES];
     struct child_job child_process;
-    bool is_dirty;   /* `state` has changed since the writing child process started. */
+    bool has_unwritten_changes; /* `state` has changed since the writing child process started. */
     bool has_failed; /* The last write failed, and on_done() has been called with the error. */
     struct loop_timer retry_timer;
-    struct operator_overrides state;
+    struct operator_overrides overrides;
     /*
      * Called with 0 when the latest state is on disk. If writing fails, it is called once with a
      * negative errno, and retries continue.
@@ -34,10 +34,11 @@ struct override_file {
  * Reads the operator overrides from `path`. A missing file yields no overrides, so the node is in
  * ready mode. An invalid file has the same result but is also reported in `err`.
  */
-int override_file_read(const char *path, struct operator_overrides *ret_state, struct err *err);
+int override_file_read(const char *path, struct operator_overrides *ret_overrides, struct err *err);
 
 /* Replaces the file atomically and syncs it, so that the overrides survive a power failure. */
-int override_file_write(const char *path, const struct operator_overrides *state, struct err *err);
+int override_file_write(const char *path, const struct operator_overrides *overrides,
+                        struct err *err);
 
 void override_file_init(struct override_file *writer, struct loop *loop, const char *path);
 void override_file_fini(struct override_file *writer); /* Waits for a running write to finish. */
@@ -47,6 +48,6 @@ void override_file_fini(struct override_file *writer); /* Waits for a running wr
  * until then.
  */
 void override_file_schedule_write(struct override_file *writer,
-                                  const struct operator_overrides *state, struct monotime now);
+                                  const struct operator_overrides *overrides, struct monotime now);
 
 #endif

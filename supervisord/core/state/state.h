@@ -28,11 +28,11 @@
  */
 
 struct syn_hold_state {
-    struct kernel_syn_hold_goal sent_goal;
+    struct kernel_syn_hold_goal sent_request;
     struct kernel_syn_hold_status status;
     struct monotime sent_at; /* When the last request was sent; 0 means never. */
     /* Send time of the request that `status` answers; 0 if no request has been answered. */
-    struct monotime confirmed_goal_sent_at;
+    struct monotime answered_request_sent_at;
 };
 
 /*
@@ -45,12 +45,12 @@ struct core_request_handler {
 };
 
 struct breakers;
-struct bundles;
+struct bundle_replication;
 struct gc_coordinator;
 
 struct core {
     struct loop *loop;
-    struct systemd_notifier service_manager;
+    struct systemd_notifier systemd_notifier;
     struct world world;
     struct registry_cache registry_cache;
     /* The allowlist file, in which root lists what regha-launcher may run. */
@@ -58,20 +58,21 @@ struct core {
     /* Heartbeat encryption keys, computed from the cluster keys. */
     struct vrrp_cluster_key heartbeat_keys[2];
     size_t heartbeat_key_count;
-    bool is_missing_key_logged; /* The warning about a missing cluster key has been logged. */
+    bool
+        is_missing_cluster_key_logged; /* The warning about a missing cluster key has been logged. */
     /*
      * A reload has removed this node from the cluster, so it has no virtual addresses and runs no
      * registries.
      */
     bool is_removed_from_cluster;
-    bool is_heartbeat_goal_sent;
+    bool is_heartbeat_config_sent;
     struct request_transport *requests;
     /* Handlers for requests from other nodes, registered during startup. */
     struct core_request_handler request_handlers[REQUEST_TYPE_COUNT];
     /* The heartbeat configuration and payload last sent to regha-vrrp. */
-    struct vrrp_cluster_goal sent_heartbeat_goal;
+    struct vrrp_cluster_goal sent_heartbeat_config;
     struct breakers *breakers;
-    struct bundles *bundles;
+    struct bundle_replication *bundles;
     struct gc_coordinator *gc_coordinator;
     /* IPC channels to the other processes; the entry for reghad itself is NULL. */
     struct channel_client *ipc_clients[WORLD_PROCESS_COUNT];
@@ -84,32 +85,33 @@ struct core {
      */
     struct syn_hold_state syn_hold;
     /* The current desired state of the load-balanced ports has been sent. */
-    bool are_lb_goals_current;
+    bool is_sent_lb_state_current;
     /* The desired state of the load-balanced ports has been sent at least once since startup. */
-    bool has_sent_lb_goals;
+    bool has_ever_sent_lb_state;
     struct peer_status sent_status; /* The status last sent to the other nodes. */
     struct monotime status_sent_at;
     /* Wall clock minus monotonic clock at the last periodic tick; used to detect clock jumps. */
     int64_t wall_clock_offset_ns;
     struct monotime probes_started_at; /* When reghad started its health probes. */
     /* The startup wait is over, so desired state may be sent to the other processes. */
-    bool may_send_goals;
-    bool is_dirty; /* Something has changed; evaluate at the end of the event loop iteration. */
+    bool may_send_desired_state;
+    bool
+        needs_reconcile; /* Something has changed; evaluate at the end of the event loop iteration. */
     /*
      * For each regha process: whether it must be sent its complete desired state, for example
      * because it has just connected.
      */
-    bool needs_full_goal_resend[WORLD_PROCESS_COUNT];
+    bool needs_full_state_resend[WORLD_PROCESS_COUNT];
     /*
      * A registry's configuration or the host's networks have changed, so the default settings
      * computed from them are out of date.
      */
     bool are_settings_stale;
     /* Why recomputing the default settings is postponed; empty if it is not. */
-    char settings_postponed_reason[160];
+    char settings_update_postponed_reason[160];
     /* Triggers an evaluation of reghad's state even if no event occurs. */
     struct loop_timer evaluation_timer;
-    struct loop_timer tick_timer; /* Fires every second. */
+    struct loop_timer once_per_second_timer; /* Fires every second. */
     struct loop_timer
         readiness_poll_timer; /* Runs the readiness probe frequently while a registry starts. */
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */

@@ -54,12 +54,12 @@ static _Atomic unsigned *configcheck_count;
 static struct core core;
 static struct command_context desk = {.core = &core};
 
-REPLACE(core_reload);
+REPLACE(core_reload_config);
 REPLACE(core_check_config);
 REPLACE(core_operator_restart_registry);
 
 /* Moves the socket while the reload command is still being handled. */
-int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err *err)
+int __wrap_core_reload_config(struct core *unused_core, struct monotime now, struct err *err)
 {
     (void)unused_core;
     (void)now;

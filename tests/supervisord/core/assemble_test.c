@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/assemble.h"
+#include "supervisord/core/runtime_state.h"
 #include "supervisord/world/sync_group.h"
 
 #define REGISTRIES_MAX 4
@@ -48,7 +48,7 @@ static int teardown(void **state)
 {
     struct fixture *fixture = *state;
 
-    assemble_free_state(&fixture->core);
+    runtime_state_free(&fixture->core);
     probe_set_free(fixture->core.world.probes);
     loop_free(fixture->loop);
     free(fixture);
@@ -75,7 +75,7 @@ static void apply_settings(struct fixture *fixture, int settings_index, const ch
         snprintf(settings->nodes[settings->node_count++].name, sizeof(settings->nodes->name), "%c",
                  *name);
     settings->self_index = fixture->self;
-    assert_int_equal(assemble_state_from_settings(&fixture->core, settings, &err), 0);
+    assert_int_equal(runtime_state_rebuild_from_settings(&fixture->core, settings, &err), 0);
 }
 
 static void registry_state_follows_name_across_reload(void **state)

@@ -134,14 +134,14 @@ static void check_answered(const char *answer)
     struct fixture fixture;
 
     fixture_init(&fixture, answer);
-    breaker_probe_start(&fixture.prober, monotime_now());
+    breaker_probe_start_attempt(&fixture.prober, monotime_now());
     if (fixture.changes == 0)
         assert_int_equal(loop_run(fixture.loop), 0);
     assert_true(fixture.prober.results.answered_at.ns >=
                 fixture.prober.results.answered_attempt_started_at.ns);
     assert_true(fixture.prober.results.answered_attempt_started_at.ns > 0);
     assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
-    assert_int_equal(fixture.prober.results.attempt_count, 0);
+    assert_int_equal(fixture.prober.results.unanswered_attempt_count, 0);
     assert_int_equal(fixture.prober.results.refused_at.ns, 0);
     fixture_fini(&fixture);
 }
@@ -161,7 +161,7 @@ static void test_records_refused_connection(void **state)
     (void)state;
     fixture_init(&fixture, "");
     stop_listening(&fixture);
-    breaker_probe_start(&fixture.prober, monotime_now());
+    breaker_probe_start_attempt(&fixture.prober, monotime_now());
     if (fixture.changes == 0)
         assert_int_equal(loop_run(fixture.loop), 0);
     assert_true(fixture.prober.results.refused_at.ns > 0);
@@ -184,14 +184,15 @@ static void test_silent_peer_is_timed_from_first_probe(void **state)
     for (unsigned i = 0; i < BREAKER_PROBE_ATTEMPTS_MAX + 3; i++) {
         const struct monotime now = monotime_now();
 
-        breaker_probe_start(&fixture.prober, now);
+        breaker_probe_start_attempt(&fixture.prober, now);
         if (i == 0)
             first = now;
         while (fixture.accepted <= i || fixture.prober.results.connected_at.ns == 0)
             run_briefly(&fixture);
     }
     assert_int_equal(fixture.prober.results.unanswered_since.ns, first.ns);
-    assert_int_equal(fixture.prober.results.attempt_count, BREAKER_PROBE_ATTEMPTS_MAX + 3);
+    assert_int_equal(fixture.prober.results.unanswered_attempt_count,
+                     BREAKER_PROBE_ATTEMPTS_MAX + 3);
     assert_true(fixture.prober.results.second_attempt_at.ns > first.ns);
     assert_true(fixture.prober.results.connected_at.ns > 0);
     assert_int_equal(fixture.prober.results.answered_at.ns, 0);
@@ -202,7 +203,7 @@ static void test_silent_peer_is_timed_from_first_probe(void **state)
                          fixture.prober.attempts[i].started_at.ns == first.ns;
     assert_true(first_is_open);
     breaker_probe_restart(&fixture.prober, monotime_now());
-    assert_int_equal(fixture.prober.results.attempt_count, 1);
+    assert_int_equal(fixture.prober.results.unanswered_attempt_count, 1);
     assert_int_equal(fixture.prober.results.connected_at.ns, 0);
     assert_true(fixture.prober.results.unanswered_since.ns > first.ns);
     fixture_fini(&fixture);
@@ -220,14 +221,14 @@ static void test_local_error_does_not_count_against_peer(void **state)
     fixture_init(&fixture, "");
     if (unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) {
         fixture.prober.address = (struct address){.family = AF_INET6, .bytes[15] = 1};
-        breaker_probe_start(&fixture.prober, monotime_now());
+        breaker_probe_start_attempt(&fixture.prober, monotime_now());
         assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
-        assert_int_equal(fixture.prober.results.attempt_count, 0);
+        assert_int_equal(fixture.prober.results.unanswered_attempt_count, 0);
         assert_int_equal(fixture.prober.last_attempt_at.ns, 0);
         fixture.prober.address = (struct address){.family = AF_INET, .bytes = {10, 0, 0, 1}};
         /* No route: this counts as an unanswered probe. */
-        breaker_probe_start(&fixture.prober, monotime_now());
-        assert_int_equal(fixture.prober.results.attempt_count, 1);
+        breaker_probe_start_attempt(&fixture.prober, monotime_now());
+        assert_int_equal(fixture.prober.results.unanswered_attempt_count, 1);
     }
     assert_int_equal(fixture.changes, 0);
     fixture_fini(&fixture);

@@ -89,7 +89,7 @@ static bool hands_over_at(struct context *context, int64_t after_ns)
     const struct monotime now = monotime_add(context->fixture.now, after_ns);
     const struct handover *handover = &context->fixture.routers[0].handover;
 
-    core_preempt_evaluate(&context->core, &context->fixture.routers[0], now);
+    core_preempt_start_handover_if_due(&context->core, &context->fixture.routers[0], now);
     return handover_is_in_progress(handover) && handover->target_node == 0;
 }
 
@@ -180,22 +180,22 @@ static void preempts_by_election_if_no_handover_applies(void **state)
     struct context *context = *state;
     struct world_router *router = &context->fixture.routers[0];
 
-    assert_false(core_preempt_uses_vrrp_election(&context->core, router));
+    assert_false(core_preempt_uses_plain_vrrp(&context->core, router));
     /* No registry follows this router. */
-    assert_true(core_preempt_uses_vrrp_election(&context->core, &context->fixture.routers[1]));
+    assert_true(core_preempt_uses_plain_vrrp(&context->core, &context->fixture.routers[1]));
     router->status.state = VRRP_BACKUP;
     router->status.active_address = context->fixture.peers[0].settings.address;
-    assert_false(core_preempt_uses_vrrp_election(&context->core, router));
+    assert_false(core_preempt_uses_plain_vrrp(&context->core, router));
     router->status.active_address.bytes[3] = 200;
-    assert_true(core_preempt_uses_vrrp_election(&context->core, router));
+    assert_true(core_preempt_uses_plain_vrrp(&context->core, router));
     /* An ineligible node gets no handover, but it may be the better of two. */
     router->is_eligible = false;
     router->status.active_address = context->fixture.peers[0].settings.address;
-    assert_true(core_preempt_uses_vrrp_election(&context->core, router));
+    assert_true(core_preempt_uses_plain_vrrp(&context->core, router));
     router->is_eligible = true;
     /* No advert received yet; the Active router may be one of our nodes. */
     router->status.active_address = (struct address){0};
-    assert_false(core_preempt_uses_vrrp_election(&context->core, router));
+    assert_false(core_preempt_uses_plain_vrrp(&context->core, router));
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -63,14 +63,14 @@ static void expect_reload_rejected(struct core *core, size_t row_index)
     write_file(core->world.settings_path, nodes, registries,
                rows[row_index].has_error ? "nodez = 1;\n" : "");
     write_file(core->allowlist_path, rows[row_index].policy, "", "");
-    assert_true(core_reload(core, monotime_now(), &err) < 0);
+    assert_true(core_reload_config(core, monotime_now(), &err) < 0);
     if (!strstr(core->world.reload.errors, rows[row_index].message))
         fail_msg("%s: said %s", rows[row_index].rule, core->world.reload.errors);
     core_recompute_default_settings(core, monotime_now());
     if (core->world.settings->config_text_hash != RUNNING_HASH ||
-        !strstr(core->settings_postponed_reason, rows[row_index].postponed))
+        !strstr(core->settings_update_postponed_reason, rows[row_index].postponed))
         fail_msg("%s: a registry's change applies it: %s", rows[row_index].rule,
-                 core->settings_postponed_reason);
+                 core->settings_update_postponed_reason);
     expect_check_message(core, row_index);
 }
 
@@ -86,14 +86,15 @@ static void test_pause_survives_wall_clock_jumps(void **unused)
 
     (void)unused;
     state->paused_until_wall_ns = wall_ns + hour_ns;
-    core_operator_tick(&core, wall_ns, (struct monotime){NS_PER_S});
-    core_operator_tick(&core, wall_ns + hour_ns + 2 * NS_PER_S, (struct monotime){2 * NS_PER_S});
+    core_operator_handle_clock_jump(&core, wall_ns, (struct monotime){NS_PER_S});
+    core_operator_handle_clock_jump(&core, wall_ns + hour_ns + 2 * NS_PER_S,
+                                    (struct monotime){2 * NS_PER_S});
     assert_true(operator_is_paused(state, wall_ns + hour_ns + 2 * NS_PER_S));
-    core_operator_tick(&core, wall_ns - 23 * hour_ns, (struct monotime){3 * NS_PER_S});
+    core_operator_handle_clock_jump(&core, wall_ns - 23 * hour_ns, (struct monotime){3 * NS_PER_S});
     assert_true(operator_is_paused(state, wall_ns - 23 * hour_ns + hour_ns - 5 * NS_PER_S));
     assert_false(operator_is_paused(state, wall_ns - 23 * hour_ns + hour_ns));
     state->paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
-    core_operator_tick(&core, wall_ns, (struct monotime){4 * NS_PER_S});
+    core_operator_handle_clock_jump(&core, wall_ns, (struct monotime){4 * NS_PER_S});
     assert_int_equal(state->paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
 }
 

@@ -72,7 +72,7 @@ static const struct row {
  * check MinIO.
  */
 static void gather(const struct row *row, struct world_fixture *fixture,
-                   struct gathered_inputs *got)
+                   struct collected_failover_inputs *got)
 {
     struct core core = {.world = fixture->world};
     struct probe_state *bucket = &fixture->probes.states[fixture->probes.count - 1];
@@ -89,7 +89,7 @@ static void gather(const struct row *row, struct world_fixture *fixture,
 static void test_read_state_has_own_change_time(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -109,7 +109,7 @@ static void test_read_state_has_own_change_time(void **unused)
 static void test_full_storage_is_not_write_inputs(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -123,7 +123,7 @@ static void test_full_storage_is_not_write_inputs(void **unused)
 static void test_registry_recovers_after_stable_period(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init_healthy(&fixture);
@@ -148,7 +148,7 @@ static void test_registry_recovers_after_stable_period(void **unused)
 static void test_bundle_trial_extends_start_timeout(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init_healthy(&fixture);
@@ -166,7 +166,7 @@ static void test_bucket_probe_yields_read_and_write_inputs(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct world_fixture fixture;
-        struct gathered_inputs got;
+        struct collected_failover_inputs got;
 
         world_fixture_init(&fixture);
         gather(&rows[i], &fixture, &got);
@@ -192,7 +192,7 @@ static void test_bucket_probe_yields_read_and_write_inputs(void **unused)
 static void test_group_merges_inputs_of_members(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -222,7 +222,7 @@ static void test_group_merges_inputs_of_members(void **unused)
 static void test_stop_override_is_inputs(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -253,7 +253,7 @@ static void test_stop_override_is_inputs(void **unused)
 static void test_adverts_identify_unreachable_active_peer(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -282,7 +282,7 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
 static void test_peers_substitute_for_disabled_storage_probe(void **unused)
 {
     struct world_fixture fixture;
-    struct gathered_inputs got;
+    struct collected_failover_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);

@@ -67,8 +67,8 @@ static const char *send_order(enum gc_request_kind kind)
 {
     order.kind = (uint8_t)kind;
     record_result(NULL, PENDING);
-    gc_pause_fsm_handle_request(gate, &order, (struct gc_pause_fsm_client){record_reply, NULL, 0},
-                                now);
+    gc_pause_fsm_handle_request(gate, &order,
+                                (struct gc_pause_fsm_requester){record_reply, NULL, 0}, now);
     return last_reply;
 }
 
@@ -89,7 +89,7 @@ static int set_up(void **state)
     *world = core_fixture.world.world;
     command_register_names_for_metrics(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
-    core->may_send_goals = registry->settings.has_drain_timeout = registry->is_goal_sent =
+    core->may_send_desired_state = registry->settings.has_drain_timeout = registry->is_goal_sent =
         registry->last_goal.should_run = true;
     snprintf(registry->settings.params.listen_address, REGISTRY_LISTEN_ADDRESS_BYTES, ":5000");
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
@@ -123,7 +123,7 @@ static void pause_and_stop_registry(void)
     advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
     core->syn_hold =
-        (struct syn_hold_state){.status.is_installed = true, .confirmed_goal_sent_at = now};
+        (struct syn_hold_state){.status.is_installed = true, .answered_request_sent_at = now};
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
@@ -300,7 +300,7 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
                 {WORLD_RESULT_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
-    struct gc_broadcast_client client = {.on_done = record_result};
+    struct gc_broadcast_handle client = {.on_done = record_result};
 
     (void)state;
     world->nodes[3]->settings.is_witness = false;
@@ -324,7 +324,7 @@ static void schedule_hourly(void)
     registry->gc = (struct world_gc){.is_running = false};
     registry->settings.gc = (struct settings_gc){.interval_ns = NS_PER_HOUR};
     assert_int_equal(gc_coordinator_new(core, &err), 0);
-    gc_coordinator_tick(core, now);
+    gc_coordinator_run_periodic_checks(core, now);
     assert_true(registry->gc.next_run_wall_ns > world->wall_ns);
 }
 
@@ -332,7 +332,7 @@ static void schedule_hourly(void)
 static const char *tick_at(int64_t wall_ns)
 {
     world->wall_ns = wall_ns;
-    gc_coordinator_tick(core, now);
+    gc_coordinator_run_periodic_checks(core, now);
     return registry->gc.postponed_reason;
 }
 

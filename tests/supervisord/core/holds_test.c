@@ -112,12 +112,12 @@ static void goals_of_different_routers_differ(void **state)
     fixture.world.routers[1]->settings.params.address_count = 0;
     set_handover_phase(&fixture, 0, HANDOVER_RELEASING);
     syn_hold_collect_endpoints(&fixture.world, &one);
-    assert_true(syn_hold_goals_have_same_endpoints(&one, &one));
+    assert_true(syn_hold_requests_have_same_endpoints(&one, &one));
     set_handover_phase(&fixture, 0, HANDOVER_VERIFYING);
     set_handover_phase(&fixture, 2, HANDOVER_QUIESCING);
     syn_hold_collect_endpoints(&fixture.world, &other);
     assert_int_equal(one.endpoint_count, other.endpoint_count);
-    assert_false(syn_hold_goals_have_same_endpoints(&one, &other));
+    assert_false(syn_hold_requests_have_same_endpoints(&one, &other));
 }
 
 int main(void)

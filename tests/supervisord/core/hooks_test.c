@@ -40,7 +40,7 @@ static void test_hook_goal_is_sent_before_vrrp_reports(void **unused)
     core.world.settings = &settings;
     core.world.registries = &pointer;
     core.world.registry_count = 1;
-    assert_int_equal(hooks_send_goals(&core, false), 1);
+    assert_int_equal(hooks_send_states_to_launcher(&core, false), 1);
     assert_string_equal(registry.hooks.last_goal.interface, "eth0");
 }
 

@@ -81,7 +81,7 @@ static void deliver_heartbeat(struct fixture *from, struct fixture *to, bool rea
     struct vrrp_cluster_goal goal;
     struct vrrp_peer_state state = {.is_reachable = reachable, .last_heartbeat_ns = now.ns};
 
-    assert_true(peers_build_heartbeat_goal(&from->core, &goal, now));
+    assert_true(peers_build_heartbeat_config(&from->core, &goal, now));
     snprintf(state.name, sizeof(state.name), "%s", goal.nodes[goal.self_index].name);
     state.router_count = 1;
     state.routers[0] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 150};
@@ -461,14 +461,14 @@ static void age_only_updates_are_rate_limited(void **unused)
 
     (void)unused;
     n1->registry.failed_at.ns = now.ns - NS_PER_S;
-    assert_true(peers_build_heartbeat_goal(&n1->core, &first, now));
-    assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
+    assert_true(peers_build_heartbeat_config(&n1->core, &first, now));
+    assert_true(peers_build_heartbeat_config(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
     assert_memory_equal(&goal, &first, sizeof(goal));
-    assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
+    assert_true(peers_build_heartbeat_config(&n1->core, &goal, monotime_add(now, NS_PER_S)));
     assert_memory_not_equal(goal.status_blob, first.status_blob, sizeof(goal.status_blob));
     first = goal;
     n1->core.world.overrides.mode = OPERATOR_MODE_MAINTENANCE;
-    assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
+    assert_true(peers_build_heartbeat_config(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
     assert_memory_not_equal(goal.status_blob, first.status_blob, sizeof(goal.status_blob));
     free(n1);
 }
@@ -480,7 +480,7 @@ static void no_heartbeat_without_cluster_key(void **unused)
 
     (void)unused;
     n1->core.heartbeat_key_count = 0;
-    assert_false(peers_build_heartbeat_goal(&n1->core, &goal, now));
+    assert_false(peers_build_heartbeat_config(&n1->core, &goal, now));
     free(n1);
 }
 

@@ -75,8 +75,8 @@ static void handle_ready(void *owner, struct monotime now)
 {
     struct fixture *fixture = owner;
 
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, true, now);
-    fixture->core.needs_full_goal_resend[WORLD_PROCESS_LAUNCHER] = true;
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, true, now);
+    fixture->core.needs_full_state_resend[WORLD_PROCESS_LAUNCHER] = true;
 }
 
 static void handle_received(void *owner, struct channel_message *state, struct monotime now)
@@ -90,7 +90,7 @@ static void handle_pass_end(void *owner, struct monotime now)
 {
     struct fixture *fixture = owner;
 
-    if (fixture->core.is_dirty)
+    if (fixture->core.needs_reconcile)
         reconcile_run(&fixture->core, now);
 }
 
@@ -170,7 +170,7 @@ static int setup(void **ret_fixture)
     core->world.events = fixture->events;
     world_sync_group_assign_leaders(&core->world);
     core->loop = fixture->loop;
-    core->may_send_goals = true;
+    core->may_send_desired_state = true;
     loop_timer_init(&core->evaluation_timer, "again", handle_timer, core);
     loop_timer_init(&core->readiness_poll_timer, "hurry", handle_timer, core);
     assert_int_equal(
@@ -256,7 +256,7 @@ static void registry_keeps_running_until_vrrp_decides(void **state)
     fixture->registry.is_config_read = fixture->registry.has_launcher_status =
         fixture->registry.should_run = true;
     fixture->registry.status.should_run = true;
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     reports_handle_vrrp_message(&fixture->core, &message, now);
     now = monotime_add(now, NS_PER_S);
     reconcile_run(&fixture->core, now);
@@ -301,7 +301,7 @@ static void registry_start_waits_for_its_config(void **state)
     assert_int_equal(fixture->goal_count, 1);
     assert_false(fixture->runs[0]);
     fixture->registry.is_config_read = true;
-    fixture->core.is_dirty = true;
+    fixture->core.needs_reconcile = true;
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_int_equal(fixture->goal_count, 2);
     assert_true(fixture->runs[1]);
@@ -329,7 +329,7 @@ static void readonly_switch_restarts_registry_once(void **state)
     assert_true(fixture->runs[0] && fixture->readonly[0]);
     /* The first goals on a connection never restart anything. */
     assert_int_equal(fixture->serials[0], 0);
-    fixture->core.is_dirty = true;
+    fixture->core.needs_reconcile = true;
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_int_equal(fixture->goal_count, 2);
     assert_int_equal(fixture->serials[1], 1);
@@ -397,11 +397,11 @@ static void clearing_failures_restores_eligibility(void **state)
     reconcile_run(&fixture->core, now);
     assert_false(fixture->router.is_eligible);
     assert_int_not_equal(fixture->registry.failed_at.ns, 0);
-    core_operator_clear_failures(&fixture->core, "another", 0);
+    core_operator_clear_registry_failures(&fixture->core, "another", 0);
     reconcile_run(&fixture->core, now);
     assert_false(fixture->router.is_eligible);
     assert_int_equal(fixture->registry.restart_serial, 0);
-    core_operator_clear_failures(&fixture->core, NULL, 0);
+    core_operator_clear_registry_failures(&fixture->core, NULL, 0);
     reconcile_run(&fixture->core, now);
     assert_true(fixture->router.is_eligible);
     assert_int_equal(fixture->registry.failed_at.ns, 0); /* This value is sent to the peers. */
@@ -498,7 +498,7 @@ static void disabled_probe_is_ignored(void **state)
     assert_int_equal(fixture->registry.ready_pid, 0);
     assert_int_equal(core_operator_set_probe_enabled(core, "reddy", false, 0, &err), -ENOENT);
     assert_int_equal(core_operator_set_probe_enabled(core, "ready", false, 0, &err), 0);
-    assert_true(core->is_dirty);
+    assert_true(core->needs_reconcile);
     reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_get_state(core->world.probes, 0)->health,
                      PROBE_HEALTH_NOT_APPLICABLE);

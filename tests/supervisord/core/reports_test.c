@@ -135,7 +135,7 @@ static void records_time_of_leaving_active(void **test_state)
     status.state = VRRP_BACKUP;
     report_from_vrrp(fixture, &vrrp_message_status, &status);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns);
-    assert_true(fixture->core.is_dirty);
+    assert_true(fixture->core.needs_reconcile);
 }
 
 /* If regha-vrrp stays disconnected, its addresses are gone and the Active node is unknown. */
@@ -145,15 +145,15 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     const struct vrrp_status active = {.name = "registry", .family = AF_INET, .state = VRRP_ACTIVE};
 
     report_from_vrrp(fixture, &vrrp_message_status, &active);
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
-    reports_expire_router_states(&fixture->core, monotime_add(now, 14 * NS_PER_S));
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    reports_expire_stale_vrrp_states(&fixture->core, monotime_add(now, 14 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* regha-vrrp may still resume. */
     assert_false(fixture->router.is_initial_state_known);
-    reports_expire_router_states(&fixture->core, monotime_add(now, 15 * NS_PER_S));
+    reports_expire_stale_vrrp_states(&fixture->core, monotime_add(now, 15 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_INITIALIZE);
     assert_true(fixture->router.is_initial_state_known);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns + 15 * NS_PER_S);
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, true, now);
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_VRRP, true, now);
     /* Undecided until regha-vrrp reports whether it resumes. */
     assert_false(fixture->router.is_initial_state_known);
 }
@@ -167,9 +167,9 @@ static void net_disconnect_invalidates_address_status(void **test_state)
 
     reports_handle_net_message(&fixture->core, &message, now);
     assert_true(fixture->router.has_kernel_status);
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     assert_true(fixture->router.has_kernel_status);
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_NET, false, now);
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_NET, false, now);
     assert_false(fixture->router.has_kernel_status);
 }
 
@@ -330,7 +330,7 @@ static void invalid_registry_config_triggers_evaluation(void **test_state)
 
     report_from_launcher(fixture, &registry_message_bundle_layout, &capture);
     assert_true(fixture->registry.config_error[0] != '\0');
-    assert_true(fixture->core.is_dirty);
+    assert_true(fixture->core.needs_reconcile);
 }
 
 /* A registry exit is logged even if it happened while the launcher was disconnected. */
@@ -340,7 +340,7 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
     struct registry_status status = {.name = "registry", .state = REGISTRY_RUNNING, .pid = 7};
 
     report_from_launcher(fixture, &registry_message_status_layout, &status);
-    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
+    reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
     assert_false(fixture->registry.has_launcher_status);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;

@@ -56,7 +56,7 @@ static void test_failing_peer_needs_newer_success(void **unused)
             (struct peer_status_probe){.name_hash = peer_status_hash_name("store"),
                                        .health = PROBE_HEALTH_UP,
                                        .failure_streak_age_ns = row->failure_age_ns};
-        if (storage_watch_peer_needs_fresh_result(&world, &state, now) != row->needs_proof)
+        if (storage_watch_should_reprobe_for_peer(&world, &state, now) != row->needs_proof)
             fail_msg("%s", row->rule);
     }
 }

@@ -6,34 +6,34 @@
  * The file contains the collector's request to extend the pause (GC_REQUEST_EXTEND_PAUSE) in its wire
  * format. A child process writes and removes the file.
  */
-#ifndef SUPERVISORD_CORE_GC_MARKER_H
-#define SUPERVISORD_CORE_GC_MARKER_H
+#ifndef SUPERVISORD_CORE_GC_PAUSE_MARKER_H
+#define SUPERVISORD_CORE_GC_PAUSE_MARKER_H
 
 #include "base/os/child_job.h"
 #include "supervisord/gc/message.h"
 
-struct gc_marker {
+struct gc_pause_marker {
     const char *dir;
     struct child_job writer_process;
     /*
      * Contents of the marker file: desired, being written, and on disk. A `pause_id` of 0 means no
      * file.
      */
-    struct gc_request desired_request, request_being_written, request_on_disk;
+    struct gc_request request_to_persist, request_being_written, request_on_disk;
     int error; /* errno of the last attempt to write or remove the file; 0 on success. */
 };
 
 /*
  * Reads an existing marker file in `dir` into `request_on_disk`. `dir` remains owned by the caller.
  */
-void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir);
-void gc_marker_fini(struct gc_marker *marker);
+void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir);
+void gc_pause_marker_fini(struct gc_pause_marker *marker);
 
 /* Starts writing `request` to the marker file, or removing the file if `request` is NULL. */
-void gc_marker_update(struct gc_marker *marker, const struct gc_request *request,
-                      struct monotime now);
+void gc_pause_marker_update(struct gc_pause_marker *marker, const struct gc_request *request,
+                            struct monotime now);
 
 /* Whether the marker file on disk records the desired pause, with at least the desired duration. */
-bool gc_marker_is_written(const struct gc_marker *marker);
+bool gc_pause_marker_is_written(const struct gc_pause_marker *marker);
 
 #endif

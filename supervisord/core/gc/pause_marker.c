@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/gc/marker.h"
+#include "supervisord/core/gc/pause_marker.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,11 +15,11 @@
 /* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_or_remove_marker_file(void *argument)
 {
-    static const struct file_replace_params target = {.path = PAUSE_MARKER_FILE_NAME,
-                                                      .mode = 0600,
-                                                      .flags = FILE_REPLACE_FSYNC_FILE |
-                                                               FILE_REPLACE_FSYNC_DIRECTORY};
-    const struct gc_marker *marker = argument;
+    static const struct file_replace_params replace_params = {
+        .path = PAUSE_MARKER_FILE_NAME,
+        .mode = 0600,
+        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY};
+    const struct gc_pause_marker *marker = argument;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&gc_message_request_layout, &marker->request_being_written,
                                    bytes, sizeof(bytes));
@@ -30,50 +30,50 @@ static int write_or_remove_marker_file(void *argument)
         return dir_fd < 0 ? errno : -length;
     if (marker->request_being_written.pause_id == 0)
         return unlinkat(dir_fd, PAUSE_MARKER_FILE_NAME, 0) < 0 && errno != ENOENT ? errno : 0;
-    return -file_replace(dir_fd, &target, bytes, (size_t)length);
+    return -file_replace(dir_fd, &replace_params, bytes, (size_t)length);
 }
 
-bool gc_marker_is_written(const struct gc_marker *marker)
+bool gc_pause_marker_is_written(const struct gc_pause_marker *marker)
 {
     return !child_job_is_busy(&marker->writer_process) &&
-           marker->request_on_disk.pause_id == marker->desired_request.pause_id &&
-           marker->request_on_disk.duration_ns >= marker->desired_request.duration_ns;
+           marker->request_on_disk.pause_id == marker->request_to_persist.pause_id &&
+           marker->request_on_disk.duration_ns >= marker->request_to_persist.duration_ns;
 }
 
-static void write_if_needed(struct gc_marker *marker, struct monotime now)
+static void write_marker_file_if_outdated(struct gc_pause_marker *marker, struct monotime now)
 {
-    if (child_job_is_busy(&marker->writer_process) || gc_marker_is_written(marker))
+    if (child_job_is_busy(&marker->writer_process) || gc_pause_marker_is_written(marker))
         return;
-    marker->request_being_written = marker->desired_request;
+    marker->request_being_written = marker->request_to_persist;
     marker->error = -child_job_start(&marker->writer_process, now);
 }
 
 static void handle_write_result(void *argument, int status, struct monotime now)
 {
-    struct gc_marker *marker = argument;
+    struct gc_pause_marker *marker = argument;
 
     marker->error = status < 0 ? -status : status;
     if (status != 0)
         return;
     marker->request_on_disk = marker->request_being_written;
-    write_if_needed(marker, now);
+    write_marker_file_if_outdated(marker, now);
 }
 
-void gc_marker_update(struct gc_marker *marker, const struct gc_request *request,
-                      struct monotime now)
+void gc_pause_marker_update(struct gc_pause_marker *marker, const struct gc_request *request,
+                            struct monotime now)
 {
-    marker->desired_request = request ? *request : (struct gc_request){.pause_id = 0};
+    marker->request_to_persist = request ? *request : (struct gc_request){.pause_id = 0};
     marker->error = 0;
-    write_if_needed(marker, now);
+    write_marker_file_if_outdated(marker, now);
 }
 
-void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir)
+void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir)
 {
     char path[PATH_MAX];
     struct file file;
     struct err ignored_error;
 
-    *marker = (struct gc_marker){.dir = dir};
+    *marker = (struct gc_pause_marker){.dir = dir};
     child_job_init(&marker->writer_process, loop, "gc's file");
     marker->writer_process.run = write_or_remove_marker_file;
     marker->writer_process.on_done = handle_write_result;
@@ -87,10 +87,10 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
     }
     if (r < 0 && r != -ENOENT)
         log_warning("the note of a close for gc cannot be read, and is ignored", "path=%s", path);
-    marker->desired_request = marker->request_on_disk;
+    marker->request_to_persist = marker->request_on_disk;
 }
 
-void gc_marker_fini(struct gc_marker *marker)
+void gc_pause_marker_fini(struct gc_pause_marker *marker)
 {
     child_job_fini(&marker->writer_process);
 }

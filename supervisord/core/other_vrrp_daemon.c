@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/other_daemon.h"
+#include "supervisord/core/other_vrrp_daemon.h"
 
 #include <stdio.h>
 
@@ -27,7 +27,7 @@ static const char *format_conflicting_vrids(const struct world *world, char text
     return text;
 }
 
-void other_daemon_poll(struct core *core, struct monotime now)
+void other_vrrp_daemon_poll(struct core *core, struct monotime now)
 {
     const struct import_other_daemon *const other_daemon = &core->world.other_vrrp_daemon;
     char vrids[VRID_LIST_BYTES];

@@ -4,12 +4,12 @@
  *
  * regha does not run a virtual router whose VRID that daemon uses; see policy/role.h.
  */
-#ifndef SUPERVISORD_CORE_OTHER_DAEMON_H
-#define SUPERVISORD_CORE_OTHER_DAEMON_H
+#ifndef SUPERVISORD_CORE_OTHER_VRRP_DAEMON_H
+#define SUPERVISORD_CORE_OTHER_VRRP_DAEMON_H
 
 #include "supervisord/core/state/state.h"
 
 /* Checks for another VRRP daemon on this host and logs any change. Call every second. */
-void other_daemon_poll(struct core *core, struct monotime now);
+void other_vrrp_daemon_poll(struct core *core, struct monotime now);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/assemble.h"
+#include "supervisord/core/runtime_state.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,38 +16,39 @@
  * Frees the routers, registries and nodes of the state `world` that the state `kept_world` does not
  * reuse. Registries are zeroed first, because their environment variables may contain secrets.
  */
-static void free_unused_objects(const struct world *world, const struct world *kept_world)
+static void free_unused_objects(const struct world *state, const struct world *state_to_keep)
 {
-    for (size_t i = 0; i < world->router_count; i++) {
-        struct world_router *router = world->routers[i];
+    for (size_t i = 0; i < state->router_count; i++) {
+        struct world_router *router = state->routers[i];
         const struct vrrp_params *params = &router->settings.params;
 
-        if (world_find_router(kept_world, params->name, params->family) == router)
+        if (world_find_router(state_to_keep, params->name, params->family) == router)
             continue;
         vip_probe_stop(router);
         free(router);
     }
-    for (size_t i = 0; i < world->registry_count; i++) {
-        struct world_registry *registry = world->registries[i];
+    for (size_t i = 0; i < state->registry_count; i++) {
+        struct world_registry *registry = state->registries[i];
 
-        if (world_find_registry(kept_world, registry->settings.params.name) == registry)
+        if (world_find_registry(state_to_keep, registry->settings.params.name) == registry)
             continue;
-        for (size_t router = 0; router < kept_world->router_count; router++)
-            role_remove_registry(&kept_world->routers[router]->role_memory, &registry->recovery);
+        for (size_t router = 0; router < state_to_keep->router_count; router++)
+            role_remove_registry(&state_to_keep->routers[router]->role_memory, &registry->recovery);
         bundle_agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
     }
-    for (size_t i = 0; i < world->node_count; i++)
-        if (world_find_node(kept_world, world->nodes[i]->settings.name) != world->nodes[i])
-            free(world->nodes[i]);
-    free(world->routers);
-    free(world->registries);
-    free(world->nodes);
+    for (size_t i = 0; i < state->node_count; i++)
+        if (world_find_node(state_to_keep, state->nodes[i]->settings.name) != state->nodes[i])
+            free(state->nodes[i]);
+    free(state->routers);
+    free(state->registries);
+    free(state->nodes);
 }
 
-static bool add_router(const struct world *world, const struct settings_router *object_settings,
-                       struct world *next_world)
+static bool reuse_or_allocate_router(const struct world *world,
+                                     const struct settings_router *object_settings,
+                                     struct world *new_state)
 {
     struct world_router *router =
         world_find_router(world, object_settings->params.name, object_settings->params.family);
@@ -55,12 +56,13 @@ static bool add_router(const struct world *world, const struct settings_router *
     if (!router && (router = calloc(1, sizeof(*router))))
         router->settings = *object_settings;
     if (router)
-        next_world->routers[next_world->router_count++] = router;
+        new_state->routers[new_state->router_count++] = router;
     return router;
 }
 
-static bool add_registry(const struct world *world, const struct settings_registry *object_settings,
-                         struct world *next_world)
+static bool reuse_or_allocate_registry(const struct world *world,
+                                       const struct settings_registry *object_settings,
+                                       struct world *new_state)
 {
     struct world_registry *registry = world_find_registry(world, object_settings->params.name);
 
@@ -69,19 +71,20 @@ static bool add_registry(const struct world *world, const struct settings_regist
         registry->agreement = bundle_agreement_new(registry);
     }
     if (registry)
-        next_world->registries[next_world->registry_count++] = registry;
+        new_state->registries[new_state->registry_count++] = registry;
     return registry && registry->agreement;
 }
 
-static bool add_node(const struct world *world, const struct settings_node *object_settings,
-                     struct world *next_world)
+static bool reuse_or_allocate_node(const struct world *world,
+                                   const struct settings_node *object_settings,
+                                   struct world *new_state)
 {
     struct world_node *node = world_find_node(world, object_settings->name);
 
     if (!node && (node = calloc(1, sizeof(*node))))
         node->settings = *object_settings;
     if (node)
-        next_world->nodes[next_world->node_count++] = node;
+        new_state->nodes[new_state->node_count++] = node;
     return node;
 }
 
@@ -99,24 +102,24 @@ static void *alloc_pointer_array(size_t count)
  * `settings`. Existing objects are reused unchanged, and missing ones are allocated.
  */
 static bool reuse_or_allocate_objects(const struct world *world, const struct settings *settings,
-                                      struct world *next_world)
+                                      struct world *new_state)
 {
     struct settings_router object_settings;
     bool is_allocation_ok;
 
-    next_world->routers = alloc_pointer_array(ROUTER_FAMILY_COUNT * settings->router_count);
-    next_world->registries = alloc_pointer_array(settings->registry_count);
-    next_world->nodes = alloc_pointer_array(settings->node_count);
-    is_allocation_ok = next_world->routers && next_world->registries && next_world->nodes;
+    new_state->routers = alloc_pointer_array(ROUTER_FAMILY_COUNT * settings->router_count);
+    new_state->registries = alloc_pointer_array(settings->registry_count);
+    new_state->nodes = alloc_pointer_array(settings->node_count);
+    is_allocation_ok = new_state->routers && new_state->registries && new_state->nodes;
     for (size_t i = 0; is_allocation_ok && i < settings->router_count; i++)
         for (size_t family = 0; is_allocation_ok && family < ROUTER_FAMILY_COUNT; family++)
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
                                       &object_settings))
-                is_allocation_ok = add_router(world, &object_settings, next_world);
+                is_allocation_ok = reuse_or_allocate_router(world, &object_settings, new_state);
     for (size_t i = 0; is_allocation_ok && i < settings->registry_count; i++)
-        is_allocation_ok = add_registry(world, &settings->registries[i], next_world);
+        is_allocation_ok = reuse_or_allocate_registry(world, &settings->registries[i], new_state);
     for (size_t i = 0; is_allocation_ok && i < settings->node_count; i++)
-        is_allocation_ok = add_node(world, &settings->nodes[i], next_world);
+        is_allocation_ok = reuse_or_allocate_node(world, &settings->nodes[i], new_state);
     return is_allocation_ok;
 }
 
@@ -124,12 +127,12 @@ static bool reuse_or_allocate_objects(const struct world *world, const struct se
  * Whether the node list is unchanged. A running handover refers to nodes by index, so a change of
  * the list aborts the handover.
  */
-static bool has_same_nodes(const struct world *world, const struct world *next_world)
+static bool is_node_list_unchanged(const struct world *world, const struct world *new_state)
 {
-    bool is_same = next_world->node_count == world->node_count;
+    bool is_same = new_state->node_count == world->node_count;
 
-    for (size_t i = 0; is_same && i < next_world->node_count; i++)
-        is_same = next_world->nodes[i] == world->nodes[i];
+    for (size_t i = 0; is_same && i < new_state->node_count; i++)
+        is_same = new_state->nodes[i] == world->nodes[i];
     return is_same;
 }
 
@@ -157,24 +160,24 @@ static void abort_handover(struct world_router *router, const char *reason)
  */
 static void assign_vrid_aliases(const struct world *world)
 {
-    bool is_number_taken[UINT8_MAX + 1] = {false}, is_vrid_seen[UINT8_MAX + 1] = {false};
+    bool is_vrid_or_alias_used[UINT8_MAX + 1] = {false}, is_vrid_seen[UINT8_MAX + 1] = {false};
     uint8_t next_free_alias = UINT8_MAX;
 
     for (size_t i = 0; i < world->router_count; i++)
-        is_number_taken[world->routers[i]->settings.params.vrid] = true;
+        is_vrid_or_alias_used[world->routers[i]->settings.params.vrid] = true;
     for (size_t i = 0; i < world->router_count; i++) {
         struct world_router *router = world->routers[i];
         const struct vrrp_params *params = &router->settings.params;
-        const struct world_router *first_router_of_name =
+        const struct world_router *first_router_with_name =
             world_find_router(world, params->name, AF_UNSPEC);
 
         router->vrid_alias = 0;
-        if (first_router_of_name != router) {
-            router->vrid_alias = first_router_of_name->vrid_alias;
+        if (first_router_with_name != router) {
+            router->vrid_alias = first_router_with_name->vrid_alias;
         } else if (is_vrid_seen[params->vrid]) {
-            while (is_number_taken[next_free_alias])
+            while (is_vrid_or_alias_used[next_free_alias])
                 next_free_alias--;
-            is_number_taken[next_free_alias] = true;
+            is_vrid_or_alias_used[next_free_alias] = true;
             router->vrid_alias = next_free_alias;
         }
         is_vrid_seen[params->vrid] = true;
@@ -186,10 +189,10 @@ static void assign_vrid_aliases(const struct world *world)
  * the other routers of the group, so that it survives if the new settings make another router the
  * leader.
  */
-static void copy_sync_group_state(const struct world *next_world)
+static void copy_sync_group_state(const struct world *new_state)
 {
-    for (size_t i = 0; i < next_world->router_count; i++) {
-        struct world_router *router = next_world->routers[i];
+    for (size_t i = 0; i < new_state->router_count; i++) {
+        struct world_router *router = new_state->routers[i];
 
         if (router->group_leader && router->group_leader != router)
             router->role_memory = router->group_leader->role_memory;
@@ -202,7 +205,7 @@ static void copy_sync_group_state(const struct world *next_world)
     }
 }
 
-static void apply_router_settings(const struct settings *settings, struct world *next_world,
+static void apply_router_settings(const struct settings *settings, struct world *new_state,
                                   bool has_node_list_changed)
 {
     struct settings_router object_settings;
@@ -212,11 +215,11 @@ static void apply_router_settings(const struct settings *settings, struct world 
         for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
                                       &object_settings))
-                next_world->routers[count++]->settings = object_settings;
-    world_sync_group_assign_leaders(next_world);
-    assign_vrid_aliases(next_world);
-    for (size_t i = 0; i < next_world->router_count; i++) {
-        struct world_router *router = next_world->routers[i];
+                new_state->routers[count++]->settings = object_settings;
+    world_sync_group_assign_leaders(new_state);
+    assign_vrid_aliases(new_state);
+    for (size_t i = 0; i < new_state->router_count; i++) {
+        struct world_router *router = new_state->routers[i];
 
         if (has_node_list_changed)
             abort_handover(router, "the configuration names other nodes now");
@@ -226,10 +229,10 @@ static void apply_router_settings(const struct settings *settings, struct world 
 }
 
 static void apply_registry_settings(const struct registry_cache *registry_cache,
-                                    const struct settings *settings, struct world *next_world)
+                                    const struct settings *settings, struct world *new_state)
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
-        struct world_registry *registry = next_world->registries[i];
+        struct world_registry *registry = new_state->registries[i];
         const struct registry_cache_entry *entry =
             registry_cache_find(registry_cache, settings->registries[i].params.config_path);
 
@@ -241,10 +244,10 @@ static void apply_registry_settings(const struct registry_cache *registry_cache,
     }
 }
 
-static void apply_node_settings(const struct settings *settings, struct world *next_world)
+static void apply_node_settings(const struct settings *settings, struct world *new_state)
 {
     for (size_t i = 0; i < settings->node_count; i++) {
-        struct world_node *node = next_world->nodes[i];
+        struct world_node *node = new_state->nodes[i];
 
         node->settings = settings->nodes[i];
         node->is_local = (int)i == settings->self_index;
@@ -283,51 +286,52 @@ static void reset_router_states(const struct world *world)
     }
 }
 
-int assemble_state_from_settings(struct core *core, struct settings *settings, struct err *err)
+int runtime_state_rebuild_from_settings(struct core *core, struct settings *settings,
+                                        struct err *err)
 {
     struct world *world = &core->world;
-    struct world next_world = {0};
-    int r = reuse_or_allocate_objects(world, settings, &next_world)
+    struct world new_state = {0};
+    int r = reuse_or_allocate_objects(world, settings, &new_state)
                 ? 0
                 : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
 
     if (r == 0)
         r = probe_set_reconfigure(world->probes, settings->probes, settings->probe_count, err);
     if (r < 0) {
-        free_unused_objects(&next_world, world);
+        free_unused_objects(&new_state, world);
         return r;
     }
-    copy_sync_group_state(&next_world);
-    apply_registry_settings(&core->registry_cache, settings, &next_world);
-    apply_router_settings(settings, &next_world, !has_same_nodes(world, &next_world));
-    apply_node_settings(settings, &next_world);
+    copy_sync_group_state(&new_state);
+    apply_registry_settings(&core->registry_cache, settings, &new_state);
+    apply_router_settings(settings, &new_state, !is_node_list_unchanged(world, &new_state));
+    apply_node_settings(settings, &new_state);
     core->is_removed_from_cluster =
         settings->self_index == SETTINGS_NO_NODE &&
         (core->is_removed_from_cluster || is_local_node_removed(world->settings, settings));
     if (core->is_removed_from_cluster)
-        reset_router_states(&next_world);
-    free_unused_objects(world, &next_world);
+        reset_router_states(&new_state);
+    free_unused_objects(world, &new_state);
     settings_free(world->settings);
     registry_cache_prune(&core->registry_cache, settings);
     world->settings = settings;
-    world->routers = next_world.routers;
-    world->router_count = next_world.router_count;
-    world->registries = next_world.registries;
-    world->registry_count = next_world.registry_count;
-    world->nodes = next_world.nodes;
-    world->node_count = next_world.node_count;
+    world->routers = new_state.routers;
+    world->router_count = new_state.router_count;
+    world->registries = new_state.registries;
+    world->registry_count = new_state.registry_count;
+    world->nodes = new_state.nodes;
+    world->node_count = new_state.node_count;
     world->is_waiting_for_node_address = settings->self_index == SETTINGS_NO_NODE;
     log_set_node(
         settings->self_index == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self_index].name);
     return 0;
 }
 
-void assemble_free_state(struct core *core)
+void runtime_state_free(struct core *core)
 {
     struct world *world = &core->world;
-    const struct world empty_world = {0};
+    const struct world empty_state = {0};
 
-    free_unused_objects(world, &empty_world);
+    free_unused_objects(world, &empty_state);
     settings_free(world->settings);
     world->settings = NULL;
     world->routers = NULL;
