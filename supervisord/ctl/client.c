@@ -25,12 +25,12 @@ struct response {
         scanned_bytes; /* Bytes received, and bytes already scanned for progress lines. */
 };
 
-static int set_socket_error(struct err *err, int code, const char *path)
+static int set_socket_error(struct err *err, int error_number, const char *path)
 {
-    switch (code) {
+    switch (error_number) {
     case ENOENT:
     case ECONNREFUSED:
-        return err_set(err, code,
+        return err_set(err, error_number,
                        "reghad does not answer at %s: it is not running. Start it with: "
                        "systemctl start reghad",
                        path);
@@ -39,9 +39,11 @@ static int set_socket_error(struct err *err, int code, const char *path)
         return err_set(err, EACCES, "you may not use %s: be root, or a member of group regha",
                        path);
     case ETIMEDOUT:
-        return err_set(err, code, "reghad is there but says nothing; see systemctl status reghad");
+        return err_set(err, error_number,
+                       "reghad is there but says nothing; see systemctl status reghad");
     default:
-        return err_set(err, code, "cannot reach reghad at %s: %s", path, strerror(code));
+        return err_set(err, error_number, "cannot reach reghad at %s: %s", path,
+                       strerror(error_number));
     }
 }
 
@@ -142,7 +144,7 @@ static void extract_progress_lines(const struct ctl_client_params *params,
     }
 }
 
-static int grow_buffer(struct response *response)
+static int grow_response_buffer(struct response *response)
 {
     char *new_text = realloc(response->text, response->used_bytes + RECEIVE_CHUNK_BYTES + 1);
 
@@ -158,7 +160,7 @@ static int receive_response(int fd, const struct ctl_client_params *params,
 {
     for (;;) {
         ssize_t received_bytes;
-        int result = grow_buffer(response);
+        int result = grow_response_buffer(response);
 
         if (result == 0)
             result = wait_for_events(fd, POLLIN, params->idle_timeout_ns);

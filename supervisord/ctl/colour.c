@@ -54,10 +54,10 @@ static bool is_table_cell_or_line_start(const char *text, size_t bytes, size_t o
                                         size_t length)
 {
     const size_t end = offset + length;
-    const bool starts_line = offset == 0 || text[offset - 1] == '\n';
-    const bool ends_line = end == bytes || text[end] == '\n';
+    const bool is_at_line_start = offset == 0 || text[offset - 1] == '\n';
+    const bool is_at_line_end = end == bytes || text[end] == '\n';
 
-    return ends_line || starts_line || (end + 1 < bytes && text[end + 1] == ' ');
+    return is_at_line_end || is_at_line_start || (end + 1 < bytes && text[end + 1] == ' ');
 }
 
 void ctl_colour_write(const char *text, size_t bytes, FILE *out)

@@ -15,32 +15,32 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 
-#define KEY_BYTES 32
+#define CLUSTER_KEY_BYTES 32
 /*
  * Size of the key as hexadecimal text, plus one byte for the newline in the file or the NUL in
  * memory.
  */
-#define KEY_TEXT_BYTES     (2 * KEY_BYTES + 1)
+#define KEY_TEXT_BYTES     (2 * CLUSTER_KEY_BYTES + 1)
 #define FINGERPRINT_BYTES  16 /* The shortest output of crypto_generichash(). */
 #define KEY_FILE_BYTES_MAX 4096
 
-static void print_fingerprint(const uint8_t key[KEY_BYTES], FILE *out)
+static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)
 {
     static const char hash_context[] = "regha cluster key fingerprint";
     uint8_t hash[FINGERPRINT_BYTES];
     char text[2 * FINGERPRINT_BYTES + 1];
 
     crypto_generichash(hash, sizeof(hash), (const uint8_t *)hash_context, sizeof(hash_context), key,
-                       KEY_BYTES);
+                       CLUSTER_KEY_BYTES);
     fprintf(out, "fingerprint %s\n", sodium_bin2hex(text, sizeof(text), hash, sizeof(hash)));
 }
 
-static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
+static int generate_key(uint8_t key[CLUSTER_KEY_BYTES], struct err *err)
 {
     if (sodium_init() < 0)
         return err_set(err, EIO, "libsodium cannot be used");
     /* getrandom() never returns fewer bytes for a request this small; see getrandom(2). */
-    if (getrandom(key, KEY_BYTES, 0) != KEY_BYTES)
+    if (getrandom(key, CLUSTER_KEY_BYTES, 0) != CLUSTER_KEY_BYTES)
         return err_set_from_errno(err, "the kernel gives no random bytes");
     return 0;
 }
@@ -64,12 +64,12 @@ static int chown_to_daemon_user(int fd, struct err *err)
     return 0;
 }
 
-static int write_key_file(int fd, const uint8_t key[KEY_BYTES], struct err *err)
+static int write_key_file(int fd, const uint8_t key[CLUSTER_KEY_BYTES], struct err *err)
 {
     char text[KEY_TEXT_BYTES];
     int result = 0;
 
-    sodium_bin2hex(text, sizeof(text), key, KEY_BYTES);
+    sodium_bin2hex(text, sizeof(text), key, CLUSTER_KEY_BYTES);
     text[KEY_TEXT_BYTES - 1] = '\n';
     if (write(fd, text, sizeof(text)) != (ssize_t)sizeof(text))
         result = err_set_from_errno(err, "cannot write the key");
@@ -85,7 +85,7 @@ static int write_key_file(int fd, const uint8_t key[KEY_BYTES], struct err *err)
 
 int ctl_key_create(const char *path, FILE *out, struct err *err)
 {
-    uint8_t key[KEY_BYTES];
+    uint8_t key[CLUSTER_KEY_BYTES];
     int result = generate_key(key, err);
 
     if (result < 0)
@@ -124,23 +124,23 @@ static int check_file_mode(int fd, const char *path, struct err *err)
     return 0;
 }
 
-static bool are_all_bytes_equal(const uint8_t key[KEY_BYTES])
+static bool are_all_bytes_equal(const uint8_t key[CLUSTER_KEY_BYTES])
 {
     uint8_t differing_bits = 0;
 
-    for (int i = 1; i < KEY_BYTES; i++)
+    for (int i = 1; i < CLUSTER_KEY_BYTES; i++)
         differing_bits |= (uint8_t)(key[i] ^ key[0]);
     return differing_bits == 0;
 }
 
-static int decode_key(const char *path, const char *text, size_t bytes, uint8_t key[KEY_BYTES],
-                      struct err *err)
+static int decode_key(const char *path, const char *text, size_t bytes,
+                      uint8_t key[CLUSTER_KEY_BYTES], struct err *err)
 {
     const char *end = NULL;
     size_t decoded_bytes = 0;
 
-    if (sodium_hex2bin(key, KEY_BYTES, text, bytes, NULL, &decoded_bytes, &end) != 0 ||
-        decoded_bytes != KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
+    if (sodium_hex2bin(key, CLUSTER_KEY_BYTES, text, bytes, NULL, &decoded_bytes, &end) != 0 ||
+        decoded_bytes != CLUSTER_KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
         return err_set(err, EINVAL, "%s is no key: it must hold 64 hexadecimal digits, and no more",
                        path);
     if (are_all_bytes_equal(key))
@@ -151,7 +151,7 @@ static int decode_key(const char *path, const char *text, size_t bytes, uint8_t 
 int ctl_key_check(const char *path, FILE *out, struct err *err)
 {
     char text[KEY_FILE_BYTES_MAX + 1];
-    uint8_t key[KEY_BYTES];
+    uint8_t key[CLUSTER_KEY_BYTES];
     int result;
 
     if (sodium_init() < 0)

@@ -15,9 +15,9 @@
 #include "supervisord/ctl/response.h"
 #include "supervisord/ctl/session.h"
 
-#define DEFAULT_SOCKET_PATH     PROCESS_RUNTIME_DIR "/control.sock"
-#define DEFAULT_IDLE_TIMEOUT_NS (10 * NS_PER_S)
-#define DURATION_MAX_NS         (86400 * NS_PER_S)
+#define DEFAULT_SOCKET_PATH      PROCESS_RUNTIME_DIR "/control.sock"
+#define DEFAULT_IDLE_TIMEOUT_NS  (10 * NS_PER_S)
+#define DURATION_ARGUMENT_MAX_NS (86400 * NS_PER_S)
 
 static const char usage[] =
     "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [WORD...]\n"
@@ -59,11 +59,11 @@ static int parse_duration_argument(const char *text, int64_t *ret_ns)
         errno = 0;
         seconds = strtol(text, &end, 10);
         if (end == text || *end != '\0' || errno != 0 || seconds < 0 ||
-            seconds > DURATION_MAX_NS / NS_PER_S)
+            seconds > DURATION_ARGUMENT_MAX_NS / NS_PER_S)
             return -EINVAL;
         duration_ns = seconds * NS_PER_S;
     }
-    if (duration_ns < 10 * NS_PER_MS || duration_ns > DURATION_MAX_NS)
+    if (duration_ns < 10 * NS_PER_MS || duration_ns > DURATION_ARGUMENT_MAX_NS)
         return -EINVAL;
     *ret_ns = duration_ns;
     return 0;
@@ -92,10 +92,10 @@ static int handle_option(int option, struct options *options)
                    : -1;
     case 'h':
         fputs(usage, stdout);
-        return CTL_RESPONSE_DONE;
+        return CTL_RESPONSE_SUCCESS;
     case 'V':
         puts("reghactl " REGHA_VERSION);
-        return CTL_RESPONSE_DONE;
+        return CTL_RESPONSE_SUCCESS;
     default:
         fprintf(stderr, "see reghactl --help\n");
         return CTL_RESPONSE_USAGE_ERROR;
@@ -124,30 +124,30 @@ static int parse_options(int argc, char **argv, struct options *options)
     return result;
 }
 
-static int run_key_command(int count, char **args)
+static int run_key_command(int arg_count, char **args)
 {
     struct err err;
     int result;
 
-    if (count == 3 && strcmp(args[1], "create") == 0)
+    if (arg_count == 3 && strcmp(args[1], "create") == 0)
         result = ctl_key_create(args[2], stdout, &err);
-    else if (count == 3 && strcmp(args[1], "check") == 0)
+    else if (arg_count == 3 && strcmp(args[1], "check") == 0)
         result = ctl_key_check(args[2], stdout, &err);
     else {
         fprintf(stderr, "usage: reghactl key create FILE | key check FILE\n");
         return CTL_RESPONSE_USAGE_ERROR;
     }
     if (result == 0)
-        return CTL_RESPONSE_DONE;
+        return CTL_RESPONSE_SUCCESS;
     fprintf(stderr, "reghactl: %s\n", err.text);
     return result == -EACCES ? CTL_RESPONSE_DENIED : CTL_RESPONSE_FAILED;
 }
 
-static bool is_systemctl_command(int count, char **args)
+static bool is_systemctl_command(int arg_count, char **args)
 {
     static const char *const verbs[] = {"status", "start", "stop", "restart"};
 
-    for (size_t i = 0; count == 1 && i < ARRAY_SIZE(verbs); i++) {
+    for (size_t i = 0; arg_count == 1 && i < ARRAY_SIZE(verbs); i++) {
         if (strcmp(args[0], verbs[i]) == 0)
             return true;
     }
@@ -173,7 +173,7 @@ static int exec_systemctl(const char *verb)
 }
 
 /* Replaces this process with regha-setup, passing on the arguments after "setup". */
-static int exec_setup(char **args)
+static int exec_regha_setup(char **args)
 {
     char path[PATH_MAX];
     struct err err;
@@ -191,20 +191,21 @@ int main(int argc, char **argv)
     struct options options = {.session = {.socket_path = DEFAULT_SOCKET_PATH,
                                           .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
     const int early_exit_status = parse_options(argc, argv, &options);
-    const int count = argc - optind;
+    const int arg_count = argc - optind;
     char **args = argv + optind;
 
     if (early_exit_status >= 0)
         return early_exit_status;
-    if (count == 0)
+    if (arg_count == 0)
         return ctl_session_run_stdin(&options.session);
     if (strcmp(args[0], "key") == 0)
-        return run_key_command(count, args);
+        return run_key_command(arg_count, args);
     if (strcmp(args[0], "setup") == 0)
-        return exec_setup(args);
-    if (is_systemctl_command(count, args))
+        return exec_regha_setup(args);
+    if (is_systemctl_command(arg_count, args))
         return exec_systemctl(args[0]);
     if (options.watch_interval_ns > 0)
-        return ctl_session_watch(&options.session, args, count, options.watch_interval_ns);
-    return ctl_session_run_command(&options.session, args, count);
+        return ctl_session_repeat_command(&options.session, args, arg_count,
+                                          options.watch_interval_ns);
+    return ctl_session_run_command(&options.session, args, arg_count);
 }

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 enum ctl_response_code {
-    CTL_RESPONSE_DONE = 0,
+    CTL_RESPONSE_SUCCESS = 0,
     CTL_RESPONSE_FAILED = 1,
     CTL_RESPONSE_USAGE_ERROR = 2,
     CTL_RESPONSE_NO_DAEMON = 3,
@@ -25,7 +25,7 @@ struct ctl_response_part {
     /* Points into the response. Excludes the status line and the empty line after it. */
     const char *text;
     size_t text_bytes;
-    int code;
+    int exit_status;
 };
 
 /*

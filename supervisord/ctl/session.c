@@ -37,24 +37,24 @@ static int errno_to_exit_status(int result)
 /* On a terminal, shows the progress of a slow command on one line that is overwritten. */
 static void show_progress(void *owner, const char *line)
 {
-    bool *progress_shown = owner;
+    bool *is_progress_shown = owner;
 
     if (!isatty(STDERR_FILENO))
         return;
     fprintf(stderr, "\r\033[K%s", line);
-    *progress_shown = true;
+    *is_progress_shown = true;
 }
 
-static void clear_progress(bool progress_shown)
+static void clear_progress(bool is_progress_shown)
 {
-    if (progress_shown)
+    if (is_progress_shown)
         fputs("\r\033[K", stderr);
 }
 
 /* Errors go to stderr, so that they stay out of pipes. Nagios output always goes to stdout. */
-static FILE *choose_output_stream(int code, bool is_nagios)
+static FILE *choose_output_stream(int code, bool is_nagios_check)
 {
-    return code == CTL_RESPONSE_DONE || is_nagios ? stdout : stderr;
+    return code == CTL_RESPONSE_SUCCESS || is_nagios_check ? stdout : stderr;
 }
 
 /*
@@ -80,23 +80,25 @@ static void print_response_part(const struct ctl_response_part *part, FILE *out)
     free(text);
 }
 
-static int print_response(const char *response, bool is_nagios)
+static int print_response(const char *response, bool is_nagios_check)
 {
     struct ctl_response_part part;
     size_t offset = 0;
-    int worst_code = CTL_RESPONSE_TRUNCATED;
+    int highest_exit_status = CTL_RESPONSE_TRUNCATED;
 
     while (ctl_response_next_part(response, &offset, &part)) {
-        print_response_part(&part, choose_output_stream(part.code, is_nagios));
-        if (part.code == CTL_RESPONSE_TRUNCATED) {
-            worst_code = CTL_RESPONSE_TRUNCATED;
+        print_response_part(&part, choose_output_stream(part.exit_status, is_nagios_check));
+        if (part.exit_status == CTL_RESPONSE_TRUNCATED) {
+            highest_exit_status = CTL_RESPONSE_TRUNCATED;
             break;
         }
-        worst_code =
-            worst_code == CTL_RESPONSE_TRUNCATED || part.code > worst_code ? part.code : worst_code;
+        highest_exit_status =
+            highest_exit_status == CTL_RESPONSE_TRUNCATED || part.exit_status > highest_exit_status
+                ? part.exit_status
+                : highest_exit_status;
     }
-    if (worst_code != CTL_RESPONSE_TRUNCATED)
-        return worst_code;
+    if (highest_exit_status != CTL_RESPONSE_TRUNCATED)
+        return highest_exit_status;
     fprintf(stderr, "reghactl: reghad ended the connection within its answer\n");
     return CTL_RESPONSE_NO_DAEMON;
 }
@@ -105,34 +107,34 @@ static int print_response(const char *response, bool is_nagios)
  * Prints an error and returns the exit status. For Nagios, the message goes to standard output and
  * the status is 3 (UNKNOWN).
  */
-static int report_failure(const struct err *err, int code, bool is_nagios)
+static int report_failure(const struct err *err, int code, bool is_nagios_check)
 {
-    if (is_nagios)
+    if (is_nagios_check)
         printf("REGHA UNKNOWN - %s\n", err->text);
     else
         fprintf(stderr, "reghactl: %s\n", err->text);
-    return is_nagios ? 3 : code;
+    return is_nagios_check ? 3 : code;
 }
 
 static int send_request_and_print_response(const struct ctl_session *session, const char *line,
-                                           bool is_nagios)
+                                           bool is_nagios_check)
 {
-    bool progress_shown = false;
+    bool is_progress_shown = false;
     const struct ctl_client_params params = {
         .socket_path = session->socket_path,
         .idle_timeout_ns = session->idle_timeout_ns,
         .on_progress = show_progress,
-        .owner = &progress_shown,
+        .owner = &is_progress_shown,
     };
     char *response = NULL;
     struct err err;
     int code;
 
     const int result = ctl_client_send_request(&params, line, &response, &err);
-    clear_progress(progress_shown);
+    clear_progress(is_progress_shown);
     if (result < 0)
-        return report_failure(&err, errno_to_exit_status(result), is_nagios);
-    code = print_response(response, is_nagios);
+        return report_failure(&err, errno_to_exit_status(result), is_nagios_check);
+    code = print_response(response, is_nagios_check);
     free(response);
     if (fflush(stdout) != 0)
         return CTL_RESPONSE_FAILED;
@@ -140,12 +142,12 @@ static int send_request_and_print_response(const struct ctl_session *session, co
 }
 
 /* Builds the request line. Returns false if the arguments do not fit or contain a line break. */
-static bool build_request_line(const struct ctl_session *session, char *const *args, int count,
+static bool build_request_line(const struct ctl_session *session, char *const *args, int arg_count,
                                char line[REQUEST_BYTES_MAX])
 {
     int used_bytes = snprintf(line, REQUEST_BYTES_MAX, REQUEST_PREFIX);
 
-    for (int i = 0; i < count && used_bytes < REQUEST_BYTES_MAX; i++) {
+    for (int i = 0; i < arg_count && used_bytes < REQUEST_BYTES_MAX; i++) {
         if (strpbrk(args[i], "\r\n"))
             return false;
         used_bytes += snprintf(line + used_bytes, (size_t)(REQUEST_BYTES_MAX - used_bytes), "%s%s",
@@ -158,33 +160,33 @@ static bool build_request_line(const struct ctl_session *session, char *const *a
 }
 
 /* Returns true for commands that only affect the control connection itself. */
-static bool is_connection_command(const char *command)
+static bool is_socket_control_command(const char *command_name)
 {
-    return strcmp(command, "prompt") == 0 || strcmp(command, "quit") == 0 ||
-           strcmp(command, "set") == 0 || strncmp(command, "set exit-status", 15) == 0;
+    return strcmp(command_name, "prompt") == 0 || strcmp(command_name, "quit") == 0 ||
+           strcmp(command_name, "set") == 0 || strncmp(command_name, "set exit-status", 15) == 0;
 }
 
-int ctl_session_run_command(const struct ctl_session *session, char *const *args, int count)
+int ctl_session_run_command(const struct ctl_session *session, char *const *args, int arg_count)
 {
-    const bool is_nagios = count == 1 && strcmp(args[0], "nagios") == 0;
+    const bool is_nagios_check = arg_count == 1 && strcmp(args[0], "nagios") == 0;
     char line[REQUEST_BYTES_MAX];
 
-    if (is_connection_command(args[0])) {
+    if (is_socket_control_command(args[0])) {
         fprintf(stderr,
                 "reghactl: %s is for the socket itself; reghactl without words reads "
                 "lines\n",
                 args[0]);
         return CTL_RESPONSE_USAGE_ERROR;
     }
-    if (!build_request_line(session, args, count, line)) {
+    if (!build_request_line(session, args, arg_count, line)) {
         fprintf(stderr, "reghactl: the words are too long, or hold a line break\n");
         return CTL_RESPONSE_USAGE_ERROR;
     }
-    return send_request_and_print_response(session, line, is_nagios);
+    return send_request_and_print_response(session, line, is_nagios_check);
 }
 
-int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,
-                      int64_t interval_ns)
+int ctl_session_repeat_command(const struct ctl_session *session, char *const *args, int arg_count,
+                               int64_t interval_ns)
 {
     const struct timespec sleep_duration = {interval_ns / NS_PER_S, interval_ns % NS_PER_S};
     const bool is_terminal = isatty(STDOUT_FILENO);
@@ -193,7 +195,7 @@ int ctl_session_watch(const struct ctl_session *session, char *const *args, int 
     do {
         if (is_terminal)
             fputs("\033[H\033[2J", stdout);
-        code = ctl_session_run_command(session, args, count);
+        code = ctl_session_run_command(session, args, arg_count);
         if (!is_terminal)
             putchar('\n');
         fflush(stdout);
@@ -212,7 +214,7 @@ static bool is_quit_command(const char *line)
 int ctl_session_run_stdin(const struct ctl_session *session)
 {
     const bool is_terminal = isatty(STDIN_FILENO);
-    int worst_code = CTL_RESPONSE_DONE;
+    int highest_exit_status = CTL_RESPONSE_SUCCESS;
     char *line = NULL;
     size_t capacity = 0;
 
@@ -228,11 +230,11 @@ int ctl_session_run_stdin(const struct ctl_session *session)
         if (line[strspn(line, " \t")] != '\0') {
             const int code = ctl_session_run_command(session, &line, 1);
 
-            worst_code = MAX(code, worst_code);
+            highest_exit_status = MAX(code, highest_exit_status);
         }
     }
     if (is_terminal)
         putchar('\n');
     free(line);
-    return worst_code;
+    return highest_exit_status;
 }

@@ -16,11 +16,11 @@ struct ctl_session {
 };
 
 /* Sends `args`, joined by spaces, and prints the response. Returns the exit status. */
-int ctl_session_run_command(const struct ctl_session *session, char *const *args, int count);
+int ctl_session_run_command(const struct ctl_session *session, char *const *args, int arg_count);
 
 /* Repeats the command every `interval_ns`, until a signal ends the program or the output fails. */
-int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,
-                      int64_t interval_ns);
+int ctl_session_repeat_command(const struct ctl_session *session, char *const *args, int arg_count,
+                               int64_t interval_ns);
 
 /*
  * Runs each line of standard input, with a prompt on a terminal. Returns the highest exit status.

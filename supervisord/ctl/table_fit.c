@@ -13,7 +13,7 @@
 #define WRAP_WIDTH_MIN 20   /* Text is never wrapped to less than this width. */
 
 struct column {
-    size_t start, width;
+    size_t start_offset, width;
     bool is_empty; /* Every row has "-" in this column. */
 };
 
@@ -54,7 +54,7 @@ static struct line get_cell_text(const struct table *table, size_t column_index,
                                  const struct line *line)
 {
     const struct column *column = &table->columns[column_index];
-    size_t start = column->start, end = line->length;
+    size_t start = column->start_offset, end = line->length;
 
     if (column_index + 1 < table->column_count && end > start + column->width)
         end = start + column->width;
@@ -93,24 +93,25 @@ static size_t find_last_column_start(const struct line *header)
 /* A column ends where two consecutive positions are blank in every line. */
 static void find_columns(struct table *table, size_t last_column_offset)
 {
-    bool is_position_used[LINE_WIDTH_MAX] = {false};
+    bool has_text_at_offset[LINE_WIDTH_MAX] = {false};
     const char *cursor = table->text;
     struct line line;
 
     while (read_next_line(table, &cursor, &line))
         for (size_t pos = 0; pos < line.length && pos < last_column_offset; pos++)
-            is_position_used[pos] |= line.text[pos] != ' ';
+            has_text_at_offset[pos] |= line.text[pos] != ' ';
     for (size_t pos = 0; pos < last_column_offset && table->column_count + 1 < COLUMNS_MAX;) {
         size_t end = pos;
 
-        while (end < last_column_offset && (is_position_used[end] || is_position_used[end + 1]))
+        while (end < last_column_offset && (has_text_at_offset[end] || has_text_at_offset[end + 1]))
             end++;
-        table->columns[table->column_count++] = (struct column){.start = pos, .width = end - pos};
-        while (end < last_column_offset && !is_position_used[end])
+        table->columns[table->column_count++] =
+            (struct column){.start_offset = pos, .width = end - pos};
+        while (end < last_column_offset && !has_text_at_offset[end])
             end++;
         pos = end;
     }
-    table->columns[table->column_count++] = (struct column){.start = last_column_offset};
+    table->columns[table->column_count++] = (struct column){.start_offset = last_column_offset};
 }
 
 static void measure_columns(struct table *table)
@@ -148,7 +149,7 @@ static size_t find_line_break(const struct line *cell, size_t max_width)
     return pos > 0 ? pos : max_width;
 }
 
-static void write_wrapped(struct line cell, size_t indent, size_t max_width, FILE *out)
+static void write_wrapped_cell(struct line cell, size_t indent, size_t max_width, FILE *out)
 {
     for (;;) {
         const size_t length = find_line_break(&cell, max_width);
@@ -167,33 +168,33 @@ static void write_wrapped(struct line cell, size_t indent, size_t max_width, FIL
 }
 
 /* A range of columns that is printed as one block, preceded by the first column. */
-struct column_block {
+struct visible_column_range {
     size_t first_column, end_column; /* `end_column` is exclusive. */
     size_t terminal_width;           /* Width of the terminal. */
 };
 
-static size_t remaining_width(const struct column_block *block, size_t used_width)
+static size_t get_remaining_width(const struct visible_column_range *range, size_t used_width)
 {
-    return block->terminal_width > used_width + WRAP_WIDTH_MIN ? block->terminal_width - used_width
+    return range->terminal_width > used_width + WRAP_WIDTH_MIN ? range->terminal_width - used_width
                                                                : WRAP_WIDTH_MIN;
 }
 
-static void write_line(const struct table *table, const struct column_block *block,
+static void write_line(const struct table *table, const struct visible_column_range *range,
                        const struct line *line, FILE *out)
 {
     size_t used_width = 0, written_width = 0;
 
-    for (size_t column_index = 0; column_index < block->end_column; column_index++) {
+    for (size_t column_index = 0; column_index < range->end_column; column_index++) {
         const struct column *column = &table->columns[column_index];
         const struct line cell = get_cell_text(table, column_index, line);
         const size_t padding =
-            cell.length > 0 ? (size_t)(cell.text - line->text) - column->start : 0;
+            cell.length > 0 ? (size_t)(cell.text - line->text) - column->start_offset : 0;
 
-        if ((column_index > 0 && column_index < block->first_column) || column->is_empty)
+        if ((column_index > 0 && column_index < range->first_column) || column->is_empty)
             continue;
         fprintf(out, "%*s", cell.length > 0 ? (int)(used_width + padding - written_width) : 0, "");
         if (column_index + 1 == table->column_count) {
-            write_wrapped(cell, used_width, remaining_width(block, used_width), out);
+            write_wrapped_cell(cell, used_width, get_remaining_width(range, used_width), out);
             return;
         }
         fprintf(out, "%.*s", (int)cell.length, cell.text);
@@ -207,42 +208,45 @@ static void write_line(const struct table *table, const struct column_block *blo
  * Returns the exclusive end of the block of columns that starts at column `from`. The block has as
  * many columns as fit beside the repeated first column, and at least one.
  */
-static size_t find_column_block_end(const struct table *table, size_t from, size_t width)
+static size_t find_last_fitting_column_end(const struct table *table, size_t start_column,
+                                           size_t width)
 {
-    size_t used_width = from > 0 ? table->columns[0].width + COLUMN_GAP : 0, to = from;
+    size_t used_width = start_column > 0 ? table->columns[0].width + COLUMN_GAP : 0,
+           end_column = start_column;
 
-    for (; to < table->column_count; to++) {
-        const struct column *column = &table->columns[to];
-        const bool is_last = to + 1 == table->column_count;
+    for (; end_column < table->column_count; end_column++) {
+        const struct column *column = &table->columns[end_column];
+        const bool is_last = end_column + 1 == table->column_count;
         const size_t min_width =
             is_last && column->width > WRAP_WIDTH_MIN ? WRAP_WIDTH_MIN : column->width;
 
         if (column->is_empty)
             continue;
-        if (used_width + min_width > width && to > from)
+        if (used_width + min_width > width && end_column > start_column)
             break;
         used_width += column->width + COLUMN_GAP;
     }
-    return to;
+    return end_column;
 }
 
-static void write_column_blocks(const struct table *table, size_t width, FILE *out)
+static void write_table_in_parts(const struct table *table, size_t width, FILE *out)
 {
-    for (size_t from = 0; from < table->column_count;) {
-        const struct column_block block = {from, find_column_block_end(table, from, width), width};
+    for (size_t start_column = 0; start_column < table->column_count;) {
+        const struct visible_column_range range = {
+            start_column, find_last_fitting_column_end(table, start_column, width), width};
         const char *cursor = table->text;
         struct line line;
 
-        fputs(from > 0 ? "\n" : "", out);
+        fputs(start_column > 0 ? "\n" : "", out);
         while (read_next_line(table, &cursor, &line))
-            write_line(table, &block, &line, out);
-        from = block.end_column;
-        while (from < table->column_count && table->columns[from].is_empty)
-            from++;
+            write_line(table, &range, &line, out);
+        start_column = range.end_column;
+        while (start_column < table->column_count && table->columns[start_column].is_empty)
+            start_column++;
     }
 }
 
-static size_t max_line_length(const struct table *table)
+static size_t find_max_line_length(const struct table *table)
 {
     const char *cursor = table->text;
     struct line line;
@@ -259,12 +263,12 @@ void ctl_table_fit_write(const char *text, size_t bytes, size_t width, FILE *out
     const char *cursor = text;
     struct line header;
 
-    if (width < 2 * WRAP_WIDTH_MIN || max_line_length(&table) <= width ||
+    if (width < 2 * WRAP_WIDTH_MIN || find_max_line_length(&table) <= width ||
         !read_next_line(&table, &cursor, &header) || !is_header_line(&header)) {
         fwrite(text, 1, bytes, out);
         return;
     }
     find_columns(&table, find_last_column_start(&header));
     measure_columns(&table);
-    write_column_blocks(&table, width, out);
+    write_table_in_parts(&table, width, out);
 }

@@ -37,7 +37,7 @@ static void test_splits_responses_at_result_codes(void **state)
         print_message("%s\n", rows[i].description);
         while (ctl_response_next_part(rows[i].response, &offset, &part))
             used += (size_t)snprintf(actual + used, sizeof(actual) - used, "%.*s|%d;",
-                                     (int)part.text_bytes, part.text, part.code);
+                                     (int)part.text_bytes, part.text, part.exit_status);
         assert_string_equal(actual, rows[i].expected);
         assert_int_equal(offset, strlen(rows[i].response));
     }
