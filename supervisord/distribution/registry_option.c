@@ -56,7 +56,7 @@ struct plugin {
         name, OPTION_TYPE_ENUM, REGISTRY_##versions, 0, 0, 0, choices                              \
     }
 
-#define V2_STORAGE_CLASSES "NONE STANDARD REDUCED_REDUNDANCY"
+#define V2_S3_STORAGE_CLASSES "NONE STANDARD REDUCED_REDUNDANCY"
 
 static const struct option s3_options[] = {
     REQUIRED_OPTION(2, "region", OPTION_TYPE_ANY),
@@ -73,9 +73,9 @@ static const struct option s3_options[] = {
     INTEGER_OPTION(ANY, "multipartcopychunksize", 5 * MIB, 5 * 1024 * MIB),
     INTEGER_OPTION(ANY, "multipartcopymaxconcurrency", 1, INT64_MAX),
     INTEGER_OPTION(ANY, "multipartcopythresholdsize", 0, 5 * 1024 * MIB),
-    ENUM_OPTION(2, "storageclass", V2_STORAGE_CLASSES),
+    ENUM_OPTION(2, "storageclass", V2_S3_STORAGE_CLASSES),
     ENUM_OPTION(3, "storageclass",
-                V2_STORAGE_CLASSES
+                V2_S3_STORAGE_CLASSES
                 " STANDARD_IA ONEZONE_IA INTELLIGENT_TIERING OUTPOSTS GLACIER_IR "
                 "EXPRESS_ONEZONE"),
     ENUM_OPTION(ANY, "objectacl",
@@ -89,7 +89,7 @@ static const struct option filesystem_options[] = {
     END_OF_OPTIONS,
 };
 
-static const struct option inmemory_options[] = {END_OF_OPTIONS};
+static const struct option inmemory_driver_options[] = {END_OF_OPTIONS};
 
 static const struct option gcs_options[] = {REQUIRED_OPTION(ANY, "bucket", OPTION_TYPE_ANY),
                                             END_OF_OPTIONS};
@@ -101,7 +101,7 @@ static const struct option azure_options[] = {
     END_OF_OPTIONS,
 };
 
-static const struct option swift_options[] = {
+static const struct option swift_driver_options[] = {
     REQUIRED_OPTION(2, "username", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "password", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "authurl", OPTION_TYPE_ANY),
@@ -161,10 +161,10 @@ static const struct plugin known_plugins[] = {
     {REGISTRY_PLUGIN_STORAGE, "s3", REGISTRY_ANY, s3_options},
     {REGISTRY_PLUGIN_STORAGE, "s3aws", REGISTRY_ANY, s3_options},
     {REGISTRY_PLUGIN_STORAGE, "filesystem", REGISTRY_ANY, filesystem_options},
-    {REGISTRY_PLUGIN_STORAGE, "inmemory", REGISTRY_ANY, inmemory_options},
+    {REGISTRY_PLUGIN_STORAGE, "inmemory", REGISTRY_ANY, inmemory_driver_options},
     {REGISTRY_PLUGIN_STORAGE, "gcs", REGISTRY_ANY, gcs_options},
     {REGISTRY_PLUGIN_STORAGE, "azure", REGISTRY_ANY, azure_options},
-    {REGISTRY_PLUGIN_STORAGE, "swift", REGISTRY_2, swift_options},
+    {REGISTRY_PLUGIN_STORAGE, "swift", REGISTRY_2, swift_driver_options},
     {REGISTRY_PLUGIN_STORAGE, "oss", REGISTRY_2, alibaba_oss_options},
     {REGISTRY_PLUGIN_AUTH, "htpasswd", REGISTRY_ANY, htpasswd_options},
     {REGISTRY_PLUGIN_AUTH, "silly", REGISTRY_ANY, silly_auth_options},
@@ -213,7 +213,8 @@ static bool is_allowed_value(const char *choices, const char *text)
 }
 
 /* Returns NULL if the value is valid, otherwise a description of what it must be. */
-static const char *check_value(const struct option *option, const struct yaml_tree_node *node)
+static const char *describe_expected_value_if_invalid(const struct option *option,
+                                                      const struct yaml_tree_node *node)
 {
     const struct yaml_value value = parse_node_value(node);
     const bool is_scalar = node->kind == YAML_TREE_SCALAR;
@@ -245,9 +246,9 @@ static void validate_option(struct registry_validator *validator,
     const bool is_empty = node && node->kind == YAML_TREE_SCALAR && node->text[0] == '\0';
     const bool is_null = parse_node_value(node).kind == YAML_VALUE_NULL ||
                          (is_empty && option->kind == OPTION_TYPE_ANY);
-    const bool is_null_invalid = option->kind == OPTION_TYPE_BOOL ||
-                                 option->kind == OPTION_TYPE_STRING ||
-                                 option->kind == OPTION_TYPE_LIST;
+    const bool must_not_be_null = option->kind == OPTION_TYPE_BOOL ||
+                                  option->kind == OPTION_TYPE_STRING ||
+                                  option->kind == OPTION_TYPE_LIST;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s.%s", plugin->path, option->name);
@@ -256,8 +257,9 @@ static void validate_option(struct registry_validator *validator,
                                   node ? node : plugin->node, "%s: is missing", path);
         return;
     }
-    const char *expected_description =
-        !node || (is_null && !is_null_invalid) ? NULL : check_value(option, node);
+    const char *expected_description = !node || (is_null && !must_not_be_null)
+                                           ? NULL
+                                           : describe_expected_value_if_invalid(option, node);
     if (expected_description && option->min < option->max && option->max < INT64_MAX)
         registry_validator_reject(validator, option->versions, node,
                                   "%s: must be a number from %lld to %lld", path,
@@ -271,19 +273,22 @@ static void validate_option(struct registry_validator *validator,
 static void report_unknown_plugin(struct registry_validator *validator,
                                   const struct registry_plugin *plugin, unsigned versions)
 {
-    char names[REGISTRY_VALIDATOR_MESSAGE_BYTES] = "";
+    char known_plugin_names[REGISTRY_VALIDATOR_MESSAGE_BYTES] = "";
     size_t length = 0;
 
     for (size_t i = 0; i < KNOWN_PLUGIN_COUNT; i++)
         if (known_plugins[i].kind == plugin->kind && (known_plugins[i].versions & versions))
-            length += (size_t)snprintf(names + length, sizeof(names) - length, "%s%s",
-                                       length > 0 ? ", " : "", known_plugins[i].name);
+            length +=
+                (size_t)snprintf(known_plugin_names + length, sizeof(known_plugin_names) - length,
+                                 "%s%s", length > 0 ? ", " : "", known_plugins[i].name);
     if (versions == REGISTRY_ANY)
-        registry_validator_add_unknown_plugin(
-            validator, plugin->node, "%s: is not known, must be one of %s", plugin->path, names);
+        registry_validator_add_unknown_plugin(validator, plugin->node,
+                                              "%s: is not known, must be one of %s", plugin->path,
+                                              known_plugin_names);
     else
         registry_validator_reject(validator, versions, plugin->node,
-                                  "%s: is not known, must be one of %s", plugin->path, names);
+                                  "%s: is not known, must be one of %s", plugin->path,
+                                  known_plugin_names);
 }
 
 void registry_option_validate(struct registry_validator *validator,

@@ -23,9 +23,9 @@
     "TLS_AES_256_GCM_SHA384 TLS_CHACHA20_POLY1305_SHA256"
 #define V2_CIPHER_SUITES                                                                           \
     V3_CIPHER_SUITES                                                                               \
-        " TLS_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 "                               \
-        "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                         \
-        "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
+    " TLS_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 "                                   \
+    "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                             \
+    "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
 
 static bool is_null(const struct yaml_tree_node *node)
 {
@@ -44,7 +44,7 @@ static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
 }
 
 /* The first two plugin names found in a YAML mapping that must name exactly one plugin. */
-struct plugin_selection {
+struct found_plugin_names {
     /* NULL-terminated list of the keys that are not plugin names. */
     const char *const *non_plugin_keys;
     const struct yaml_tree_item *first_plugin;
@@ -53,27 +53,27 @@ struct plugin_selection {
 
 static void record_plugin_name(void *owner, const struct yaml_tree_item *item)
 {
-    struct plugin_selection *selection = owner;
+    struct found_plugin_names *found_plugins = owner;
 
-    for (const char *const *non_plugin_key = selection->non_plugin_keys; *non_plugin_key;
+    for (const char *const *non_plugin_key = found_plugins->non_plugin_keys; *non_plugin_key;
          non_plugin_key++)
         if (strcmp(*non_plugin_key, item->key->text) == 0)
             return;
-    if (!selection->first_plugin ||
-        strcmp(selection->first_plugin->key->text, item->key->text) == 0)
-        selection->first_plugin = item;
+    if (!found_plugins->first_plugin ||
+        strcmp(found_plugins->first_plugin->key->text, item->key->text) == 0)
+        found_plugins->first_plugin = item;
     else
-        selection->second_plugin = item;
+        found_plugins->second_plugin = item;
 }
 
-static struct plugin_selection collect_plugin_names(const struct yaml_tree_node *map,
-                                                    const char *const *non_plugin_keys)
+static struct found_plugin_names collect_plugin_names(const struct yaml_tree_node *map,
+                                                      const char *const *non_plugin_keys)
 {
-    struct plugin_selection selection = {.non_plugin_keys = non_plugin_keys};
+    struct found_plugin_names found_plugins = {.non_plugin_keys = non_plugin_keys};
 
     if (map && map->kind == YAML_TREE_MAP)
-        yaml_tree_for_each(map, record_plugin_name, &selection);
-    return selection;
+        yaml_tree_for_each(map, record_plugin_name, &found_plugins);
+    return found_plugins;
 }
 
 static const char *const storage_non_plugin_keys[] = {"cache",    "delete", "maintenance",
@@ -86,13 +86,14 @@ static const char *find_selected_plugin(const struct registry_validator *validat
                                         const struct yaml_tree_node **ret_options)
 {
     const struct yaml_tree_node *node = registry_validator_next_value(validator, setting_id, NULL);
-    const struct plugin_selection selection = collect_plugin_names(node, non_plugin_keys);
+    const struct found_plugin_names found_plugins = collect_plugin_names(node, non_plugin_keys);
 
-    *ret_options = selection.first_plugin && selection.first_plugin->value->kind == YAML_TREE_MAP
-                       ? selection.first_plugin->value
-                       : NULL;
-    if (selection.first_plugin)
-        return selection.first_plugin->key->text;
+    *ret_options =
+        found_plugins.first_plugin && found_plugins.first_plugin->value->kind == YAML_TREE_MAP
+            ? found_plugins.first_plugin->value
+            : NULL;
+    if (found_plugins.first_plugin)
+        return found_plugins.first_plugin->key->text;
     return node ? node->text : "";
 }
 
@@ -139,7 +140,7 @@ static void validate_section_entry(void *owner, const struct yaml_tree_item *ite
 /* Validates a section that selects one plugin, either as a mapping or by its bare name. */
 static void validate_plugin_section(struct registry_validator *validator, const char *name,
                                     const struct yaml_tree_node *node,
-                                    const struct plugin_selection *selection)
+                                    const struct found_plugin_names *found_plugins)
 {
     struct section section = {validator, name};
 
@@ -147,11 +148,11 @@ static void validate_plugin_section(struct registry_validator *validator, const 
         registry_validator_reject(validator, REGISTRY_ANY, node, "%s: must be a mapping", name);
     if (node->kind == YAML_TREE_MAP)
         yaml_tree_for_each(node, validate_section_entry, &section);
-    if (selection->second_plugin)
-        registry_validator_reject(validator, REGISTRY_ANY, selection->second_plugin->key,
+    if (found_plugins->second_plugin)
+        registry_validator_reject(validator, REGISTRY_ANY, found_plugins->second_plugin->key,
                                   "%s: has both %s and %s, must have one", name,
-                                  selection->first_plugin->key->text,
-                                  selection->second_plugin->key->text);
+                                  found_plugins->first_plugin->key->text,
+                                  found_plugins->second_plugin->key->text);
 }
 
 static void validate_plugin(struct registry_validator *validator, enum registry_plugin_kind kind,
@@ -166,8 +167,8 @@ static void validate_plugin(struct registry_validator *validator, enum registry_
     registry_option_validate(validator, &plugin);
 }
 
-static void validate_redirect(struct registry_validator *validator,
-                              const struct yaml_tree_node *storage)
+static void validate_storage_redirect(struct registry_validator *validator,
+                                      const struct yaml_tree_node *storage)
 {
     const struct yaml_tree_node *redirect = yaml_tree_find(storage, "redirect");
     bool bool_value;
@@ -203,8 +204,8 @@ static void validate_upload_purging(struct registry_validator *validator,
                                   "storage.maintenance.uploadpurging: %s", error_text);
 }
 
-static void validate_maintenance(struct registry_validator *validator,
-                                 const struct yaml_tree_node *maintenance)
+static void validate_storage_maintenance(struct registry_validator *validator,
+                                         const struct yaml_tree_node *maintenance)
 {
     const struct yaml_tree_node *purging = yaml_tree_find(maintenance, "uploadpurging");
     const struct yaml_tree_node *readonly = yaml_tree_find(maintenance, "readonly");
@@ -252,14 +253,14 @@ static void validate_cache(struct registry_validator *validator)
 /* Returns true if `text` has the form of an AWS region, such as eu-west-1. */
 static bool is_aws_region(const char *text)
 {
-    size_t parts = 1;
+    size_t part_count = 1;
 
     for (const char *p = text; *p; p++) {
-        parts += *p == '-';
-        if (*p != '-' && !(*p >= 'a' && *p <= 'z') && !(*p >= '0' && *p <= '9' && parts > 2))
+        part_count += *p == '-';
+        if (*p != '-' && !(*p >= 'a' && *p <= 'z') && !(*p >= '0' && *p <= '9' && part_count > 2))
             return false;
     }
-    return parts > 2;
+    return part_count > 2;
 }
 
 static void validate_s3(struct registry_validator *validator, const struct yaml_tree_node *options,
@@ -286,7 +287,8 @@ static void validate_storage(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
         registry_validator_next_value(validator, REGISTRY_SETTING_STORAGE, NULL);
-    const struct plugin_selection selection = collect_plugin_names(node, storage_non_plugin_keys);
+    const struct found_plugin_names found_plugins =
+        collect_plugin_names(node, storage_non_plugin_keys);
     const struct yaml_tree_node *options, *tag = yaml_tree_find(node, "tag");
     const char *driver = registry_section_get_storage_driver(validator, &options);
 
@@ -295,17 +297,18 @@ static void validate_storage(struct registry_validator *validator)
                                   "storage: is missing, must have a driver");
         return;
     }
-    validate_plugin_section(validator, "storage", node, &selection);
+    validate_plugin_section(validator, "storage", node, &found_plugins);
     if (tag)
         registry_validator_reject(validator, REGISTRY_2, tag,
                                   "storage.tag: is a second driver to this version");
-    validate_redirect(validator, node);
-    validate_maintenance(validator, yaml_tree_find(node, "maintenance"));
+    validate_storage_redirect(validator, node);
+    validate_storage_maintenance(validator, yaml_tree_find(node, "maintenance"));
     validate_cache(validator);
     if (*driver)
-        validate_plugin(validator, REGISTRY_PLUGIN_STORAGE, "storage", driver,
-                        (const struct yaml_tree_node *const[2]){
-                            selection.first_plugin ? selection.first_plugin->key : node, options});
+        validate_plugin(
+            validator, REGISTRY_PLUGIN_STORAGE, "storage", driver,
+            (const struct yaml_tree_node *const[2]){
+                found_plugins.first_plugin ? found_plugins.first_plugin->key : node, options});
     if (options && (strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0))
         validate_s3(validator, options, driver);
 }
@@ -314,17 +317,18 @@ static void validate_auth(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
         registry_validator_next_value(validator, REGISTRY_SETTING_AUTH, NULL);
-    const struct plugin_selection selection = collect_plugin_names(node, empty_key_list);
+    const struct found_plugin_names found_plugins = collect_plugin_names(node, empty_key_list);
     const struct yaml_tree_node *options;
     const char *name = registry_section_get_auth_backend(validator, &options);
 
     if (!node)
         return;
-    validate_plugin_section(validator, "auth", node, &selection);
+    validate_plugin_section(validator, "auth", node, &found_plugins);
     if (*name)
-        validate_plugin(validator, REGISTRY_PLUGIN_AUTH, "auth", name,
-                        (const struct yaml_tree_node *const[2]){
-                            selection.first_plugin ? selection.first_plugin->key : node, options});
+        validate_plugin(
+            validator, REGISTRY_PLUGIN_AUTH, "auth", name,
+            (const struct yaml_tree_node *const[2]){
+                found_plugins.first_plugin ? found_plugins.first_plugin->key : node, options});
     if (strcmp(name, "token") == 0 && !*registry_option_get_string(options, "rootcertbundle") &&
         !*registry_option_get_string(options, "jwks"))
         registry_validator_reject(validator, REGISTRY_3, node,

@@ -96,14 +96,14 @@ static const char *format_large_number(const char *text, char buffer[NUMBER_TEXT
  * Formats a YAML scalar as the registry's storage drivers do: 010 becomes 8, 1.50 becomes 1.5 and
  * yes becomes true.
  */
-static const char *format_scalar(const struct yaml_tree_node *node, const char *null_text,
+static const char *format_scalar(const struct yaml_tree_node *node, const char *text_if_null,
                                  char buffer[NUMBER_TEXT_BYTES])
 {
     const struct yaml_value value = yaml_value_parse_scalar(node->text, node->is_unquoted);
 
     switch (value.kind) {
     case YAML_VALUE_NULL:
-        return null_text;
+        return text_if_null;
     case YAML_VALUE_BOOL:
         return value.boolean ? "true" : "false";
     case YAML_VALUE_INTEGER:
@@ -119,7 +119,7 @@ static const char *format_scalar(const struct yaml_tree_node *node, const char *
 
 /* Copies a storage driver option to `field`, or `fallback` if the option is missing or null. */
 static void copy_option(const struct extraction_context *context, const char *name,
-                        const char *fallback, char *field, size_t size_bytes)
+                        const char *default_value, char *field, size_t size_bytes)
 {
     const struct yaml_tree_node *node = yaml_tree_find(context->options, name);
     char buffer[NUMBER_TEXT_BYTES];
@@ -128,8 +128,8 @@ static void copy_option(const struct extraction_context *context, const char *na
         set_inaccessible_reason(
             context, "the storage option %s is a list or a mapping; put it in quotes", name);
     else
-        copy_value(context, name, node ? format_scalar(node, fallback, buffer) : fallback, field,
-                   size_bytes);
+        copy_value(context, name, node ? format_scalar(node, default_value, buffer) : default_value,
+                   field, size_bytes);
 }
 
 static const char *get_env_variable(const struct extraction_context *context, const char *name)
@@ -147,11 +147,12 @@ static const char *get_env_variable(const struct extraction_context *context, co
  * `alias`, which may be NULL.
  */
 static void copy_env_variable(const struct extraction_context *context, const char *name,
-                              const char *alias, char *field, size_t size_bytes)
+                              const char *fallback_name, char *field, size_t size_bytes)
 {
     const char *value = get_env_variable(context, name);
 
-    copy_value(context, name, *value ? value : get_env_variable(context, alias), field, size_bytes);
+    copy_value(context, name, *value ? value : get_env_variable(context, fallback_name), field,
+               size_bytes);
 }
 
 #define COPY_OPTION(context, name, fallback, field)                                                \
@@ -196,8 +197,8 @@ static void extract_tls_and_proxy_settings(const struct extraction_context *cont
     COPY_ENV_VARIABLE(context, "NO_PROXY", "no_proxy", s3->no_proxy);
 }
 
-static bool is_option_or_variable_true(const struct extraction_context *context, const char *option,
-                                       const char *variable)
+static bool is_option_or_env_variable_true(const struct extraction_context *context,
+                                           const char *option, const char *variable)
 {
     return registry_option_get_bool(context->options, option, false) ||
            strcasecmp(get_env_variable(context, variable), "true") == 0;
@@ -217,12 +218,12 @@ static void extract_bucket_location(const struct extraction_context *context, st
         s3->use_virtual_hosted_style = s3->endpoint[0] == '\0';
         return;
     }
-    s3->use_virtual_hosted_style = !is_option_or_variable_true(context, "forcepathstyle", NULL);
-    s3->use_transfer_acceleration = is_option_or_variable_true(context, "accelerate", NULL);
+    s3->use_virtual_hosted_style = !is_option_or_env_variable_true(context, "forcepathstyle", NULL);
+    s3->use_transfer_acceleration = is_option_or_env_variable_true(context, "accelerate", NULL);
     s3->use_dual_stack_endpoint =
-        is_option_or_variable_true(context, "usedualstack", "AWS_USE_DUALSTACK_ENDPOINT");
+        is_option_or_env_variable_true(context, "usedualstack", "AWS_USE_DUALSTACK_ENDPOINT");
     s3->use_fips_endpoint =
-        is_option_or_variable_true(context, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
+        is_option_or_env_variable_true(context, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
 }
 
 static void extract_s3(const struct extraction_context *context, struct s3_config *s3)
@@ -294,9 +295,9 @@ static bool is_s3_driver(const char *driver)
     return strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0;
 }
 
-static void extract_for_version(const struct registry_validator *validator,
-                                const char *const *environment, bool is_version_3,
-                                struct registry_storage *storage)
+static void extract_storage_for_version(const struct registry_validator *validator,
+                                        const char *const *environment, bool is_version_3,
+                                        struct registry_storage *storage)
 {
     struct extraction_context context = {validator, environment, NULL, is_version_3, storage};
     const char *driver = registry_section_get_storage_driver(validator, &context.options);
@@ -361,10 +362,10 @@ void registry_storage_extract(const struct registry_validator *validator,
 {
     struct registry_storage v3_storage;
 
-    extract_for_version(validator, environment, versions == REGISTRY_3, ret_storage);
+    extract_storage_for_version(validator, environment, versions == REGISTRY_3, ret_storage);
     if (versions != REGISTRY_ANY)
         return;
-    extract_for_version(validator, environment, true, &v3_storage);
+    extract_storage_for_version(validator, environment, true, &v3_storage);
     ret_storage->version_dependent_setting =
         find_version_dependent_setting(ret_storage, &v3_storage);
     explicit_bzero(&v3_storage, sizeof(v3_storage));

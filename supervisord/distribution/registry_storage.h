@@ -12,7 +12,7 @@
 #include "base/net/s3.h"
 #include "supervisord/distribution/registry_validator.h"
 
-#define REGISTRY_STORAGE_REASON_BYTES 200
+#define REGISTRY_STORAGE_ERROR_TEXT_BYTES 200
 /*
  * The string that the registry's storage drivers use for a missing region or a null rootdirectory.
  */
@@ -47,7 +47,7 @@ struct registry_storage {
     struct registry_storage_redis redis;
     bool is_pull_through_cache;
     /* Why regha cannot access the storage, even if the registry can; empty if regha has access. */
-    char inaccessible_reason[REGISTRY_STORAGE_REASON_BYTES];
+    char inaccessible_reason[REGISTRY_STORAGE_ERROR_TEXT_BYTES];
     /*
      * Name of a setting that registry versions 2.8 and 3 interpret differently, or NULL. Set only
      * if the version is unknown; this struct then reflects 2.8.

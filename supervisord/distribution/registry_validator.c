@@ -10,11 +10,11 @@
 #define NS_PER_MS 1000000
 
 /* Context for validating the entries of one YAML mapping. */
-struct mapping_context {
+struct map_validation_context {
     struct registry_validator *validator;
-    const struct registry_key *fixed_keys;
+    const struct registry_schema_key *fixed_keys;
     /* Schema for every value of a mapping with free-form keys; NULL if the keys are fixed. */
-    const struct registry_key *value_schema;
+    const struct registry_schema_key *value_schema;
 };
 
 static void format_message(char *message, size_t size_bytes, const struct yaml_tree_node *node,
@@ -39,10 +39,10 @@ void registry_validator_reject(struct registry_validator *validator, unsigned ve
     vsnprintf(detail, sizeof(detail), format, args);
     va_end(args);
     for (unsigned version = REGISTRY_2; version <= REGISTRY_3; version <<= 1)
-        if (versions & version & ~validator->rejecting_versions)
-            format_message(validator->first_errors[version - 1], sizeof(validator->first_errors[0]),
-                           node, detail);
-    validator->rejecting_versions |= versions;
+        if (versions & version & ~validator->rejecting_version_mask)
+            format_message(validator->first_error_per_version[version - 1],
+                           sizeof(validator->first_error_per_version[0]), node, detail);
+    validator->rejecting_version_mask |= versions;
 }
 
 void registry_validator_add_unknown_plugin(struct registry_validator *validator,
@@ -101,10 +101,11 @@ const char *registry_validator_get_string(const struct registry_validator *valid
     return node ? node->text : "";
 }
 
-static void reject_value(struct registry_validator *validator, const struct registry_key *key,
-                         const struct yaml_tree_node *node, const char *expected_description)
+static void reject_value(struct registry_validator *validator,
+                         const struct registry_schema_key *key, const struct yaml_tree_node *node,
+                         const char *expected_description)
 {
-    registry_validator_reject(validator, key->version_mask, node, "%s: must be %s",
+    registry_validator_reject(validator, key->registry_version_mask, node, "%s: must be %s",
                               validator->key_path, expected_description);
 }
 
@@ -113,21 +114,22 @@ static void reject_value(struct registry_validator *validator, const struct regi
  * a YAML list are kept.
  */
 static void discard_extracted_values(struct registry_validator *validator,
-                                     const struct registry_key *key)
+                                     const struct registry_schema_key *key)
 {
-    size_t kept_count = validator->list_element_start;
+    size_t kept_count = validator->list_element_first_value_index;
 
     for (size_t i = kept_count; i < validator->value_count && key->setting_id; i++)
         if (validator->values[i].setting_id != key->setting_id)
             validator->values[kept_count++] = validator->values[i];
     if (key->setting_id)
         validator->value_count = kept_count;
-    for (const struct registry_key *member = key->child_keys; member && member->name; member++)
+    for (const struct registry_schema_key *member = key->child_keys; member && member->name;
+         member++)
         discard_extracted_values(validator, member);
 }
 
 static void record_extracted_value(struct registry_validator *validator,
-                                   const struct registry_key *key,
+                                   const struct registry_schema_key *key,
                                    const struct yaml_tree_node *node)
 {
     if (!key->setting_id)
@@ -174,9 +176,10 @@ static bool validate_duration(struct registry_validator *validator,
 }
 
 /* Returns NULL if the value is valid, otherwise a description of what it must be. */
-static const char *check_scalar(struct registry_validator *validator,
-                                const struct registry_key *key, const struct yaml_tree_node *node,
-                                const struct yaml_value *value)
+static const char *describe_expected_scalar_if_invalid(struct registry_validator *validator,
+                                                       const struct registry_schema_key *key,
+                                                       const struct yaml_tree_node *node,
+                                                       const struct yaml_value *value)
 {
     const bool is_string = value->kind == YAML_VALUE_STRING;
 
@@ -189,10 +192,10 @@ static const char *check_scalar(struct registry_validator *validator,
         return validate_duration(validator, node, value) ? NULL : "a duration as in \"30s\"";
     case REGISTRY_TYPE_ENUM:
     case REGISTRY_TYPE_CASE_SENSITIVE_ENUM:
-        return is_allowed_value(key->choices, node->text,
+        return is_allowed_value(key->allowed_values, node->text,
                                 key->type == REGISTRY_TYPE_CASE_SENSITIVE_ENUM)
                    ? NULL
-                   : key->choices;
+                   : key->allowed_values;
     case REGISTRY_TYPE_STRING:
     case REGISTRY_TYPE_PLUGIN_SECTION:
         return NULL;
@@ -208,42 +211,47 @@ static const char *check_scalar(struct registry_validator *validator,
     return "a mapping";
 }
 
-static void validate_scalar(struct registry_validator *validator, const struct registry_key *key,
+static void validate_scalar(struct registry_validator *validator,
+                            const struct registry_schema_key *key,
                             const struct yaml_tree_node *node)
 {
     const struct yaml_value value = yaml_value_parse_scalar(node->text, node->is_unquoted);
 
     if (value.kind == YAML_VALUE_NULL)
         return;
-    const char *expected_description = check_scalar(validator, key, node, &value);
-    if (expected_description && expected_description == key->choices)
-        registry_validator_reject(validator, key->version_mask, node, "%s: must be one of %s",
-                                  validator->key_path, expected_description);
+    const char *expected_description =
+        describe_expected_scalar_if_invalid(validator, key, node, &value);
+    if (expected_description && expected_description == key->allowed_values)
+        registry_validator_reject(validator, key->registry_version_mask, node,
+                                  "%s: must be one of %s", validator->key_path,
+                                  expected_description);
     else if (expected_description)
         reject_value(validator, key, node, expected_description);
     else
         record_extracted_value(validator, key, node);
 }
 
-static void validate_value(struct registry_validator *validator, const struct registry_key *key,
+static void validate_value(struct registry_validator *validator,
+                           const struct registry_schema_key *key,
                            const struct yaml_tree_node *node);
 
-static void validate_list(struct registry_validator *validator, const struct registry_key *key,
-                          const struct yaml_tree_node *node)
+static void validate_list(struct registry_validator *validator,
+                          const struct registry_schema_key *key, const struct yaml_tree_node *node)
 {
-    struct registry_key element_schema = *key;
+    struct registry_schema_key element_schema = *key;
 
     element_schema.type =
         key->type == REGISTRY_TYPE_STRING_LIST ? REGISTRY_TYPE_STRING : REGISTRY_TYPE_STRUCT;
     for (const struct yaml_tree_item *item = node->first_item; item; item = item->next) {
-        const size_t outer_element_start = validator->list_element_start;
-        validator->list_element_start = validator->value_count;
+        const size_t saved_first_value_index = validator->list_element_first_value_index;
+        validator->list_element_first_value_index = validator->value_count;
         validate_value(validator, &element_schema, item->value);
-        validator->list_element_start = outer_element_start;
+        validator->list_element_first_value_index = saved_first_value_index;
     }
 }
 
-static const struct registry_key *find_key(const struct registry_key *members, const char *name)
+static const struct registry_schema_key *find_key(const struct registry_schema_key *members,
+                                                  const char *name)
 {
     for (; members->name; members++)
         if (strcmp(members->name, name) == 0)
@@ -253,11 +261,11 @@ static const struct registry_key *find_key(const struct registry_key *members, c
 
 static void validate_map_entry(void *owner, const struct yaml_tree_item *item)
 {
-    const struct mapping_context *context = owner;
+    const struct map_validation_context *context = owner;
     struct registry_validator *validator = context->validator;
-    const struct registry_key *key = context->value_schema
-                                         ? context->value_schema
-                                         : find_key(context->fixed_keys, item->key->text);
+    const struct registry_schema_key *key = context->value_schema
+                                                ? context->value_schema
+                                                : find_key(context->fixed_keys, item->key->text);
     const size_t length = strlen(validator->key_path);
 
     if (!key)
@@ -276,11 +284,11 @@ static void validate_map_entry(void *owner, const struct yaml_tree_item *item)
 }
 
 /* Validates a YAML mapping. If its keys are free-form, one schema applies to all of its values. */
-static void validate_map(struct registry_validator *validator, const struct registry_key *key,
-                         const struct yaml_tree_node *node)
+static void validate_map(struct registry_validator *validator,
+                         const struct registry_schema_key *key, const struct yaml_tree_node *node)
 {
-    struct registry_key value_schema = *key;
-    struct mapping_context context = {validator, key->child_keys, NULL};
+    struct registry_schema_key value_schema = *key;
+    struct map_validation_context context = {validator, key->child_keys, NULL};
 
     value_schema.type = key->type == REGISTRY_TYPE_HTTP_HEADERS ? REGISTRY_TYPE_STRING_LIST
                                                                 : REGISTRY_TYPE_STRUCT_LIST;
@@ -292,8 +300,8 @@ static void validate_map(struct registry_validator *validator, const struct regi
         yaml_tree_for_each(node, validate_map_entry, &context);
 }
 
-static void validate_value(struct registry_validator *validator, const struct registry_key *key,
-                           const struct yaml_tree_node *node)
+static void validate_value(struct registry_validator *validator,
+                           const struct registry_schema_key *key, const struct yaml_tree_node *node)
 {
     const bool is_list =
         key->type == REGISTRY_TYPE_STRING_LIST || key->type == REGISTRY_TYPE_STRUCT_LIST;
@@ -321,9 +329,9 @@ static bool is_null(const struct yaml_tree_node *node)
 
 void registry_validator_run(struct registry_validator *validator, const struct yaml_tree_node *root)
 {
-    const struct registry_key *keys = registry_key_get_top_level_keys();
+    const struct registry_schema_key *keys = registry_schema_get_top_level_keys();
     const struct yaml_tree_node *version = yaml_tree_find(root, keys->name);
-    struct mapping_context context = {validator, keys, NULL};
+    struct map_validation_context context = {validator, keys, NULL};
 
     if (!root || (root->kind == YAML_TREE_MAP && (!version || is_null(version)))) {
         registry_validator_reject(validator, REGISTRY_ANY, NULL,

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_schema.h"
 #include "supervisord/distribution/yaml_tree.h"
 
 #define REGISTRY_VALIDATOR_VALUES_MAX     256
@@ -28,15 +28,15 @@ struct registry_extracted_value {
 
 struct registry_validator {
     /* Bit mask of the registry versions that reject the configuration. */
-    unsigned rejecting_versions;
+    unsigned rejecting_version_mask;
     /* First error for version 2 and for version 3, as "line N: PATH: ...". */
-    char first_errors[2][REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    char first_error_per_version[2][REGISTRY_VALIDATOR_MESSAGE_BYTES];
     /* Error message about a driver or other plugin that no registry release includes, or "". */
     char unknown_plugin_message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     char key_path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */
     size_t value_count;
     /* Index in `values` at which the values of the current YAML list element begin. */
-    size_t list_element_start;
+    size_t list_element_first_value_index;
     struct registry_extracted_value values[REGISTRY_VALIDATOR_VALUES_MAX];
     size_t warnings_bytes;
     /* Consecutive NUL-terminated warnings about settings that are valid but unwise. */

@@ -11,8 +11,8 @@
 #include "base/net/proxy.h"
 #include "base/net/url.h"
 #include "base/string_list.h"
+#include "supervisord/distribution/registry_env_override.h"
 #include "supervisord/distribution/registry_option.h"
-#include "supervisord/distribution/registry_overlay.h"
 #include "supervisord/distribution/registry_section.h"
 #include "supervisord/distribution/yaml_value.h"
 
@@ -24,12 +24,12 @@
 _Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_STRING_LIST_BYTES,
                "there is room for all remarks");
 _Static_assert(REGISTRY_VALIDATOR_MESSAGE_BYTES <=
-                   sizeof(((struct registry_info *)0)->reject_reason),
+                   sizeof(((struct registry_config_info *)0)->reject_reason),
                "there is room for a refusal");
 
 struct extractor {
     struct registry_validator validator;
-    struct registry_info info;
+    struct registry_config_info info;
     struct registry_storage storage;
 };
 
@@ -48,7 +48,7 @@ static const struct yaml_tree_node *find_setting_value(const struct extractor *e
 static void add_referenced_file(struct extractor *extractor, const struct yaml_tree_node *node,
                                 const char *name)
 {
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
 
     if (!node || node->text[0] == '\0' || node->env_variable_name)
         return;
@@ -96,7 +96,7 @@ static void copy_value(struct extractor *extractor, const struct yaml_tree_node 
 static void add_endpoint(struct extractor *extractor, const struct yaml_tree_node *node,
                          enum registry_endpoint_kind kind)
 {
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
     struct registry_endpoint *endpoint = &info->endpoints[info->endpoint_count];
 
     if (!node || info->endpoint_count == REGISTRY_YAML_ENDPOINTS_MAX ||
@@ -161,7 +161,7 @@ static void format_listen_address(char addr[REGISTRY_LISTEN_ADDRESS_BYTES], cons
 static void extract_listen_address(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_setting_value(extractor, REGISTRY_SETTING_HTTP_ADDR);
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
 
     if (strcmp(registry_validator_get_string(&extractor->validator, REGISTRY_SETTING_HTTP_NET),
                "unix") == 0)
@@ -181,7 +181,7 @@ static void extract_listen_address(struct extractor *extractor)
 static void extract_debug_addr(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_setting_value(extractor, REGISTRY_SETTING_DEBUG_ADDR);
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
     char host[REGISTRY_LISTEN_ADDRESS_BYTES];
 
     if (!node)
@@ -240,19 +240,19 @@ static void extract_drain_timeout(struct extractor *extractor)
  */
 static void extract_server_name(struct extractor *extractor, const char *name)
 {
-    char *server_name = extractor->info.server_name;
+    char *tls_server_name = extractor->info.tls_server_name;
     struct address address;
 
-    if (address_parse(name, &address) < 0 && server_name[0] == '\0' &&
-        strlen(name) < sizeof(extractor->info.server_name) &&
+    if (address_parse(name, &address) < 0 && tls_server_name[0] == '\0' &&
+        strlen(name) < sizeof(extractor->info.tls_server_name) &&
         name[strspn(name, HOSTNAME_CHARS)] == '\0')
-        memcpy(server_name, name, strlen(name));
+        memcpy(tls_server_name, name, strlen(name));
 }
 
 static void extract_tls(struct extractor *extractor)
 {
     const struct yaml_tree_node *name = NULL;
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
     struct url url;
 
     info->uses_letsencrypt = find_setting_value(extractor, REGISTRY_SETTING_LETSENCRYPT_CACHE);
@@ -296,7 +296,7 @@ static void extract_http_host(struct extractor *extractor)
         registry_validator_warn(&extractor->validator, node,
                                 "http.host: says nothing without http:// or https:// before it");
     else
-        add_endpoint(extractor, node, REGISTRY_ENDPOINT_UPLOAD_HOST);
+        add_endpoint(extractor, node, REGISTRY_ENDPOINT_EXTERNAL_URL);
     if (strncmp(node->text, "http://", strlen("http://")) == 0 &&
         find_setting_value(extractor, REGISTRY_SETTING_TLS_CERTIFICATE))
         registry_validator_warn(&extractor->validator, node,
@@ -349,7 +349,7 @@ static bool is_behind_proxy(const char *endpoint, const struct s3_config *s3)
 
 static void extract_s3(struct extractor *extractor, const struct s3_config *s3)
 {
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
     char endpoint[REGISTRY_PATH_BYTES - sizeof("https://")] = "";
 
     extract_option(extractor, "regionendpoint", s3->endpoint, endpoint, sizeof(endpoint));
@@ -380,7 +380,7 @@ static void extract_storage(struct extractor *extractor)
         registry_validator_next_value(&extractor->validator, REGISTRY_SETTING_STORAGE, NULL);
     const struct yaml_tree_node *options;
     const char *driver = registry_section_get_storage_driver(&extractor->validator, &options);
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
 
     snprintf(info->storage_driver, sizeof(info->storage_driver), "%s", driver);
     info->readonly = registry_option_get_bool(
@@ -411,12 +411,12 @@ static void extract_redirects(struct extractor *extractor)
     const struct yaml_tree_node *middleware =
         registry_section_get_middleware(&extractor->validator);
     const struct yaml_tree_node *options;
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
     const size_t old_endpoint_count = info->endpoint_count;
 
     const bool is_s3 =
         strncmp(registry_section_get_storage_driver(&extractor->validator, &options), "s3", 2) == 0;
-    info->redirect_is_explicit = redirect;
+    info->has_explicit_redirect_setting = redirect;
     if (registry_option_get_bool(redirect, "disable", false))
         return;
     for (const struct yaml_tree_item *item = middleware ? middleware->first_item : NULL; item;
@@ -429,11 +429,11 @@ static void extract_redirects(struct extractor *extractor)
     }
     for (size_t i = 0; i < old_endpoint_count && info->endpoint_count == old_endpoint_count; i++)
         if (info->endpoints[i].kind == REGISTRY_ENDPOINT_STORAGE)
-            info->redirect_target = info->endpoints[i];
+            info->download_redirect_target = info->endpoints[i];
     if (is_s3)
         add_endpoint(extractor, yaml_tree_find(options, "redirectendpoint"),
                      REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT);
-    info->has_redirect_endpoint = info->redirect_target.kind != REGISTRY_ENDPOINT_NONE &&
+    info->has_redirect_endpoint = info->download_redirect_target.kind != REGISTRY_ENDPOINT_NONE &&
                                   info->endpoint_count > old_endpoint_count;
 }
 
@@ -451,15 +451,15 @@ static void extract_middleware(struct extractor *extractor)
 
 static void extract_auth(struct extractor *extractor)
 {
-    static const char *const files[] = {"path", "rootcertbundle", "jwks"};
+    static const char *const file_option_names[] = {"path", "rootcertbundle", "jwks"};
     const struct yaml_tree_node *options;
     const char *name = registry_section_get_auth_backend(&extractor->validator, &options);
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
     snprintf(extractor->info.auth_backend, sizeof(extractor->info.auth_backend), "%s", name);
-    for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
-        snprintf(path, sizeof(path), "auth.%s.%s", name, files[i]);
-        add_referenced_file(extractor, yaml_tree_find(options, files[i]), path);
+    for (size_t i = 0; i < ARRAY_SIZE(file_option_names); i++) {
+        snprintf(path, sizeof(path), "auth.%s.%s", name, file_option_names[i]);
+        add_referenced_file(extractor, yaml_tree_find(options, file_option_names[i]), path);
     }
     /* With autoredirect, clients log in at the address that they pull from. */
     if (strcmp(name, "token") == 0 && !registry_option_get_bool(options, "autoredirect", false))
@@ -515,14 +515,15 @@ static void extract_registry_info(struct extractor *extractor)
 static int finish_extraction(struct extractor *extractor, struct err *err)
 {
     const struct registry_validator *validator = &extractor->validator;
-    struct registry_info *info = &extractor->info;
-    const char *first_error = validator->first_errors[validator->rejecting_versions == REGISTRY_3];
+    struct registry_config_info *info = &extractor->info;
+    const char *first_error =
+        validator->first_error_per_version[validator->rejecting_version_mask == REGISTRY_3];
 
-    if (validator->rejecting_versions == REGISTRY_ANY)
-        return err_set(err, EINVAL, "%s", validator->first_errors[0]);
-    info->rejecting_versions = validator->unknown_plugin_message[0]
-                                   ? REGISTRY_ANY
-                                   : (uint8_t)validator->rejecting_versions;
+    if (validator->rejecting_version_mask == REGISTRY_ANY)
+        return err_set(err, EINVAL, "%s", validator->first_error_per_version[0]);
+    info->rejecting_version_mask = validator->unknown_plugin_message[0]
+                                       ? REGISTRY_ANY
+                                       : (uint8_t)validator->rejecting_version_mask;
     memcpy(info->reject_reason,
            validator->unknown_plugin_message[0] ? validator->unknown_plugin_message : first_error,
            sizeof(validator->unknown_plugin_message));
@@ -537,72 +538,75 @@ static int finish_extraction(struct extractor *extractor, struct err *err)
  * releases must compute identically. Also, regha itself sets one of the environment variables
  * depending on the redirect target.
  */
-static void extract_config_digest_inputs(struct extractor *extractor,
-                                         struct extractor *no_env_extractor,
-                                         const struct yaml_tree_node *no_env_root)
+static void extract_settings_without_environment(struct extractor *extractor,
+                                                 struct extractor *file_only_extractor,
+                                                 const struct yaml_tree_node *file_only_root)
 {
-    struct registry_info *info = &extractor->info;
+    struct registry_config_info *info = &extractor->info;
     const struct yaml_tree_node *options;
 
-    registry_validator_run(&no_env_extractor->validator, no_env_root);
-    extract_registry_info(no_env_extractor);
+    registry_validator_run(&file_only_extractor->validator, file_only_root);
+    extract_registry_info(file_only_extractor);
     (void)registry_section_get_storage_driver(&extractor->validator, &options);
     const struct yaml_tree_node *endpoint = yaml_tree_find(options, "regionendpoint");
-    if (endpoint && registry_endpoint_is_loopback(info->redirect_target.host) &&
-        !registry_endpoint_is_loopback(no_env_extractor->info.redirect_target.host))
+    if (endpoint && registry_endpoint_is_loopback(info->download_redirect_target.host) &&
+        !registry_endpoint_is_loopback(file_only_extractor->info.download_redirect_target.host))
         registry_validator_warn(&extractor->validator, endpoint,
                                 "clients cannot follow redirects to %s: set "
                                 "REGISTRY_STORAGE_REDIRECT_DISABLE=true",
-                                info->redirect_target.host);
-    info->referenced_files_bytes = no_env_extractor->info.referenced_files_bytes;
-    memcpy(info->referenced_files, no_env_extractor->info.referenced_files,
+                                info->download_redirect_target.host);
+    info->referenced_files_bytes = file_only_extractor->info.referenced_files_bytes;
+    memcpy(info->referenced_files, file_only_extractor->info.referenced_files,
            sizeof(info->referenced_files));
-    memcpy(&info->redirect_target, &no_env_extractor->info.redirect_target,
-           sizeof(info->redirect_target));
-    info->redirect_is_explicit = no_env_extractor->info.redirect_is_explicit;
-    info->has_redirect_endpoint = no_env_extractor->info.has_redirect_endpoint;
+    memcpy(&info->download_redirect_target, &file_only_extractor->info.download_redirect_target,
+           sizeof(info->download_redirect_target));
+    info->has_explicit_redirect_setting = file_only_extractor->info.has_explicit_redirect_setting;
+    info->has_redirect_endpoint = file_only_extractor->info.has_redirect_endpoint;
 }
 
 /*
  * Parses, validates and extracts the registry's configuration. The array of extractors must be
  * zeroed; its second element is used for config.yml without the environment.
  */
-static int parse_and_extract(const struct registry_config_source *source, bool needs_info,
-                             struct arena *arena, struct extractor extractors[2], struct err *err)
+static int parse_and_extract_config(const struct registry_config_source *source,
+                                    bool should_extract_info, struct arena *arena,
+                                    struct extractor extractors[2], struct err *err)
 {
     const unsigned versions = source->major_version == 2   ? REGISTRY_2
                               : source->major_version == 3 ? REGISTRY_3
                                                            : REGISTRY_ANY;
     struct registry_validator *validator = &extractors->validator;
-    const struct yaml_tree_node *no_env_root = NULL;
-    int r = yaml_tree_read(source->yaml, source->yaml_bytes, arena, &no_env_root, err);
-    const struct yaml_tree_node *root = no_env_root;
+    const struct yaml_tree_node *file_only_root = NULL;
+    int r = yaml_tree_parse(source->yaml, source->yaml_bytes, arena, &file_only_root, err);
+    const struct yaml_tree_node *root = file_only_root;
 
     if (r == 0)
-        r = registry_overlay_apply(&root, source->environment, versions, arena, err);
+        r = registry_env_override_apply(&root, source->environment, versions, arena, err);
     if (r < 0)
         return r;
     registry_validator_run(validator, root);
-    if (validator->rejecting_versions != REGISTRY_ANY)
+    if (validator->rejecting_version_mask != REGISTRY_ANY)
         registry_section_validate(validator);
     registry_storage_validate(validator, source->environment);
-    const unsigned accepting_versions = versions & ~validator->rejecting_versions;
-    if (validator->rejecting_versions == REGISTRY_ANY || (!needs_info && accepting_versions == 0))
-        return err_set(err, EINVAL, "%s", validator->first_errors[versions == REGISTRY_3]);
+    const unsigned accepting_versions = versions & ~validator->rejecting_version_mask;
+    if (validator->rejecting_version_mask == REGISTRY_ANY ||
+        (!should_extract_info && accepting_versions == 0))
+        return err_set(err, EINVAL, "%s",
+                       validator->first_error_per_version[versions == REGISTRY_3]);
     registry_storage_extract(validator, source->environment,
                              accepting_versions ? accepting_versions : versions,
                              &extractors->storage);
-    if (!needs_info)
+    if (!should_extract_info)
         return 0;
     extract_registry_info(extractors);
-    if (root != no_env_root)
-        extract_config_digest_inputs(extractors, &extractors[1], no_env_root);
+    if (root != file_only_root)
+        extract_settings_without_environment(extractors, &extractors[1], file_only_root);
     return finish_extraction(extractors, err);
 }
 
-int registry_yaml_resolve(const struct registry_config_source *source,
-                          struct registry_info *ret_info, struct registry_storage *ret_storage,
-                          struct err *err)
+int registry_yaml_parse_with_environment(const struct registry_config_source *source,
+                                         struct registry_config_info *ret_info,
+                                         struct registry_storage *ret_storage, struct err *err)
 {
     if (source->yaml_bytes == 0)
         return err_set(err, EINVAL, "is empty");
@@ -611,7 +615,7 @@ int registry_yaml_resolve(const struct registry_config_source *source,
                        REGISTRY_YAML_BYTES_MAX);
     struct arena *arena = arena_new();
     struct extractor *extractors = arena ? arena_allocate(arena, 2, sizeof(*extractors)) : NULL;
-    const int r = extractors ? parse_and_extract(source, ret_info, arena, extractors, err)
+    const int r = extractors ? parse_and_extract_config(source, ret_info, arena, extractors, err)
                              : err_set(err, ENOMEM, "no memory");
 
     /* memcpy() includes the zeroed padding, because callers compare the results with memcmp(). */
@@ -625,10 +629,10 @@ int registry_yaml_resolve(const struct registry_config_source *source,
     return r;
 }
 
-int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_info *ret_info,
-                       struct err *err)
+int registry_yaml_parse(const char *bytes, size_t length_bytes,
+                        struct registry_config_info *ret_info, struct err *err)
 {
     const struct registry_config_source source = {.yaml = bytes, .yaml_bytes = length_bytes};
 
-    return registry_yaml_resolve(&source, ret_info, NULL, err);
+    return registry_yaml_parse_with_environment(&source, ret_info, NULL, err);
 }

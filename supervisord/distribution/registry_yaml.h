@@ -24,7 +24,7 @@
 #define REGISTRY_YAML_BYTES_MAX     ((size_t)1024 * 1024)
 #define REGISTRY_YAML_ENDPOINTS_MAX 16
 
-struct registry_info {
+struct registry_config_info {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
     /* Host part of `listen_address`; "" means all addresses. */
@@ -39,7 +39,7 @@ struct registry_info {
     /* http.tls.letsencrypt is set, so clients must send a TLS server name (SNI). */
     bool uses_letsencrypt;
     /* A TLS server name that the registry accepts; "" if none is configured. */
-    char server_name[128];
+    char tls_server_name[128];
     /* http.tls.clientcas is set, so a probe without a client certificate is rejected. */
     bool requires_client_certificate;
     bool has_http_secret;       /* http.secret is set. */
@@ -54,8 +54,8 @@ struct registry_info {
     bool s3_uses_http_proxy;
     char bucket[64];
     struct registry_endpoint
-        redirect_target; /* The storage endpoint, if clients are redirected there to download images. */
-    bool redirect_is_explicit; /* storage.redirect is set explicitly. */
+        download_redirect_target; /* The storage endpoint, if clients are redirected there to download images. */
+    bool has_explicit_redirect_setting; /* storage.redirect is set explicitly. */
     /*
      * storage.s3.redirectendpoint is set. Distribution 3 redirects clients to that endpoint; 2.8
      * ignores it.
@@ -84,7 +84,7 @@ struct registry_info {
      * configuration. Rejection by both is normally a parse error; it is recorded here only for an
      * unknown plugin, which a custom build may include.
      */
-    uint8_t rejecting_versions;
+    uint8_t rejecting_version_mask;
     char reject_reason[192]; /* Why the versions in `rejecting_versions` fail to start. */
 };
 
@@ -105,12 +105,12 @@ struct registry_config_source {
  * version must accept it. Without `ret_info`, the version in `source->major_version` must accept
  * it.
  */
-int registry_yaml_resolve(const struct registry_config_source *source,
-                          struct registry_info *ret_info, struct registry_storage *ret_storage,
-                          struct err *err);
+int registry_yaml_parse_with_environment(const struct registry_config_source *source,
+                                         struct registry_config_info *ret_info,
+                                         struct registry_storage *ret_storage, struct err *err);
 
 /* Like registry_yaml_resolve(), but for config.yml alone, without environment variables. */
-int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_info *ret_info,
-                       struct err *err);
+int registry_yaml_parse(const char *bytes, size_t length_bytes,
+                        struct registry_config_info *ret_info, struct err *err);
 
 #endif

@@ -13,7 +13,7 @@
 #define PARSER_ERROR_BYTES_MAX 64
 
 /* A list or map that is still being parsed. */
-struct open_collection {
+struct unfinished_collection {
     struct yaml_tree_node *node;
     struct yaml_tree_item *last_item;
     const struct yaml_tree_node *pending_key; /* In a map: the key whose value comes next. */
@@ -32,7 +32,7 @@ struct builder {
     unsigned line;
     size_t value_count;
     size_t depth;
-    struct open_collection open_collections[YAML_TREE_DEPTH_MAX];
+    struct unfinished_collection unfinished_collections[YAML_TREE_DEPTH_MAX];
     /* Newest first, so that an anchor shadows older ones of the same name. */
     const struct anchor *anchors;
     const struct yaml_tree_node *root;
@@ -63,7 +63,7 @@ static bool is_merge_key(const struct yaml_tree_node *name)
     return name && name->is_unquoted && strcmp(name->text, "<<") == 0;
 }
 
-static bool is_mergeable(const struct yaml_tree_node *value)
+static bool is_valid_merge_key_value(const struct yaml_tree_node *value)
 {
     for (const struct yaml_tree_item *item = value->first_item;
          item && value->kind == YAML_TREE_LIST; item = item->next)
@@ -72,7 +72,7 @@ static bool is_mergeable(const struct yaml_tree_node *value)
     return value->kind != YAML_TREE_SCALAR;
 }
 
-static int append_item(struct builder *builder, struct open_collection *parent,
+static int append_item(struct builder *builder, struct unfinished_collection *parent,
                        const struct yaml_tree_node *node)
 {
     struct yaml_tree_item *item = arena_allocate(builder->arena, 1, sizeof(*item));
@@ -100,7 +100,7 @@ static int attach_node(struct builder *builder, const struct yaml_tree_node *nod
         builder->root = node;
         return 0;
     }
-    struct open_collection *parent = &builder->open_collections[builder->depth - 1];
+    struct unfinished_collection *parent = &builder->unfinished_collections[builder->depth - 1];
     if (parent->node->kind == YAML_TREE_LIST || parent->pending_key)
         return append_item(builder, parent, node);
     if (node->kind != YAML_TREE_SCALAR)
@@ -199,18 +199,19 @@ static int begin_collection(struct builder *builder, enum yaml_tree_kind kind,
     if (result == 0)
         result = attach_node(builder, node);
     if (result == 0)
-        builder->open_collections[builder->depth++] = (struct open_collection){.node = node};
+        builder->unfinished_collections[builder->depth++] =
+            (struct unfinished_collection){.node = node};
     return result;
 }
 
 /* Finishes a list or map. All of its children are complete at this point. */
 static int end_collection(struct builder *builder)
 {
-    struct yaml_tree_node *node = builder->open_collections[--builder->depth].node;
+    struct yaml_tree_node *node = builder->unfinished_collections[--builder->depth].node;
     unsigned depth = 0, value_count = 1;
 
     for (const struct yaml_tree_item *item = node->first_item; item; item = item->next) {
-        if (item->is_merge_key && !is_mergeable(item->value))
+        if (item->is_merge_key && !is_valid_merge_key_value(item->value))
             return fail_at_line(builder, "<<: must be a mapping or a list of mappings");
         depth = MAX(item->value->subtree_height, depth);
         value_count += item->value->value_count + (item->key != NULL);
@@ -275,17 +276,18 @@ static int fail_with_syntax_error(struct builder *builder, const yaml_parser_t *
 static int read_events(struct builder *builder, yaml_parser_t *parser, const char *bytes,
                        size_t length_bytes)
 {
-    bool has_more = true;
+    bool has_more_events = true;
     int result = 0;
 
-    while (has_more && result == 0) {
+    while (has_more_events && result == 0) {
         yaml_event_t event;
         if (!yaml_parser_parse(parser, &event)) {
             builder->line = find_error_line(parser, bytes, length_bytes);
             return fail_with_syntax_error(builder, parser);
         }
         result = handle_event(builder, &event);
-        has_more = event.type != YAML_STREAM_END_EVENT && event.type != YAML_DOCUMENT_END_EVENT;
+        has_more_events =
+            event.type != YAML_STREAM_END_EVENT && event.type != YAML_DOCUMENT_END_EVENT;
         yaml_event_delete(&event);
     }
     return result;
@@ -306,16 +308,16 @@ static int build_tree(struct builder *builder, const char *bytes, size_t length_
     return r;
 }
 
-int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
-                   const struct yaml_tree_node **ret_root, struct err *err)
+int yaml_tree_parse(const char *bytes, size_t length_bytes, struct arena *arena,
+                    const struct yaml_tree_node **ret_root, struct err *err)
 {
     struct builder builder = {.arena = arena, .err = err, .line = 1};
 
     return build_tree(&builder, bytes, length_bytes, ret_root);
 }
 
-int yaml_tree_read_env_variable(const char *name, const char *value, struct arena *arena,
-                                const struct yaml_tree_node **ret_root)
+int yaml_tree_parse_env_variable(const char *name, const char *value, struct arena *arena,
+                                 const struct yaml_tree_node **ret_root)
 {
     struct err
         ignored_error; /* The error message is discarded, because it may quote a secret value. */

@@ -50,15 +50,15 @@ struct yaml_tree_item {
  * there is no document. Returns 0, -ENOMEM, or -EINVAL with a message that includes the line
  * number.
  */
-int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
-                   const struct yaml_tree_node **ret_root, struct err *err);
+int yaml_tree_parse(const char *bytes, size_t length_bytes, struct arena *arena,
+                    const struct yaml_tree_node **ret_root, struct err *err);
 
 /*
  * Like yaml_tree_read(), but parses `value`, the content of the environment variable `name`. The
  * nodes keep a pointer to `name`.
  */
-int yaml_tree_read_env_variable(const char *name, const char *value, struct arena *arena,
-                                const struct yaml_tree_node **ret_root);
+int yaml_tree_parse_env_variable(const char *name, const char *value, struct arena *arena,
+                                 const struct yaml_tree_node **ret_root);
 
 /*
  * Calls `visit` for each pair of the map, expanding merge keys in place. Of duplicate keys, the

@@ -18,7 +18,7 @@ static bool is_one_of(const char *text, const char *const *names)
 }
 
 /* Returns the digit's value from 0 to 35, or 99 if it is not a digit in any base. */
-static unsigned digit_value(char byte)
+static unsigned get_digit_value(char byte)
 {
     if (byte >= '0' && byte <= '9')
         return (unsigned)(byte - '0');
@@ -32,8 +32,11 @@ static unsigned digit_value(char byte)
 /* Consumes a "0x", "0o" or "0b" prefix and returns the base. A bare leading 0 means octal. */
 static unsigned parse_base_prefix(const char **text)
 {
-    const char letter = (char)((*text)[0] == '0' ? (*text)[1] | 0x20 : 0);
-    const unsigned base = letter == 'x' ? 16 : letter == 'o' ? 8 : letter == 'b' ? 2 : 0;
+    const char prefix_letter = (char)((*text)[0] == '0' ? (*text)[1] | 0x20 : 0);
+    const unsigned base = prefix_letter == 'x'   ? 16
+                          : prefix_letter == 'o' ? 8
+                          : prefix_letter == 'b' ? 2
+                                                 : 0;
 
     if (base != 0)
         *text += 2;
@@ -50,7 +53,7 @@ static bool parse_integer(const char *text, int64_t *ret_integer)
     if (*text == '\0')
         return false;
     for (; *text; text++) {
-        const unsigned digit = digit_value(*text);
+        const unsigned digit = get_digit_value(*text);
         if (digit >= base || __builtin_mul_overflow(integer, (int64_t)base, &integer) ||
             __builtin_add_overflow(integer, (int64_t)digit, &integer))
             return false;
@@ -61,9 +64,11 @@ static bool parse_integer(const char *text, int64_t *ret_integer)
 
 static int64_t saturate_to_int64(double number)
 {
-    const double limit = 9.2e18;
+    const double max_magnitude = 9.2e18;
 
-    return number > limit ? INT64_MAX : number < -limit ? INT64_MIN : (int64_t)number;
+    return number > max_magnitude    ? INT64_MAX
+           : number < -max_magnitude ? INT64_MIN
+                                     : (int64_t)number;
 }
 
 /*
@@ -195,13 +200,13 @@ bool yaml_value_parse_duration(const char *text, int64_t *ret_ns)
         return false;
     while (*text) {
         double number;
-        size_t unit_bytes;
+        size_t unit_name_length;
         const size_t digits = parse_decimal(text, &number);
-        const double unit_ns = parse_duration_unit(text + digits, &unit_bytes);
+        const double unit_ns = parse_duration_unit(text + digits, &unit_name_length);
         if (unit_ns == 0 || digits == 0)
             return false;
         total_ns += number * unit_ns;
-        text += digits + unit_bytes;
+        text += digits + unit_name_length;
     }
     if (total_ns > 9.2e18)
         return false;

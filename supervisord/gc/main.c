@@ -18,7 +18,7 @@
 #include "base/file.h"
 #include "base/os/options.h"
 #include "base/registry_environment.h"
-#include "supervisord/distribution/registry_release.h"
+#include "supervisord/distribution/registry_binary.h"
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/gc/bucket.h"
 #include "supervisord/gc/directory.h"
@@ -69,8 +69,8 @@ static int read_config(int argc, char **argv, struct registry_storage *ret_stora
         return err_set(err, -r, "%.160s %.80s", argv[2], cause.text);
     const struct registry_config_source source = {
         file.bytes, file.length_bytes, (const char *const *)environ,
-        program ? registry_release_detect_major_version(program) : 0};
-    r = registry_yaml_resolve(&source, NULL, ret_storage, &cause);
+        program ? registry_binary_detect_major_version(program) : 0};
+    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, &cause);
     file_free(&file);
     if (r < 0)
         return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause.text);

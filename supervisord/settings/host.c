@@ -17,7 +17,7 @@
 #include "base/registry_environment_file.h"
 #include "base/string_list.h"
 #include "probes/message.h"
-#include "supervisord/distribution/registry_release.h"
+#include "supervisord/distribution/registry_binary.h"
 #include "supervisord/settings/host_file.h"
 #include "supervisord/settings/networks.h"
 
@@ -33,7 +33,7 @@
 struct registry_info_entry {
     char path[REGISTRY_PATH_BYTES];
     int result;
-    struct registry_info info;
+    struct registry_config_info info;
     struct err err;
 };
 
@@ -125,20 +125,21 @@ static uint32_t exclude_vips(void *owner, const struct settings *settings)
  * the missing settings.
  */
 static int parse_config_with_environment(const struct registry_params *params,
-                                         const struct file *config, struct registry_info *info,
+                                         const struct file *config,
+                                         struct registry_config_info *info,
                                          struct registry_storage *storage, struct err *err)
 {
     char lines[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     struct registry_environment environment;
     const struct registry_config_source source = {
         config->bytes, config->length_bytes, environment.variables,
-        registry_release_detect_major_version(params->argv)};
+        registry_binary_detect_major_version(params->argv)};
     struct err environment_err;
     const int environment_result = registry_environment_file_load_and_merge(
         REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params), lines, &environment, &environment_err);
     const bool is_invalid = environment_result == -EINVAL || environment_result == -EFBIG;
     const int r = is_invalid ? err_set(err, EINVAL, "%s", environment_err.text)
-                             : registry_yaml_resolve(&source, info, storage, err);
+                             : registry_yaml_parse_with_environment(&source, info, storage, err);
 
     explicit_bzero(lines, sizeof(lines));
     if (environment_result == 0 || is_invalid)
@@ -146,7 +147,7 @@ static int parse_config_with_environment(const struct registry_params *params,
     const unsigned version = source.major_version == 2   ? REGISTRY_2
                              : source.major_version == 3 ? REGISTRY_3
                                                          : 0;
-    if (r < 0 || (info && (info->rejecting_versions & version) != 0))
+    if (r < 0 || (info && (info->rejecting_version_mask & version) != 0))
         return err_set(err, EACCES, "depends on its environment_file (%.180s)",
                        environment_err.text);
     *err = environment_err;
@@ -154,8 +155,8 @@ static int parse_config_with_environment(const struct registry_params *params,
 }
 
 int host_parse_registry_config(const struct registry_params *params, const char *yaml,
-                               struct registry_info *ret_info, struct registry_storage *ret_storage,
-                               struct err *err)
+                               struct registry_config_info *ret_info,
+                               struct registry_storage *ret_storage, struct err *err)
 {
     CLEANUP(file_free)
     struct file file = {.bytes = yaml ? strdup(yaml) : NULL,
@@ -170,7 +171,7 @@ int host_parse_registry_config(const struct registry_params *params, const char 
 static int read_registry_info(struct registry_info_entry *entry,
                               const struct registry_params *params)
 {
-    struct registry_info *info = &entry->info;
+    struct registry_config_info *info = &entry->info;
     char warning[ERR_TEXT_BYTES + 48];
     const int r = host_parse_registry_config(params, NULL, info, NULL, &entry->err);
 
@@ -190,7 +191,7 @@ static struct registry_info_entry *find_entry(struct host *host, const char *pat
 }
 
 static int get_registry_info(void *owner, const struct registry_params *params,
-                             const struct registry_info **ret_info)
+                             const struct registry_config_info **ret_info)
 {
     struct host *host = owner;
     struct registry_info_entry *entry = find_entry(host, params->config_path);
@@ -208,7 +209,7 @@ static int get_registry_info(void *owner, const struct registry_params *params,
 }
 
 int host_skip_registry_info(void *owner, const struct registry_params *params,
-                            const struct registry_info **ret_info)
+                            const struct registry_config_info **ret_info)
 {
     (void)owner;
     (void)params;
@@ -313,7 +314,7 @@ static int check_file_as_user(void *owner, const char *user, const char *path,
 static int detect_registry_version(void *owner, const char *path)
 {
     (void)owner;
-    return registry_release_detect_major_version(path);
+    return registry_binary_detect_major_version(path);
 }
 
 static bool has_permission(const struct stat *status, const struct passwd *user, mode_t permission)
@@ -351,7 +352,7 @@ static bool can_user_execute(void *owner, const char *name, const char *path)
 static bool has_storage_driver(void *owner, const char *path, const char *driver)
 {
     (void)owner;
-    return registry_release_has_storage_driver(path, driver);
+    return registry_binary_has_storage_driver(path, driver);
 }
 
 static int read_sysctl(void *owner, const char *name)

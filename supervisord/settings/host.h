@@ -33,7 +33,7 @@ struct settings_host_ops host_get_callbacks(struct host *host);
  * registries' config.yml.
  */
 int host_skip_registry_info(void *owner, const struct registry_params *params,
-                            const struct registry_info **ret_info);
+                            const struct registry_config_info **ret_info);
 
 /*
  * host_parse_registry_config() parses a registry's config.yml together with its environment. A
@@ -43,8 +43,8 @@ int host_skip_registry_info(void *owner, const struct registry_params *params,
  */
 #define HOST_ENVIRONMENT_FILE_UNREADABLE 1
 int host_parse_registry_config(const struct registry_params *params, const char *yaml,
-                               struct registry_info *ret_info, struct registry_storage *ret_storage,
-                               struct err *err);
+                               struct registry_config_info *ret_info,
+                               struct registry_storage *ret_storage, struct err *err);
 
 /* Stores user data for a caller-supplied get_registry_info callback. */
 void host_set_user_data(struct host *host, void *owner);

@@ -10,7 +10,7 @@
 #include "base/bundle.h"
 #include "base/ipc/sealed_memfd.h"
 #include "registry-launcher/message.h"
-#include "supervisord/distribution/registry_release.h"
+#include "supervisord/distribution/registry_binary.h"
 #include "supervisord/settings/host.h"
 
 static struct registry_cache_entry *find_entry(struct registry_cache *cache, const char *path)
@@ -36,7 +36,7 @@ static struct registry_cache_entry *get_or_add_entry(struct registry_cache *cach
  * make regha.conf invalid.
  */
 static int get_cached_registry_info(void *owner, const struct registry_params *params,
-                                    const struct registry_info **ret_info)
+                                    const struct registry_config_info **ret_info)
 {
     const struct registry_cache_entry *entry =
         registry_cache_find(host_get_user_data(owner), params->config_path);
@@ -74,7 +74,7 @@ int registry_cache_read_settings(struct registry_cache *cache, const char *path,
 
 /* The parsed config.yml of a registry. It is compared with memcmp(), so padding must be zeroed. */
 struct parsed_config {
-    struct registry_info info;
+    struct registry_config_info info;
     struct registry_storage storage;
 };
 
@@ -104,7 +104,7 @@ static bool fill_source_from_bundle(const struct bundle *bundle, struct arena *a
         environment[count++] = variable;
     }
     source->environment = environment;
-    source->major_version = program ? registry_release_detect_major_version(program) : 0;
+    source->major_version = program ? registry_binary_detect_major_version(program) : 0;
     return environment;
 }
 
@@ -119,7 +119,8 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
     struct registry_config_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
     struct arena *arena = arena_new();
     const int r = arena && fill_source_from_bundle(&bundle, arena, &source)
-                      ? registry_yaml_resolve(&source, &ret_parsed->info, &ret_parsed->storage, err)
+                      ? registry_yaml_parse_with_environment(&source, &ret_parsed->info,
+                                                             &ret_parsed->storage, err)
                       : err_set(err, ENOMEM, "no memory");
     arena_free(arena);
     return r;
@@ -159,8 +160,9 @@ static void merge_local_and_bundle_info(struct registry_cache_entry *entry)
      * Take the redirect settings from this node's files, because regha uses them to decide whether
      * to disable redirects in the local registry's environment.
      */
-    entry->merged_info.redirect_target = entry->local_info.redirect_target;
-    entry->merged_info.redirect_is_explicit = entry->local_info.redirect_is_explicit;
+    entry->merged_info.download_redirect_target = entry->local_info.download_redirect_target;
+    entry->merged_info.has_explicit_redirect_setting =
+        entry->local_info.has_explicit_redirect_setting;
     entry->merged_info.has_redirect_endpoint = entry->local_info.has_redirect_endpoint;
 }
 
@@ -225,7 +227,7 @@ int registry_cache_get_s3_config(const struct registry_cache *cache, const char 
 
     if (!entry)
         return -ENOENT;
-    const struct registry_info *active_info =
+    const struct registry_config_info *active_info =
         entry->has_bundle_info ? &entry->bundle_info : &entry->local_info;
     if (!active_info->is_storage_accessible || active_info->bucket[0] == '\0')
         return -ENOENT;

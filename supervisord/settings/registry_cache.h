@@ -19,19 +19,19 @@ struct registry_cache_entry {
     /* Path of the registry's configuration; "" if the entry is unused. */
     char path[REGISTRY_PATH_BYTES];
     bool has_local_info;
-    struct registry_info local_info;
+    struct registry_config_info local_info;
     bool has_bundle_info;
     char bundle_digest[DIGEST_TEXT_BYTES];
     /*
      * Values from the config.yml in the active configuration bundle, which may differ from this
      * node's file.
      */
-    struct registry_info bundle_info;
+    struct registry_config_info bundle_info;
     /*
      * Values from the active configuration bundle, combined with those from this node's files.
      * Defaults for regha.conf are computed from them.
      */
-    struct registry_info merged_info;
+    struct registry_config_info merged_info;
     /* S3 settings from this node's files and from the active bundle. Both contain secrets. */
     struct s3_config local_s3, bundle_s3;
     char error[192]; /* Why the files last read by the launcher could not be parsed, or "". */

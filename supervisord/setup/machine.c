@@ -95,7 +95,7 @@ static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
     const struct s3_config *file = &storage.s3;
     struct err ignored_err;
     const bool differs =
-        registry_yaml_resolve(&source, NULL, &storage, &ignored_err) < 0 ||
+        registry_yaml_parse_with_environment(&source, NULL, &storage, &ignored_err) < 0 ||
         strcmp(file->endpoint, s3->endpoint) != 0 || strcmp(file->region, s3->region) != 0 ||
         strcmp(file->bucket, s3->bucket) != 0 || strcmp(file->access_key, s3->access_key) != 0 ||
         strcmp(file->secret_key, s3->secret_key) != 0 ||
@@ -111,7 +111,7 @@ static void read_registry_config(struct setup_machine *machine)
     const char *const supplied_text = machine->supplied_files->contents[SETUP_FILE_REGISTRY_CONFIG];
     struct setup_answers *answers = &machine->configured_values;
     struct registry_storage storage;
-    struct registry_info info;
+    struct registry_config_info info;
     struct err ignored_err;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};

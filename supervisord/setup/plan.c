@@ -18,10 +18,10 @@
 static int validate_registry_config(const struct setup_machine *machine, const char *yaml,
                                     struct err *err)
 {
-    struct registry_info info;
+    struct registry_config_info info;
 
     if (!machine->supplied_files->contents[SETUP_FILE_REGISTRY_CONFIG])
-        return registry_yaml_read(yaml, strlen(yaml), &info, err);
+        return registry_yaml_parse(yaml, strlen(yaml), &info, err);
     /*
      * A config.yml from another node may depend on an environment file that is not on this machine
      * yet.

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 #define VARIABLES_MAX        128
 #define IS_TERMINATED(field) (memchr((field), '\0', sizeof(field)) != NULL)
 
-static void check_accepted(const struct registry_info *facts)
+static void check_accepted(const struct registry_config_info *facts)
 {
     assert(IS_TERMINATED(facts->listen_address) && IS_TERMINATED(facts->host) &&
            IS_TERMINATED(facts->auth_backend));
@@ -58,7 +58,7 @@ static void resolve(char *bytes, size_t size)
     const char *environment[VARIABLES_MAX + 1] = {NULL};
     struct registry_config_source source = {bytes, size, environment, (int)(size % 4)};
     struct registry_storage storage;
-    struct registry_info facts;
+    struct registry_config_info facts;
     struct err err = {""};
     char *end;
 
@@ -70,14 +70,14 @@ static void resolve(char *bytes, size_t size)
         source.yaml_bytes -= (size_t)(end + 1 - source.yaml);
         source.yaml = end + 1;
     }
-    if (registry_yaml_resolve(&source, &facts, &storage, &err) == 0) {
+    if (registry_yaml_parse_with_environment(&source, &facts, &storage, &err) == 0) {
         check_accepted(&facts);
-        if (facts.rejecting_versions == 0)
+        if (facts.rejecting_version_mask == 0)
             check_storage(&storage);
     } else {
         assert(err.text[0] != '\0' && strchr(err.text, '\n') == NULL);
     }
-    if (registry_yaml_resolve(&source, NULL, &storage, &err) == 0)
+    if (registry_yaml_parse_with_environment(&source, NULL, &storage, &err) == 0)
         check_storage(&storage);
 }
 

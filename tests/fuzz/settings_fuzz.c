@@ -21,7 +21,7 @@ const char *__lsan_default_suppressions(void)
     return "leak:strbuf_append\n";
 }
 
-static const struct registry_info known_facts = {
+static const struct registry_config_info known_facts = {
     .listen_address = ":5000",
     .port = 5000,
     .storage_driver = "s3",
@@ -33,7 +33,7 @@ static const struct registry_info known_facts = {
 
 /* A path that ends in x simulates a file that has not been read yet. */
 static int find_facts(void *owner, const struct registry_params *params,
-                      const struct registry_info **ret_facts)
+                      const struct registry_config_info **ret_facts)
 {
     (void)owner;
     if (params->config_path[strlen(params->config_path) - 1] == 'x')

@@ -59,7 +59,8 @@ static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ]
     return -ENODEV;
 }
 
-static int read_facts(struct host_fixture *fixture, const char *path, struct registry_info *facts)
+static int read_facts(struct host_fixture *fixture, const char *path,
+                      struct registry_config_info *facts)
 {
     const char *name = strrchr(path, '/');
     char golden_path[256];
@@ -69,7 +70,7 @@ static int read_facts(struct host_fixture *fixture, const char *path, struct reg
     snprintf(golden_path, sizeof(golden_path), "%s%s", fixture->dir, name ? name : "/none");
     int result = file_read(golden_path, REGISTRY_YAML_BYTES_MAX, &file, &err);
     if (result == 0) {
-        result = registry_yaml_read(file.bytes, file.length_bytes, facts, &err);
+        result = registry_yaml_parse(file.bytes, file.length_bytes, facts, &err);
         file_free(&file);
     }
     if (result < 0)
@@ -78,10 +79,10 @@ static int read_facts(struct host_fixture *fixture, const char *path, struct reg
 }
 
 static int find_facts(void *owner, const struct registry_params *params,
-                      const struct registry_info **ret_facts)
+                      const struct registry_config_info **ret_facts)
 {
     struct host_fixture *fixture = owner;
-    struct registry_info *facts = &fixture->facts[fixture->fact_count++ % 4];
+    struct registry_config_info *facts = &fixture->facts[fixture->fact_count++ % 4];
 
     if (fixture->facts_are_unknown)
         return -EAGAIN;

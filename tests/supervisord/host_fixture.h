@@ -19,7 +19,7 @@ struct host_fixture {
     const char *dir;         /* Directory of the YAML files. */
     const char *ca_file;     /* not NULL: the store has TLS, and the registry trusts this file */
     size_t fact_count;
-    struct registry_info facts[4];
+    struct registry_config_info facts[4];
     char error[ERR_TEXT_BYTES];
 };
 

@@ -125,7 +125,7 @@ static void add_peers_from_s3_endpoints(struct derive_context *derive)
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct registry_params *params = &settings->registries[i].params;
         const char *path = params->config_path;
-        const struct registry_info *info;
+        const struct registry_config_info *info;
         struct url url;
 
         if (path[0] == '\0' ||

@@ -53,7 +53,7 @@ void derive_registry_defaults(struct derive_context *derive, size_t registry_ind
 
 /* Reports an error or warning if a registry cannot listen on its configured address. */
 void derive_listen_check(struct derive_context *derive, const struct settings_registry *registry,
-                         const struct registry_info *info);
+                         const struct registry_config_info *info);
 
 /*
  * Checks that the endpoints in a registry's config.yml remain reachable for clients and after a
@@ -61,11 +61,11 @@ void derive_listen_check(struct derive_context *derive, const struct settings_re
  * there is a warning.
  */
 void derive_endpoints_check(struct derive_context *derive, struct settings_registry *registry,
-                            const struct registry_info *info);
+                            const struct registry_config_info *info);
 
 /* Warns about files that the registry's user cannot read, and about expiring certificates. */
 void derive_files_check(struct derive_context *derive, const struct settings_registry *registry,
-                        const struct registry_info *info);
+                        const struct registry_config_info *info);
 
 /*
  * Adds probes for the registry's MinIO and Redis servers, unless regha.conf defines probes of those
@@ -74,7 +74,7 @@ void derive_files_check(struct derive_context *derive, const struct settings_reg
  */
 void derive_probes_add_minio_and_redis(struct derive_context *derive,
                                        struct settings_registry *registry,
-                                       const struct registry_info *info);
+                                       const struct registry_config_info *info);
 /*
  * Adds the registry's default readiness probe and makes its virtual router require that probe. The
  * probe reads a manifest, because /v2/ returns 200 even while the storage hangs. Call this after
@@ -82,7 +82,8 @@ void derive_probes_add_minio_and_redis(struct derive_context *derive,
  */
 void derive_probes_add_readiness_probe(struct derive_context *derive,
                                        struct settings_registry *registry,
-                                       const struct registry_info *info, const char *storage_probe);
+                                       const struct registry_config_info *info,
+                                       const char *storage_probe);
 
 /*
  * Adds a probe that checks each registry at its VIP, as clients reach it. The probe is a copy of
@@ -109,7 +110,7 @@ struct probe_params *derive_probes_add_for_registry(struct derive_context *deriv
  */
 const char *derive_storage_probes_add(struct derive_context *derive,
                                       const struct settings_registry *registry,
-                                      const struct registry_info *info);
+                                      const struct registry_config_info *info);
 
 /*
  * Adds a ping probe for policy.gateway, if set. A node that has lost all peers uses this probe to
@@ -132,7 +133,7 @@ void derive_registry_drop_pending_probes(struct derive_context *derive);
  * Load-balances the port of a registry that runs on every node, or warns why that is not possible.
  */
 void derive_lb_add_registry_port(struct derive_context *derive, struct settings_registry *registry,
-                                 const struct registry_info *info);
+                                 const struct registry_config_info *info);
 
 /* Adds the load-balanced ports that are configured on virtual routers. */
 void derive_lb_add_configured_ports(struct derive_context *derive);

@@ -14,13 +14,13 @@ static const struct endpoint_rule endpoint_rules[REGISTRY_ENDPOINT_KIND_COUNT] =
                                    [ENDPOINT_AT_EXTERNAL_HOST] =
                                        "on another node it cannot listen there"},
                                   ENDPOINT_ADVICE_USE_WILDCARD},
-    [REGISTRY_ENDPOINT_UPLOAD_HOST] = {"http.host",
-                                       {[ENDPOINT_AT_LOOPBACK] =
-                                            "clients are told to push to themselves, so "
-                                            "every push fails",
-                                        [ENDPOINT_AT_NODE] =
-                                            "every push fails while another node is Active"},
-                                       ENDPOINT_ADVICE_USE_VIP},
+    [REGISTRY_ENDPOINT_EXTERNAL_URL] = {"http.host",
+                                        {[ENDPOINT_AT_LOOPBACK] =
+                                             "clients are told to push to themselves, so "
+                                             "every push fails",
+                                         [ENDPOINT_AT_NODE] =
+                                             "every push fails while another node is Active"},
+                                        ENDPOINT_ADVICE_USE_VIP},
     [REGISTRY_ENDPOINT_STORAGE] = {"the storage's endpoint",
                                    {[ENDPOINT_AT_NODE] =
                                         "while that is off no node can read an image"},

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/string_list.h"
-#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_schema.h"
 #include "supervisord/settings/derive/endpoint_rule.h"
 
 #define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
@@ -13,7 +13,7 @@
 struct endpoint_check_context {
     struct derive_context *derive;
     struct settings_registry *registry;
-    const struct registry_info *info;
+    const struct registry_config_info *info;
 };
 
 static bool is_node_address(const struct settings_node *node, const struct address *address)
@@ -161,12 +161,12 @@ static bool check_redirect_endpoint(const struct endpoint_check_context *context
             "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
             "middleware named redirect, with a baseurl, instead",
             params->config_path);
-    if (version == 0 && !context->info->redirect_is_explicit)
+    if (version == 0 && !context->info->has_explicit_redirect_setting)
         derive_warn(
             context->derive, params->config_path,
             "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
             "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
-            params->config_path, context->info->redirect_target.host);
+            params->config_path, context->info->download_redirect_target.host);
     return version != 2;
 }
 
@@ -176,7 +176,7 @@ static bool check_redirect_endpoint(const struct endpoint_check_context *context
  */
 static void check_redirects(const struct endpoint_check_context *context)
 {
-    const struct registry_endpoint *storage_endpoint = &context->info->redirect_target;
+    const struct registry_endpoint *storage_endpoint = &context->info->download_redirect_target;
     struct registry_params *params = &context->registry->params;
     const char *config = params->config_path;
 
@@ -186,7 +186,7 @@ static void check_redirects(const struct endpoint_check_context *context)
     if (context->info->has_redirect_endpoint && check_redirect_endpoint(context))
         return;
     if (!registry_endpoint_is_loopback(storage_endpoint->host)) {
-        if (!context->info->redirect_is_explicit)
+        if (!context->info->has_explicit_redirect_setting)
             derive_warn(context->derive, config,
                         "%s, line %u: clients are sent to %s for images: write redirect: "
                         "{disable: true} under storage, or false if all of them reach it",
@@ -218,23 +218,23 @@ static void check_version_accepts_config(const struct endpoint_check_context *co
                                         [REGISTRY_ANY] =
                                             "no release of the registry starts with it"};
     const struct settings_host_ops *host = context->derive->host;
-    const struct registry_info *info = context->info;
+    const struct registry_config_info *info = context->info;
     const struct registry_params *params = &context->registry->params;
-    const int version = info->rejecting_versions != 0 && host->detect_registry_version
+    const int version = info->rejecting_version_mask != 0 && host->detect_registry_version
                             ? host->detect_registry_version(host->owner, params->argv)
                             : 0;
     const unsigned installed_versions = version == 2   ? REGISTRY_2
                                         : version == 3 ? REGISTRY_3
                                                        : REGISTRY_ANY;
 
-    if ((info->rejecting_versions & installed_versions) == 0)
+    if ((info->rejecting_version_mask & installed_versions) == 0)
         return;
     if (version != 0 && host->get_registry_error)
         derive_report_error(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                            names[info->rejecting_versions], info->reject_reason);
+                            names[info->rejecting_version_mask], info->reject_reason);
     else
         derive_warn(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                    names[info->rejecting_versions], info->reject_reason);
+                    names[info->rejecting_version_mask], info->reject_reason);
 }
 
 /*
@@ -247,7 +247,7 @@ static void check_storage_driver(const struct endpoint_check_context *context)
     const struct registry_params *params = &context->registry->params;
     const char *driver = context->info->storage_driver;
 
-    if (context->info->rejecting_versions != 0 || !host->has_storage_driver ||
+    if (context->info->rejecting_version_mask != 0 || !host->has_storage_driver ||
         !host->detect_registry_version ||
         host->detect_registry_version(host->owner, params->argv) == 0 ||
         host->has_storage_driver(host->owner, params->argv, driver))
@@ -258,7 +258,7 @@ static void check_storage_driver(const struct endpoint_check_context *context)
 }
 
 void derive_endpoints_check(struct derive_context *derive, struct settings_registry *registry,
-                            const struct registry_info *info)
+                            const struct registry_config_info *info)
 {
     const struct endpoint_check_context context = {derive, registry, info};
     const char *config = registry->params.config_path;

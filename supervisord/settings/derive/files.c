@@ -56,7 +56,7 @@ static void check_file(struct derive_context *derive, const struct settings_regi
 }
 
 void derive_files_check(struct derive_context *derive, const struct settings_registry *registry,
-                        const struct registry_info *info)
+                        const struct registry_config_info *info)
 {
     const struct settings *settings = derive->settings;
 

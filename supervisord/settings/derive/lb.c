@@ -45,7 +45,8 @@ static const char *add_lb_port(struct settings *settings, const struct settings_
  * request. With filesystem storage, an explicit `share = true` declares that all nodes mount the
  * same directory.
  */
-static const char *find_load_balancing_problem(const struct registry_info *info, bool is_explicit)
+static const char *find_load_balancing_problem(const struct registry_config_info *info,
+                                               bool is_explicit)
 {
     if (info->is_pull_through_cache)
         return "it is a pull-through cache, and each of those expires what it fetched by itself";
@@ -87,7 +88,7 @@ static void disable_blob_descriptor_cache(struct derive_context *derive,
 }
 
 void derive_lb_add_registry_port(struct derive_context *derive, struct settings_registry *registry,
-                                 const struct registry_info *info)
+                                 const struct registry_config_info *info)
 {
     const bool is_explicit = derive_is_field_set(derive, &registry->is_load_balanced);
 

@@ -16,7 +16,7 @@ static const char *find_regha_port_key(const struct settings *settings, uint16_t
 
 static void check_port_not_used_by_regha(struct derive_context *derive,
                                          const struct settings_registry *registry,
-                                         const struct registry_info *info)
+                                         const struct registry_config_info *info)
 {
     const char *port_owner = find_regha_port_key(derive->settings, info->port);
 
@@ -86,7 +86,7 @@ static const char *find_debug_port_conflict(const struct settings *settings,
 /* A registry exits if its debug server cannot listen. */
 static void warn_debug_port_conflict(struct derive_context *derive,
                                      const struct settings_registry *registry,
-                                     const struct registry_info *info)
+                                     const struct registry_config_info *info)
 {
     const char *config = registry->params.config_path;
     const char *port_owner =
@@ -103,7 +103,7 @@ static void warn_debug_port_conflict(struct derive_context *derive,
 /* The registry runs without CAP_NET_BIND_SERVICE, so it cannot bind a privileged port. */
 static void warn_privileged_port(struct derive_context *derive,
                                  const struct settings_registry *registry,
-                                 const struct registry_info *info)
+                                 const struct registry_config_info *info)
 {
     const char *config = registry->params.config_path;
 
@@ -121,7 +121,7 @@ static void warn_privileged_port(struct derive_context *derive,
  */
 static void warn_listen_on_vip(struct derive_context *derive,
                                const struct settings_registry *registry,
-                               const struct registry_info *info)
+                               const struct registry_config_info *info)
 {
     const char *config = registry->params.config_path;
     struct address address;
@@ -141,7 +141,7 @@ static void warn_listen_on_vip(struct derive_context *derive,
 }
 
 void derive_listen_check(struct derive_context *derive, const struct settings_registry *registry,
-                         const struct registry_info *info)
+                         const struct registry_config_info *info)
 {
     check_port_not_used_by_regha(derive, registry, info);
     warn_port_conflict(derive, registry);

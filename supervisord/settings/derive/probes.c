@@ -27,12 +27,12 @@
 struct registry_probe_context {
     struct derive_context *derive;
     const struct settings_registry *registry;
-    const struct registry_info *info;
+    const struct registry_config_info *info;
     /* Name of the probe that reads the storage as the registry does, or "". */
     const char *storage_probe;
 };
 
-_Static_assert(sizeof(((struct registry_info *)0)->server_name) == PROBE_HOST_BYTES,
+_Static_assert(sizeof(((struct registry_config_info *)0)->tls_server_name) == PROBE_HOST_BYTES,
                "a registry's name is one to ask for");
 
 /* Where a backend server is, relative to this node. */
@@ -337,7 +337,7 @@ static void add_redis_probe(const struct registry_probe_context *context,
 
 static void add_redis_probes(const struct registry_probe_context *context)
 {
-    const struct registry_info *info = context->info;
+    const struct registry_config_info *info = context->info;
     size_t count = 0;
 
     if (has_configured_redis_probe(context->derive))
@@ -441,11 +441,11 @@ static const char *find_storage_probe_name(const struct registry_probe_context *
 }
 
 /* Returns the reason why the registry's TLS settings would reject the read probe, or NULL. */
-static const char *find_tls_probe_problem(const struct registry_info *info)
+static const char *find_tls_probe_problem(const struct registry_config_info *info)
 {
     if (info->requires_client_certificate)
         return "asks for client certificates, so its probe only connects";
-    if (info->uses_letsencrypt && info->server_name[0] == '\0')
+    if (info->uses_letsencrypt && info->tls_server_name[0] == '\0')
         return "has neither http.tls.letsencrypt.hosts nor http.host, and answers nobody who asks "
                "for no name, so its probe only connects";
     return NULL;
@@ -458,7 +458,7 @@ static const char *find_tls_probe_problem(const struct registry_info *info)
 static void configure_read_probe(const struct registry_probe_context *context,
                                  struct probe_params *probe)
 {
-    const struct registry_info *info = context->info;
+    const struct registry_config_info *info = context->info;
     const char *scheme = info->uses_tls ? "https" : "http";
     const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
                              strcmp(info->host, "::") == 0;
@@ -467,7 +467,7 @@ static void configure_read_probe(const struct registry_probe_context *context,
     const char *path = "";
 
     if (info->uses_tls && !tls_problem)
-        memcpy(probe->server_name, info->server_name, sizeof(probe->server_name));
+        memcpy(probe->server_name, info->tls_server_name, sizeof(probe->server_name));
     if (tls_problem) {
         probe->type = PROBE_TYPE_TCP;
         /* A tcp probe has no TLS, so validation rejects any value but the default. */
@@ -566,7 +566,7 @@ void derive_probes_add_gateway(struct derive_context *derive)
 
 void derive_probes_add_minio_and_redis(struct derive_context *derive,
                                        struct settings_registry *registry,
-                                       const struct registry_info *info)
+                                       const struct registry_config_info *info)
 {
     struct registry_probe_context context = {derive, registry, info, ""};
 
@@ -576,7 +576,8 @@ void derive_probes_add_minio_and_redis(struct derive_context *derive,
 
 void derive_probes_add_readiness_probe(struct derive_context *derive,
                                        struct settings_registry *registry,
-                                       const struct registry_info *info, const char *storage_probe)
+                                       const struct registry_config_info *info,
+                                       const char *storage_probe)
 {
     const struct registry_probe_context context = {derive, registry, info, storage_probe};
 

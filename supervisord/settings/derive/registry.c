@@ -145,7 +145,7 @@ static void check_command(struct derive_context *derive, const struct settings_r
 }
 
 static void add_files_from_config(struct derive_context *derive, struct settings_registry *registry,
-                                  const struct registry_info *info)
+                                  const struct registry_config_info *info)
 {
     struct registry_params *params = &registry->params;
     const bool is_default = !derive_is_field_set(derive, params->files);
@@ -172,7 +172,7 @@ static void add_files_from_config(struct derive_context *derive, struct settings
  */
 static void set_default_overlapping_restart(struct derive_context *derive,
                                             struct settings_registry *registry,
-                                            const struct registry_info *info,
+                                            const struct registry_config_info *info,
                                             bool is_default_command)
 {
     struct registry_params *params = &registry->params;
@@ -202,7 +202,8 @@ static void copy_environment_settings(struct derive_context *derive,
     derive_report_error(derive, path, "is one file too many, must be one of fewer");
 }
 
-static const char *find_drain_timeout_warning(int64_t drain_ns, const struct registry_info *info)
+static const char *find_drain_timeout_warning(int64_t drain_ns,
+                                              const struct registry_config_info *info)
 {
     if (info && info->drain_timeout_ns > drain_ns)
         return "is shorter than its own http.draintimeout, so it will be killed while it drains";
@@ -214,7 +215,7 @@ static const char *find_drain_timeout_warning(int64_t drain_ns, const struct reg
 
 static void set_default_drain_timeout(struct derive_context *derive,
                                       struct settings_registry *registry,
-                                      const struct registry_info *info)
+                                      const struct registry_config_info *info)
 {
     int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
@@ -269,7 +270,7 @@ static void generate_http_secret(struct derive_context *derive, struct settings_
 
 static void warn_local_storage(struct derive_context *derive,
                                const struct settings_registry *registry,
-                               const struct registry_info *info)
+                               const struct registry_config_info *info)
 {
     if (strcmp(info->storage_driver, "filesystem") != 0 &&
         strcmp(info->storage_driver, "inmemory") != 0)
@@ -279,12 +280,12 @@ static void warn_local_storage(struct derive_context *derive,
                 registry->params.config_path, info->storage_driver);
 }
 
-static const struct registry_info *load_registry_info(struct derive_context *derive,
-                                                      struct settings_registry *registry)
+static const struct registry_config_info *load_registry_info(struct derive_context *derive,
+                                                             struct settings_registry *registry)
 {
     const struct settings_host_ops *host = derive->host;
     const char *path = registry->params.config_path;
-    const struct registry_info *info = NULL;
+    const struct registry_config_info *info = NULL;
 
     if (path[0] == '\0')
         return NULL;
@@ -333,7 +334,7 @@ static void warn_duplicate_config_path(struct derive_context *derive,
 }
 
 static void apply_registry_info(struct derive_context *derive, struct settings_registry *registry,
-                                const struct registry_info *info)
+                                const struct registry_config_info *info)
 {
     registry->is_config_parsed = true;
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
@@ -369,7 +370,7 @@ void derive_registry_defaults(struct derive_context *derive, size_t registry_ind
     const bool is_default_command = set_default_command(derive, registry);
     check_command(derive, registry);
     copy_environment_settings(derive, registry);
-    const struct registry_info *info = load_registry_info(derive, registry);
+    const struct registry_config_info *info = load_registry_info(derive, registry);
     set_default_drain_timeout(derive, registry, info);
     set_default_overlapping_restart(derive, registry, info, is_default_command);
     if (info)

@@ -33,7 +33,7 @@ static const char read_timeout_origin_text[] = "what a read from the registry ma
  * Formats the URL of the S3 endpoint. If config.yml sets none, uses the regional host name of
  * Amazon S3.
  */
-static bool format_storage_url(const struct registry_info *info, char url[PROBE_URL_BYTES])
+static bool format_storage_url(const struct registry_config_info *info, char url[PROBE_URL_BYTES])
 {
     const bool is_aws_china_region = strncmp(info->region, "cn-", 3) == 0;
     struct url parsed_url;
@@ -104,7 +104,8 @@ static bool is_region_set(const char *region)
 }
 
 static bool make_bucket_probe(const struct settings_registry *registry,
-                              const struct registry_info *info, struct probe_params *ret_probe)
+                              const struct registry_config_info *info,
+                              struct probe_params *ret_probe)
 {
     struct probe_params probe = {.name = BUCKET_READ_PROBE_NAME,
                                  .type = PROBE_TYPE_S3,
@@ -131,7 +132,8 @@ static bool make_bucket_probe(const struct settings_registry *registry,
  * registry is running.
  */
 static void add_write_probe(struct derive_context *derive, const struct settings_registry *registry,
-                            const struct registry_info *info, const struct probe_params *read_probe)
+                            const struct registry_config_info *info,
+                            const struct probe_params *read_probe)
 {
     struct probe_params probe = *read_probe;
 
@@ -153,7 +155,7 @@ static void add_write_probe(struct derive_context *derive, const struct settings
  */
 static bool can_verify_certificate(struct derive_context *derive,
                                    const struct settings_registry *registry,
-                                   const struct registry_info *info)
+                                   const struct registry_config_info *info)
 {
     const struct settings_host_ops *host = derive->host;
     struct err err;
@@ -169,7 +171,7 @@ static bool can_verify_certificate(struct derive_context *derive,
 
 static const char *add_bucket_probes(struct derive_context *derive,
                                      const struct settings_registry *registry,
-                                     const struct registry_info *info)
+                                     const struct registry_config_info *info)
 {
     struct probe_params probe;
 
@@ -189,7 +191,7 @@ static const char *add_bucket_probes(struct derive_context *derive,
 
 static const char *add_dir_probe(struct derive_context *derive,
                                  const struct settings_registry *registry,
-                                 const struct registry_info *info)
+                                 const struct registry_config_info *info)
 {
     struct probe_params probe = {.type = PROBE_TYPE_FILE,
                                  .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
@@ -224,7 +226,7 @@ static bool has_configured_s3_probe(const struct derive_context *derive)
 
 const char *derive_storage_probes_add(struct derive_context *derive,
                                       const struct settings_registry *registry,
-                                      const struct registry_info *info)
+                                      const struct registry_config_info *info)
 {
     if (has_configured_s3_probe(derive))
         return "";

@@ -322,7 +322,7 @@ struct settings {
 };
 
 /* Values read from a registry's config.yml; see distribution/registry_yaml.h. */
-struct registry_info;
+struct registry_config_info;
 
 /*
  * Callbacks that query this host. Tests replace them to fake the kernel and the disk. Unless noted
@@ -348,7 +348,7 @@ struct settings_host_ops {
      * available yet.
      */
     int (*get_registry_info)(void *owner, const struct registry_params *params,
-                             const struct registry_info **ret_info);
+                             const struct registry_config_info **ret_info);
     /*
      * Returns the message for a get_registry_info() error other than -EAGAIN, or NULL if only the
      * errno is known.

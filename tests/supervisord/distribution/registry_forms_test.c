@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_schema.h"
 #include "supervisord/distribution/registry_yaml.h"
 
 #define TABLE      "../../golden/registry_forms.txt"
@@ -61,7 +61,7 @@ static void write_full_config(const char *form, FILE *out)
  */
 static const char *verdict_for_version(const char *form, int version, struct err *err)
 {
-    struct registry_info facts = {.rejecting_versions = 0};
+    struct registry_config_info facts = {.rejecting_version_mask = 0};
     char *text = NULL;
     size_t length = 0;
     FILE *out = open_memstream(&text, &length);
@@ -69,9 +69,9 @@ static const char *verdict_for_version(const char *form, int version, struct err
     assert_non_null(out);
     write_full_config(form, out);
     assert_int_equal(fclose(out), 0);
-    const int result = registry_yaml_read(text, length, &facts, err);
+    const int result = registry_yaml_parse(text, length, &facts, err);
     free(text);
-    const bool is_refused = facts.rejecting_versions & (version == 2 ? REGISTRY_2 : REGISTRY_3);
+    const bool is_refused = facts.rejecting_version_mask & (version == 2 ? REGISTRY_2 : REGISTRY_3);
     if (result == 0 && is_refused)
         snprintf(err->text, sizeof(err->text), "%s", facts.reject_reason);
     return result < 0 || is_refused ? "refused" : "accepted";

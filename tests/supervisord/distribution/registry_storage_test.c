@@ -17,7 +17,7 @@
 #define NAMED    "regionendpoint: 'http://store:9000', "
 #define ENV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static struct registry_info facts;
+static struct registry_config_info facts;
 static struct registry_storage storage;
 static struct err err;
 
@@ -25,7 +25,7 @@ static int try_resolve(const char *yaml, const char *const *environment, int rel
 {
     const struct registry_config_source source = {yaml, strlen(yaml), environment, release};
 
-    return registry_yaml_resolve(&source, &facts, &storage, &err);
+    return registry_yaml_parse_with_environment(&source, &facts, &storage, &err);
 }
 
 static void resolve(const char *yaml, const char *const *environment, int release)
@@ -70,11 +70,11 @@ static void bundle_inputs_ignore_the_environment(void **unused)
             ENV("REGISTRY_STORAGE_REDIRECT_DISABLE=true", "REGISTRY_HTTP_SECRET=derived",
                 "REGISTRY_REDIS_TLS_KEY={bundle}/1-key"),
             3);
-    assert_string_equal(facts.redirect_target.host, "127.0.0.1");
-    assert_false(facts.redirect_is_explicit || facts.has_http_secret);
+    assert_string_equal(facts.download_redirect_target.host, "127.0.0.1");
+    assert_false(facts.has_explicit_redirect_setting || facts.has_http_secret);
     assert_int_equal(facts.referenced_files_bytes, 0);
     resolve(S3(""), ENV("REGISTRY_STORAGE_S3_REGIONENDPOINT=http://127.0.0.1:9000"), 2);
-    assert_int_equal(facts.redirect_target.kind, REGISTRY_ENDPOINT_NONE);
+    assert_int_equal(facts.download_redirect_target.kind, REGISTRY_ENDPOINT_NONE);
     assert_non_null(strstr(facts.warnings, "clients cannot follow redirects"));
 }
 

@@ -16,19 +16,19 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_schema.h"
 #include "supervisord/distribution/registry_yaml.h"
 
 #define VERSION_LINE "version: 0.1\n"
 #define S3_LINE      "storage: {s3: {region: r, bucket: b, regionendpoint: \"127.0.0.1:9000\"}}\n"
 #define HTTP_LINE    "http: {addr: \":5000\"}\n"
 
-static struct registry_info parse_valid(const char *text)
+static struct registry_config_info parse_valid(const char *text)
 {
-    struct registry_info facts;
+    struct registry_config_info facts;
     struct err err = {""};
 
-    if (registry_yaml_read(text, strlen(text), &facts, &err) != 0)
+    if (registry_yaml_parse(text, strlen(text), &facts, &err) != 0)
         fail_msg("%s in\n%s", err.text, text);
     return facts;
 }
@@ -93,9 +93,9 @@ static void test_reports_invalid_configs(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct registry_info facts;
+        struct registry_config_info facts;
         struct err err = {""};
-        const int result = registry_yaml_read(rows[i].text, strlen(rows[i].text), &facts, &err);
+        const int result = registry_yaml_parse(rows[i].text, strlen(rows[i].text), &facts, &err);
         if (result != -EINVAL || strcmp(err.text, rows[i].message) != 0)
             fail_msg("%s: got %d, %s; want %s", rows[i].rule, result, err.text, rows[i].message);
     }
@@ -104,10 +104,10 @@ static void test_reports_invalid_configs(void **state)
 static void check_refused(const char *rule, const char *text, size_t length_bytes,
                           const char *message)
 {
-    struct registry_info facts;
+    struct registry_config_info facts;
     struct err err = {""};
 
-    if (registry_yaml_read(text, length_bytes, &facts, &err) != -EINVAL ||
+    if (registry_yaml_parse(text, length_bytes, &facts, &err) != -EINVAL ||
         !strstr(err.text, message))
         fail_msg("%s: got %s, want %s", rule, err.text, message);
 }
@@ -140,7 +140,7 @@ static void test_limits_size_depth_and_alias_expansion(void **state)
 
 static void test_parses_distribution_2_config(void **state)
 {
-    const struct registry_info facts = parse_valid(
+    const struct registry_config_info facts = parse_valid(
         "version: 0.1\n"
         "log: {fields: {service: registry}}\n"
         "storage:\n"
@@ -186,11 +186,11 @@ static void test_parses_distribution_2_config(void **state)
 /* A custom build may have a storage driver that no release has. */
 static void test_flags_unknown_storage_driver(void **state)
 {
-    const struct registry_info facts =
+    const struct registry_config_info facts =
         parse_valid(VERSION_LINE HTTP_LINE "storage: {s4: {a: b}}\n");
 
     (void)state;
-    assert_int_equal(facts.rejecting_versions, REGISTRY_ANY);
+    assert_int_equal(facts.rejecting_version_mask, REGISTRY_ANY);
     assert_string_equal(facts.reject_reason,
                         "line 3: storage.s4: is not known, must be one of s3, s3aws, "
                         "filesystem, inmemory, gcs, azure, swift, oss");
@@ -200,7 +200,7 @@ static void test_flags_unknown_storage_driver(void **state)
 /* YAML aliases, merge keys, and keys that override merged ones. */
 static void test_resolves_aliases_and_merge_keys(void **state)
 {
-    struct registry_info facts = parse_valid(
+    struct registry_config_info facts = parse_valid(
         VERSION_LINE "x-store: &store {region: r, bucket: b, regionendpoint: 'http://a:1'}\n"
                      "storage: {s3: {<<: *store, bucket: c, secure: }}\n"
                      "http: {<<: [{addr: ':1', draintimeout: 0}, {addr: ':2', secret: s}]}\n");
@@ -239,17 +239,17 @@ static void test_derives_tls_server_name(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         snprintf(text, sizeof(text), VERSION_LINE S3_LINE "http: {addr: ':5000', %s}\n",
                  rows[i].http);
-        const struct registry_info facts = parse_valid(text);
-        if (strcmp(facts.server_name, rows[i].name) != 0 ||
+        const struct registry_config_info facts = parse_valid(text);
+        if (strcmp(facts.tls_server_name, rows[i].name) != 0 ||
             facts.uses_letsencrypt != rows[i].letsencrypt ||
             facts.uses_tls != facts.uses_letsencrypt)
-            fail_msg("%s: %s", rows[i].http, facts.server_name);
+            fail_msg("%s: %s", rows[i].http, facts.tls_server_name);
     }
 }
 
 static void test_parses_distribution_3_config(void **state)
 {
-    const struct registry_info facts =
+    const struct registry_config_info facts =
         parse_valid("version: 0.1\n"
                     "storage:\n"
                     "  s3: {region: us-east-1, regionendpoint: 'minio:9000', bucket: registry,\n"
@@ -269,7 +269,7 @@ static void test_parses_distribution_3_config(void **state)
     assert_string_equal(facts.auth_backend, "token");
     assert_string_equal(facts.referenced_files, "/root.pem");
     /* docker-registry 2.8 treats the tag section as a second driver. */
-    assert_int_equal(facts.rejecting_versions, REGISTRY_2);
+    assert_int_equal(facts.rejecting_version_mask, REGISTRY_2);
     assert_string_equal(facts.reject_reason,
                         "line 5: storage.tag: is a second driver to this version");
     assert_int_equal(facts.referenced_files_bytes,
@@ -278,7 +278,7 @@ static void test_parses_distribution_3_config(void **state)
 
 static void test_accepts_alternative_notations(void **state)
 {
-    struct registry_info facts = parse_valid(
+    struct registry_config_info facts = parse_valid(
         VERSION_LINE "storage: inmemory\n" HTTP_LINE "auth: {silly: {realm: r, service: s}}\n");
 
     (void)state;

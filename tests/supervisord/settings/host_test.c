@@ -294,7 +294,7 @@ static void test_inspects_files_and_registry_binaries(void **state)
 static void test_reads_registry_facts_from_yaml(void **state)
 {
     const struct fixture *fixture = *state;
-    const struct registry_info *facts = NULL;
+    const struct registry_config_info *facts = NULL;
     struct host *host;
     struct err err;
 

@@ -56,7 +56,7 @@ static void test_docs_match_generated_config(void **state)
 static void test_generated_registry_config_parses_back(void **state)
 {
     struct setup_answers answers = sample_answers;
-    struct registry_info facts;
+    struct registry_config_info facts;
     char found[SETUP_ANSWERS_S3_KEY_BYTES];
     struct err err;
 
@@ -64,7 +64,7 @@ static void test_generated_registry_config_parses_back(void **state)
     snprintf(answers.secret_key, sizeof(answers.secret_key), "%s", "it's: #a \"key\"\\");
     snprintf(answers.minio_url, sizeof(answers.minio_url), "%s", "https://10.0.0.11:9000");
     (void)render_registry_config(&answers);
-    assert_int_equal(registry_yaml_read(output, strlen(output), &facts, &err), 0);
+    assert_int_equal(registry_yaml_parse(output, strlen(output), &facts, &err), 0);
     assert_string_equal(facts.s3_url, answers.minio_url);
     assert_string_equal(facts.bucket, "registry");
     assert_int_equal(facts.port, 5000);
@@ -81,7 +81,7 @@ static void test_generated_registry_config_parses_back(void **state)
 static void test_certificate_enables_tls(void **state)
 {
     struct setup_answers answers = sample_answers;
-    struct registry_info facts;
+    struct registry_config_info facts;
     char found[64];
     struct err err;
 
@@ -90,7 +90,7 @@ static void test_certificate_enables_tls(void **state)
     snprintf(answers.private_key_path, sizeof(answers.private_key_path), "%s", "/etc/its.key");
     assert_false(setup_answers_have_same_registry_config(&answers, &sample_answers));
     (void)render_registry_config(&answers);
-    assert_int_equal(registry_yaml_read(output, strlen(output), &facts, &err), 0);
+    assert_int_equal(registry_yaml_parse(output, strlen(output), &facts, &err), 0);
     assert_true(facts.uses_tls);
     setup_config_find_yaml_value(output, "certificate", found, sizeof(found));
     assert_string_equal(found, answers.certificate_path);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/distribution/registry_release.h"
+#include "supervisord/distribution/registry_binary.h"
 
 #include <fcntl.h>
 #include <link.h>
@@ -53,7 +53,7 @@ static bool find_buildinfo_section(int fd, ElfW(Shdr) * ret_section)
     return false;
 }
 
-int registry_release_detect_major_version(const char *path)
+int registry_binary_detect_major_version(const char *path)
 {
     static const struct {
         const char *package;
@@ -76,7 +76,7 @@ int registry_release_detect_major_version(const char *path)
     return 0;
 }
 
-bool registry_release_has_storage_driver(const char *path, const char *driver)
+bool registry_binary_has_storage_driver(const char *path, const char *driver)
 {
     char package[64];
     struct stat file_status;

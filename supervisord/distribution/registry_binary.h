@@ -5,8 +5,8 @@
  * Go programs store the path of their main package in a dedicated ELF section. Source: Go,
  * debug/buildinfo.
  */
-#ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_RELEASE_H
-#define SUPERVISORD_DISTRIBUTION_REGISTRY_RELEASE_H
+#ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_BINARY_H
+#define SUPERVISORD_DISTRIBUTION_REGISTRY_BINARY_H
 
 #include <stdbool.h>
 
@@ -14,12 +14,12 @@
  * Returns 2 for docker-registry 2.x, 3 for Distribution 3, or 0 for any other or unreadable
  * program.
  */
-int registry_release_detect_major_version(const char *path);
+int registry_binary_detect_major_version(const char *path);
 
 /*
  * Checks whether a registry binary includes a storage driver, because packagers omit some. Returns
  * true if that cannot be determined.
  */
-bool registry_release_has_storage_driver(const char *path, const char *driver);
+bool registry_binary_has_storage_driver(const char *path, const char *driver);
 
 #endif

@@ -7,8 +7,8 @@
  * Each key lists the versions that support it, because a registry ignores an unknown key whatever
  * its value. Source: Distribution, configuration/configuration.go of v2.8.2 and v3.1.1.
  */
-#ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_KEY_H
-#define SUPERVISORD_DISTRIBUTION_REGISTRY_KEY_H
+#ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_SCHEMA_H
+#define SUPERVISORD_DISTRIBUTION_REGISTRY_SCHEMA_H
 
 #include <stdint.h>
 
@@ -79,15 +79,15 @@ enum registry_setting_id {
     REGISTRY_SETTING_COUNT,
 };
 
-struct registry_key {
+struct registry_schema_key {
     const char *name; /* NULL terminates the table. */
     enum registry_value_type type;
-    uint8_t version_mask;
+    uint8_t registry_version_mask;
     enum registry_setting_id setting_id;
-    const struct registry_key *child_keys;
-    const char *choices; /* Allowed values, separated by spaces. */
+    const struct registry_schema_key *child_keys;
+    const char *allowed_values; /* Allowed values, separated by spaces. */
 };
 
-const struct registry_key *registry_key_get_top_level_keys(void);
+const struct registry_schema_key *registry_schema_get_top_level_keys(void);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/distribution/registry_overlay.h"
+#include "supervisord/distribution/registry_env_override.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -8,20 +8,20 @@
 
 #include "base/macro.h"
 #include "registry-launcher/params.h"
-#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_schema.h"
 #include "supervisord/distribution/yaml_value.h"
 
-#define ENV_VARIABLE_PREFIX "REGISTRY_"
-#define NAME_SEGMENTS_MAX   16
+#define ENV_VARIABLE_PREFIX        "REGISTRY_"
+#define VARIABLE_NAME_SEGMENTS_MAX 16
 
 /* State for applying one REGISTRY_* environment variable to the YAML tree. */
 struct env_override {
     struct arena *arena;
     unsigned versions;
-    const char *assignment; /* NAME=value */
+    const char *name_and_value; /* NAME=value */
     const char *name;
     /* The variable's name after ENV_VARIABLE_PREFIX, split at '_'. */
-    char *name_segments[NAME_SEGMENTS_MAX];
+    char *name_segments[VARIABLE_NAME_SEGMENTS_MAX];
     size_t segment_count;
     int error; /* Negative errno after a failure. Later steps remain safe to call. */
 };
@@ -91,10 +91,10 @@ static const struct yaml_tree_node *copy_map_with_key_set(struct env_override *e
     return result;
 }
 
-static const struct yaml_tree_node *parse_value(struct env_override *env_override)
+static const struct yaml_tree_node *parse_variable_value(struct env_override *env_override)
 {
     const struct yaml_tree_node *value = NULL;
-    char *text = arena_strdup(env_override->arena, strchr(env_override->assignment, '=') + 1);
+    char *text = arena_strdup(env_override->arena, strchr(env_override->name_and_value, '=') + 1);
 
     /*
      * The launcher will replace "{bundle}" with a directory path. Mask the braces so that they are
@@ -104,7 +104,7 @@ static const struct yaml_tree_node *parse_value(struct env_override *env_overrid
          placeholder && (placeholder = strstr(placeholder, REGISTRY_BUNDLE_PLACEHOLDER));)
         placeholder[0] = placeholder[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
     const int r =
-        text ? yaml_tree_read_env_variable(env_override->name, text, env_override->arena, &value)
+        text ? yaml_tree_parse_env_variable(env_override->name, text, env_override->arena, &value)
              : -ENOMEM;
     if (r < 0)
         env_override->error = r;
@@ -128,7 +128,7 @@ struct key_search {
     const struct yaml_tree_item *found_item;
 };
 
-static void match_item_to_segment(void *owner, const struct yaml_tree_item *item)
+static void find_key_for_name_segment(void *owner, const struct yaml_tree_item *item)
 {
     struct key_search *key_search = owner;
 
@@ -148,19 +148,19 @@ static const char *to_lower(char *segment)
  * part 1 (S3) is a key of the storage section and part 2 (BUCKET) is a driver option. Later parts
  * are keys inside that option.
  */
-static const struct yaml_tree_node *apply_to_map(struct env_override *env_override,
-                                                 const struct yaml_tree_node *map, size_t i)
+static const struct yaml_tree_node *
+apply_variable_to_map(struct env_override *env_override, const struct yaml_tree_node *map, size_t i)
 {
     struct key_search key_search = {env_override->name_segments[i], NULL};
 
     if (i + 1 == env_override->segment_count)
         return copy_map_with_key_set(env_override, map, to_lower(env_override->name_segments[i]),
-                                     parse_value(env_override));
+                                     parse_variable_value(env_override));
     if (map)
-        yaml_tree_for_each(map, match_item_to_segment, &key_search);
+        yaml_tree_for_each(map, find_key_for_name_segment, &key_search);
     if (!key_search.found_item || is_null(key_search.found_item->value))
         return copy_map_with_key_set(env_override, map, to_lower(env_override->name_segments[i]),
-                                     apply_to_map(env_override, NULL, i + 1));
+                                     apply_variable_to_map(env_override, NULL, i + 1));
     const struct yaml_tree_node *child = key_search.found_item->value;
     /*
      * Like the registry, ignore a variable that addresses a key inside a non-mapping, or inside a
@@ -169,16 +169,17 @@ static const struct yaml_tree_node *apply_to_map(struct env_override *env_overri
     if (child->kind != YAML_TREE_MAP || (i > 1 && child->line != 0))
         return map;
     return copy_map_with_key_set(env_override, map, key_search.found_item->key->text,
-                                 apply_to_map(env_override, child, i + 1));
+                                 apply_variable_to_map(env_override, child, i + 1));
 }
 
-static const struct yaml_tree_node *apply_to_storage_section(struct env_override *env_override,
-                                                             const struct yaml_tree_node *root)
+static const struct yaml_tree_node *apply_variable_to_storage(struct env_override *env_override,
+                                                              const struct yaml_tree_node *root)
 {
     const struct yaml_tree_node *storage = yaml_tree_find(root, "storage");
 
     if (env_override->segment_count == 1)
-        return copy_map_with_key_set(env_override, root, "storage", parse_value(env_override));
+        return copy_map_with_key_set(env_override, root, "storage",
+                                     parse_variable_value(env_override));
     if (is_null(storage))
         storage = NULL;
     else if (storage->kind == YAML_TREE_SCALAR)
@@ -187,7 +188,7 @@ static const struct yaml_tree_node *apply_to_storage_section(struct env_override
     else if (storage->kind == YAML_TREE_LIST)
         return root; /* A list is invalid here; validation reports the error later. */
     return copy_map_with_key_set(env_override, root, "storage",
-                                 apply_to_map(env_override, storage, 1));
+                                 apply_variable_to_map(env_override, storage, 1));
 }
 
 /*
@@ -195,14 +196,14 @@ static const struct yaml_tree_node *apply_to_storage_section(struct env_override
  * because validation merges repeated sections, and a null value clears a section. Unknown keys and
  * list indexes have no effect.
  */
-static const struct yaml_tree_node *apply_to_fixed_key_section(struct env_override *env_override,
-                                                               const struct yaml_tree_node *map,
-                                                               const struct registry_key *key,
-                                                               size_t i)
+static const struct yaml_tree_node *apply_variable_to_section(struct env_override *env_override,
+                                                              const struct yaml_tree_node *map,
+                                                              const struct registry_schema_key *key,
+                                                              size_t i)
 {
     while (key->name && !segment_matches_key(env_override->name_segments[i], key->name))
         key++;
-    if (!key->name || !(key->version_mask & env_override->versions))
+    if (!key->name || !(key->registry_version_mask & env_override->versions))
         return map;
     /*
      * Distribution 3 also accepts REGISTRY_REDIS_OPTIONS_*, because it embeds a Go struct named
@@ -216,29 +217,29 @@ static const struct yaml_tree_node *apply_to_fixed_key_section(struct env_overri
         return copy_map_with_key_set(
             env_override,
             copy_map_with_key_set(env_override, map, key->name, new_null_node(env_override)),
-            key->name, parse_value(env_override));
+            key->name, parse_variable_value(env_override));
     const struct yaml_tree_node *child =
         key->type == REGISTRY_TYPE_STRUCT
-            ? apply_to_fixed_key_section(env_override, NULL, key->child_keys, i + 1)
+            ? apply_variable_to_section(env_override, NULL, key->child_keys, i + 1)
             : NULL;
     return child ? copy_map_with_key_set(env_override, map, key->name, child) : map;
 }
 
 static int split_variable_name(struct env_override *env_override)
 {
-    const size_t length = strcspn(env_override->assignment, "=");
+    const size_t length = strcspn(env_override->name_and_value, "=");
     char *name = allocate_from_arena(env_override, length + 1),
          *rest = allocate_from_arena(env_override, length + 1);
 
     if (!name || !rest)
         return -ENOMEM;
-    env_override->name = memcpy(name, env_override->assignment, length);
+    env_override->name = memcpy(name, env_override->name_and_value, length);
     memcpy(rest, name + strlen(ENV_VARIABLE_PREFIX), length - strlen(ENV_VARIABLE_PREFIX));
     /*
      * Name parts beyond NAME_SEGMENTS_MAX are dropped; no storage driver reads options nested so
      * deeply.
      */
-    while (rest && env_override->segment_count < NAME_SEGMENTS_MAX)
+    while (rest && env_override->segment_count < VARIABLE_NAME_SEGMENTS_MAX)
         env_override->name_segments[env_override->segment_count++] = strsep(&rest, "_");
     return 0;
 }
@@ -248,9 +249,9 @@ static int apply_variable(struct env_override *env_override, const struct yaml_t
 {
     if (split_variable_name(env_override) == 0)
         *root = strcmp(env_override->name_segments[0], "STORAGE") == 0
-                    ? apply_to_storage_section(env_override, *root)
-                    : apply_to_fixed_key_section(env_override, *root,
-                                                 registry_key_get_top_level_keys(), 0);
+                    ? apply_variable_to_storage(env_override, *root)
+                    : apply_variable_to_section(env_override, *root,
+                                                registry_schema_get_top_level_keys(), 0);
     if (env_override->error == -EINVAL)
         return err_set(err, EINVAL,
                        "%.100s: the registry parses the value as YAML, and that fails; put the "
@@ -259,19 +260,20 @@ static int apply_variable(struct env_override *env_override, const struct yaml_t
     return env_override->error < 0 ? err_set(err, ENOMEM, "no memory") : 0;
 }
 
-static bool is_storage_related_variable(const char *assignment)
+static bool is_storage_related_variable(const char *name_and_value)
 {
     static const char *const sections[] = {
         ENV_VARIABLE_PREFIX "STORAGE", ENV_VARIABLE_PREFIX "REDIS", ENV_VARIABLE_PREFIX "PROXY"};
     static const char name_characters[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
 
-    if (assignment[strspn(assignment, name_characters)] != '=')
+    if (name_and_value[strspn(name_and_value, name_characters)] != '=')
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
         const size_t length = strlen(sections[i]);
 
-        if (strncmp(assignment, sections[i], length) == 0 && strchr("_=", assignment[length]))
+        if (strncmp(name_and_value, sections[i], length) == 0 &&
+            strchr("_=", name_and_value[length]))
             return true;
     }
     return false;
@@ -292,10 +294,10 @@ static int compare_variable_names(const void *left, const void *right)
     return (*a == '=' ? 0 : *a) - (*b == '=' ? 0 : *b);
 }
 
-int registry_overlay_apply(const struct yaml_tree_node **root, const char *const *environment,
-                           unsigned versions, struct arena *arena, struct err *err)
+int registry_env_override_apply(const struct yaml_tree_node **root, const char *const *environment,
+                                unsigned versions, struct arena *arena, struct err *err)
 {
-    const char *sorted_variables[REGISTRY_OVERLAY_VARIABLES_MAX];
+    const char *sorted_variables[REGISTRY_ENV_OVERRIDE_VARIABLES_MAX];
     size_t count = 0;
     int r = 0;
 
@@ -304,15 +306,15 @@ int registry_overlay_apply(const struct yaml_tree_node **root, const char *const
     for (size_t i = 0; environment && environment[i]; i++) {
         if (!is_storage_related_variable(environment[i]))
             continue;
-        if (count == REGISTRY_OVERLAY_VARIABLES_MAX)
+        if (count == REGISTRY_ENV_OVERRIDE_VARIABLES_MAX)
             return err_set(err, EINVAL, "the environment has more than %d storage variables",
-                           REGISTRY_OVERLAY_VARIABLES_MAX);
+                           REGISTRY_ENV_OVERRIDE_VARIABLES_MAX);
         sorted_variables[count++] = environment[i];
     }
     qsort(sorted_variables, count, sizeof(sorted_variables[0]), compare_variable_names);
     for (size_t i = 0; i < count && r == 0; i++) {
         struct env_override env_override = {
-            .arena = arena, .versions = versions, .assignment = sorted_variables[i]};
+            .arena = arena, .versions = versions, .name_and_value = sorted_variables[i]};
 
         r = apply_variable(&env_override, root, err);
     }
