@@ -50,11 +50,11 @@ static void write_storage_problems(const struct gc_coordinator_storage_problems 
                                    uint64_t count, FILE *out)
 {
     for (size_t i = 0; i < MIN(count, GC_COORDINATOR_STORAGE_PROBLEMS_MAX); i++) {
-        const struct gc_offender *problem = &problems->entries[i];
+        const struct gc_storage_problem *problem = &problems->entries[i];
 
         fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
                 problem->repository[0] ? problem->repository : "storage",
-                problem->tag[0] ? ":" : "", problem->tag, problem->problem, problem->remedy);
+                problem->tag[0] ? ":" : "", problem->tag, problem->description, problem->remedy);
     }
     if (count > GC_COORDINATOR_STORAGE_PROBLEMS_MAX)
         fprintf(out, "  and %llu more; the log of reghad has all %llu\n",
@@ -75,7 +75,7 @@ static void write_storage_problems_json(const struct gc_coordinator_storage_prob
     for (size_t i = 0; i < MIN(count, GC_COORDINATOR_STORAGE_PROBLEMS_MAX); i++) {
         write_json_member(i == 0 ? "{" : ",{", "repository", problems->entries[i].repository, out);
         write_json_member(",", "tag", problems->entries[i].tag, out);
-        write_json_member(",", "problem", problems->entries[i].problem, out);
+        write_json_member(",", "problem", problems->entries[i].description, out);
         write_json_member(",", "remedy", problems->entries[i].remedy, out);
         fputc('}', out);
     }

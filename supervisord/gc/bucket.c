@@ -12,32 +12,32 @@
 #include "base/macro.h"
 #include "supervisord/gc/lock.h"
 
-#define CONCURRENT_REQUESTS_MAX  8 /* Maximum number of concurrent S3 requests. */
-#define POLL_TIMEOUT_MS          100
-#define UNLOCK_TIMEOUT_NS        (2 * NS_PER_S)
-#define GC_OBJECT_KEY_PREFIX     "regha/gc-"
-#define LISTING_TEST_KEY_PREFIX  GC_OBJECT_KEY_PREFIX "markers/"
-#define FIRST_BYTES_RANGE_HEADER "Range: bytes=0-63"
+#define CONCURRENT_REQUESTS_MAX   8 /* Maximum number of concurrent S3 requests. */
+#define POLL_TIMEOUT_MS           100
+#define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
+#define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
+#define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
+#define FIRST_BYTES_RANGE_HEADER  "Range: bytes=0-63"
 
-_Static_assert(GC_STORE_READ_PREFIX_BYTES == 64, "PEEK_RANGE must match");
+_Static_assert(GC_STORE_PARTIAL_READ_BYTES == 64, "PEEK_RANGE must match");
 
 struct s3_product {
     const char
         *server_header; /* Value of the HTTP Server header, up to the first slash or space. */
-    bool has_consistent_listings, may_omit_directories;
+    bool has_consistent_listings, may_hide_directories;
 };
 
 /* Known S3 products. MinIO must be the first row. The last row applies to all unknown products. */
 static const struct s3_product s3_products[] = {
-    {"MinIO", .has_consistent_listings = true, .may_omit_directories = true},
-    {"Silo", .has_consistent_listings = true, .may_omit_directories = true},
-    {"AmazonS3", .has_consistent_listings = true, .may_omit_directories = false},
-    {NULL, .has_consistent_listings = false, .may_omit_directories = true},
+    {"MinIO", .has_consistent_listings = true, .may_hide_directories = true},
+    {"Silo", .has_consistent_listings = true, .may_hide_directories = true},
+    {"AmazonS3", .has_consistent_listings = true, .may_hide_directories = false},
+    {NULL, .has_consistent_listings = false, .may_hide_directories = true},
 };
 
 struct request_slot {
     struct bucket *bucket;
-    struct gc_http http;
+    struct gc_http_client http;
     struct gc_store_request *request; /* The running request; NULL if this slot is free. */
     struct gc_page_cursor cursor;
     bool has_entries; /* The listing has returned at least one key below the requested directory. */
@@ -56,7 +56,7 @@ struct bucket {
      * Clients for blocking requests. The second one deletes objects while a listing from the first
      * one is being parsed.
      */
-    struct gc_http blocking_http, cleanup_http;
+    struct gc_http_client blocking_http, cleanup_http;
     struct gc_lock lock;
 };
 
@@ -64,8 +64,9 @@ struct bucket {
  * Removes the registry's root prefix from the entry's key. Returns false if the key does not start
  * with the requested prefix.
  */
-static bool strip_prefix(const struct bucket *bucket, struct gc_store_entry *entry,
-                         const char *requested_prefix)
+static bool strip_registry_key_prefix(const struct bucket *bucket,
+                                      struct gc_store_listing_entry *entry,
+                                      const char *requested_prefix)
 {
     if (strncmp(entry->key, bucket->prefix, strlen(bucket->prefix)) != 0)
         return false;
@@ -82,29 +83,31 @@ static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
 
 static enum gc_http_listing_kind get_listing_kind(const struct request_slot *slot)
 {
-    const enum gc_store_operation verb = slot->request->verb;
+    const enum gc_store_operation operation = slot->request->verb;
 
-    if (verb == GC_STORE_LIST_VERSIONS ||
-        (verb == GC_STORE_LIST_LEVEL && slot->bucket->store.must_list_versions))
+    if (operation == GC_STORE_LIST_VERSIONS ||
+        (operation == GC_STORE_LIST_ONE_LEVEL && slot->bucket->store.must_list_versions))
         return GC_HTTP_LIST_VERSIONS;
-    return verb == GC_STORE_LIST || verb == GC_STORE_LIST_LEVEL ? GC_HTTP_LIST_OBJECTS
-                                                                : GC_HTTP_NO_LISTING;
+    return operation == GC_STORE_LIST_RECURSIVE || operation == GC_STORE_LIST_ONE_LEVEL
+               ? GC_HTTP_LIST_OBJECTS
+               : GC_HTTP_NO_LISTING;
 }
 
-static int send_slot_request(struct request_slot *slot)
+static int send_request_in_slot(struct request_slot *slot)
 {
     struct gc_store *store = &slot->bucket->store;
-    const enum gc_store_operation verb = slot->request->verb;
+    const enum gc_store_operation operation = slot->request->verb;
     const struct gc_http_request request = {
-        .method = verb == GC_STORE_DELETE ? "DELETE" : "GET",
+        .method = operation == GC_STORE_DELETE ? "DELETE" : "GET",
         .key = slot->request->key,
-        .listing = get_listing_kind(slot),
-        .is_non_recursive = verb == GC_STORE_LIST_LEVEL,
+        .listing_kind = get_listing_kind(slot),
+        .is_non_recursive = operation == GC_STORE_LIST_ONE_LEVEL,
         .cursor = &slot->cursor,
-        .extra_header = verb == GC_STORE_READ_PREFIX || verb == GC_STORE_LIST_EXACT
-                            ? FIRST_BYTES_RANGE_HEADER
-                            : NULL,
-        .expires_at_time_limit = verb == GC_STORE_DELETE,
+        .extra_header =
+            operation == GC_STORE_READ_FIRST_BYTES || operation == GC_STORE_LOOKUP_EXACT_KEY
+                ? FIRST_BYTES_RANGE_HEADER
+                : NULL,
+        .expires_at_storage_deadline = operation == GC_STORE_DELETE,
     };
     int r = gc_store_begin_request(store);
 
@@ -115,7 +118,7 @@ static int send_slot_request(struct request_slot *slot)
     if (curl_multi_add_handle(slot->bucket->curl_multi, slot->http.curl) != CURLM_OK)
         return err_set(store->err, ENOMEM, "out of memory");
     slot->attempt_count++;
-    store->unanswered_deletes += verb == GC_STORE_DELETE;
+    store->unanswered_delete_count += operation == GC_STORE_DELETE;
     return 0;
 }
 
@@ -130,12 +133,12 @@ static void release_slot(struct request_slot *slot)
     slot->attempt_count = 0;
 }
 
-static int handle_listing_entry(void *owner, struct gc_store_entry *entry)
+static int handle_listing_entry(void *owner, struct gc_store_listing_entry *entry)
 {
     struct request_slot *slot = owner;
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
 
-    if (!strip_prefix(slot->bucket, entry, slot->request->key))
+    if (!strip_registry_key_prefix(slot->bucket, entry, slot->request->key))
         return -EBADMSG;
     slot->has_entries |= strcmp(entry->key, slot->request->key) != 0;
     return handlers->on_entry(handlers->owner, slot->request, entry);
@@ -144,22 +147,22 @@ static int handle_listing_entry(void *owner, struct gc_store_entry *entry)
 static int handle_listing_page(struct request_slot *slot)
 {
     const struct gc_http_response *response = &slot->http.response;
-    const struct gc_page page = {response->body, response->body_bytes,
-                                 get_listing_kind(slot) == GC_HTTP_LIST_VERSIONS};
+    const struct gc_listing_page page = {response->body, response->body_bytes,
+                                         get_listing_kind(slot) == GC_HTTP_LIST_VERSIONS};
     const struct bucket *bucket = slot->bucket;
-    struct gc_page_cursor next;
+    struct gc_page_cursor next_cursor;
 
     if (response->status != 200)
         return gc_http_set_error(&slot->http, slot->request->key, "listed");
-    const int r = gc_page_parse(&page, handle_listing_entry, slot, &next);
+    const int r = gc_page_parse(&page, handle_listing_entry, slot, &next_cursor);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(bucket, slot->request->key) : r;
-    if (next.token[0] != '\0' && strcmp(next.token, slot->cursor.token) == 0 &&
-        strcmp(next.version_id, slot->cursor.version_id) == 0)
+    if (next_cursor.token[0] != '\0' && strcmp(next_cursor.token, slot->cursor.token) == 0 &&
+        strcmp(next_cursor.version_id, slot->cursor.version_id) == 0)
         return fail_incomplete_listing(bucket, slot->request->key);
-    slot->cursor = next;
+    slot->cursor = next_cursor;
     slot->attempt_count = 0;
-    if (next.token[0] != '\0' || slot->has_entries || !bucket->store.may_hide_directories)
+    if (next_cursor.token[0] != '\0' || slot->has_entries || !bucket->store.may_hide_directories)
         return 0;
     return bucket->handlers->on_empty_listing(bucket->handlers->owner, slot->request);
 }
@@ -168,11 +171,11 @@ static int handle_listing_page(struct request_slot *slot)
  * Handles the response to a request that looks up an object's current version. Status 416 also
  * means that the object exists: it is empty, so the requested byte range is invalid.
  */
-static int handle_lookup_response(struct request_slot *slot)
+static int handle_exact_key_response(struct request_slot *slot)
 {
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
     const struct gc_http_response *response = &slot->http.response;
-    struct gc_store_entry entry = {.key = slot->request->key, .is_latest_version = true};
+    struct gc_store_listing_entry entry = {.key = slot->request->key, .is_latest_version = true};
 
     if (!response->is_delete_marker && response->status / 100 != 2 && response->status != 416)
         return gc_http_is_not_found(&slot->http)
@@ -188,7 +191,7 @@ static int handle_response(struct request_slot *slot)
     const struct gc_store_request *request = slot->request;
     const struct gc_http_response *response = &slot->http.response;
     const bool is_missing = gc_http_is_not_found(&slot->http),
-               is_partial_read = request->verb == GC_STORE_READ_PREFIX;
+               is_partial_read = request->verb == GC_STORE_READ_FIRST_BYTES;
 
     if (request->verb == GC_STORE_DELETE)
         return response->status == 204 || response->status == 200 || is_missing
@@ -196,8 +199,8 @@ static int handle_response(struct request_slot *slot)
                    : gc_http_set_error(&slot->http, request->key, "deleted");
     if (get_listing_kind(slot) != GC_HTTP_NO_LISTING)
         return handle_listing_page(slot);
-    if (request->verb == GC_STORE_LIST_EXACT)
-        return handle_lookup_response(slot);
+    if (request->verb == GC_STORE_LOOKUP_EXACT_KEY)
+        return handle_exact_key_response(slot);
     /* A range request for an empty object fails with 416. */
     if (is_partial_read && response->status == 416)
         return handlers->on_read(handlers->owner, request, "", 0);
@@ -211,23 +214,24 @@ static int handle_response(struct request_slot *slot)
  * Returns true if the response comes from the storage itself. After a 5xx from a gateway, or
  * without a response, the storage may still execute the request later.
  */
-static bool is_response_from_storage(const struct gc_http_response *response)
+static bool is_definitive_storage_response(const struct gc_http_response *response)
 {
     return response->status != 0 && (response->status < 500 || strstr(response->body, "<Code>"));
 }
 
-static int finish_slot_request(struct request_slot *slot)
+static int finish_request_in_slot(struct request_slot *slot)
 {
-    if (slot->request->verb == GC_STORE_DELETE && !is_response_from_storage(&slot->http.response))
+    if (slot->request->verb == GC_STORE_DELETE &&
+        !is_definitive_storage_response(&slot->http.response))
         return gc_http_set_error(&slot->http, slot->request->key, "deleted");
     if (gc_http_is_transient_error(&slot->http) && slot->attempt_count < GC_HTTP_ATTEMPTS_MAX) {
         gc_store_sleep_until(
             monotime_add(monotime_now(), slot->attempt_count * GC_HTTP_RETRY_DELAY_NS));
-        return send_slot_request(slot);
+        return send_request_in_slot(slot);
     }
     const int r = handle_response(slot);
     if (r == 0 && slot->cursor.token[0] != '\0')
-        return send_slot_request(slot);
+        return send_request_in_slot(slot);
     release_slot(slot);
     return r;
 }
@@ -237,19 +241,19 @@ static int finish_slot_request(struct request_slot *slot)
  */
 static int start_queued_requests(struct bucket *bucket)
 {
-    int busy_count = 0, r = 0;
+    int busy_slot_count = 0, r = 0;
 
     for (struct request_slot *slot = bucket->slots;
          slot < bucket->slots + CONCURRENT_REQUESTS_MAX && r == 0; slot++) {
         if (!slot->request && (slot->request = gc_store_dequeue(&bucket->store)))
-            r = send_slot_request(slot);
-        busy_count += slot->request != NULL;
+            r = send_request_in_slot(slot);
+        busy_slot_count += slot->request != NULL;
     }
-    return r < 0 ? r : busy_count;
+    return r < 0 ? r : busy_slot_count;
 }
 
 /* Returns the next slot whose transfer has ended, or NULL. */
-static struct request_slot *next_finished_slot(struct bucket *bucket)
+static struct request_slot *get_next_finished_slot(struct bucket *bucket)
 {
     int count;
     const CURLMsg *message = curl_multi_info_read(bucket->curl_multi, &count);
@@ -261,8 +265,8 @@ static struct request_slot *next_finished_slot(struct bucket *bucket)
         slot++;
     gc_http_finish(&slot->http, message->data.result);
     curl_multi_remove_handle(bucket->curl_multi, slot->http.curl);
-    bucket->store.unanswered_deletes -=
-        slot->request->verb == GC_STORE_DELETE && is_response_from_storage(&slot->http.response);
+    bucket->store.unanswered_delete_count -= slot->request->verb == GC_STORE_DELETE &&
+                                             is_definitive_storage_response(&slot->http.response);
     return slot;
 }
 
@@ -287,9 +291,9 @@ static int poll_transfers(struct bucket *bucket)
  */
 static void wait_for_pending_deletes(struct bucket *bucket)
 {
-    while (bucket->store.unanswered_deletes > 0 && poll_transfers(bucket) > 0)
+    while (bucket->store.unanswered_delete_count > 0 && poll_transfers(bucket) > 0)
         continue;
-    while (next_finished_slot(bucket))
+    while (get_next_finished_slot(bucket))
         continue;
 }
 
@@ -300,8 +304,8 @@ static int process_transfers(struct bucket *bucket)
 
     if (r == 0 && poll_transfers(bucket) < 0)
         return err_set(bucket->store.err, EIO, "libcurl cannot continue its transfers");
-    while (r == 0 && (slot = next_finished_slot(bucket)))
-        r = finish_slot_request(slot);
+    while (r == 0 && (slot = get_next_finished_slot(bucket)))
+        r = finish_request_in_slot(slot);
     return r;
 }
 
@@ -324,59 +328,61 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
  * objects.
  */
 
-struct gc_object_listing {
+struct own_objects_listing {
     struct bucket *bucket;
     const char *prefix;
     enum gc_http_listing_kind kind;
     /* Called for each entry; may be NULL. */
-    int (*visit)(struct gc_object_listing *listing, const struct gc_store_entry *entry);
+    int (*on_entry)(struct own_objects_listing *listing,
+                    const struct gc_store_listing_entry *entry);
     const char *expected_key;
-    unsigned count; /* Number of entries that visit() has found or deleted. */
+    unsigned match_count; /* Number of entries that visit() has found or deleted. */
 };
 
-static int handle_gc_object_entry(void *owner, struct gc_store_entry *entry)
+static int handle_own_object_entry(void *owner, struct gc_store_listing_entry *entry)
 {
-    struct gc_object_listing *listing = owner;
+    struct own_objects_listing *listing = owner;
 
-    if (!strip_prefix(listing->bucket, entry, listing->prefix))
+    if (!strip_registry_key_prefix(listing->bucket, entry, listing->prefix))
         return -EBADMSG;
-    return listing->visit ? listing->visit(listing, entry) : 0;
+    return listing->on_entry ? listing->on_entry(listing, entry) : 0;
 }
 
 /*
  * Lists the first page of regha-gc's own objects. Returns 1 if more pages follow, 0 if not, or a
  * negative errno: -EBADMSG if the response is not a valid page.
  */
-static int list_gc_objects(struct gc_object_listing *listing)
+static int list_own_objects(struct own_objects_listing *listing)
 {
-    struct gc_http *http = &listing->bucket->blocking_http;
+    struct gc_http_client *http = &listing->bucket->blocking_http;
     struct gc_page_cursor next;
     int r = gc_http_perform(
-        http, &(struct gc_http_request){.key = listing->prefix, .listing = listing->kind});
+        http, &(struct gc_http_request){.key = listing->prefix, .listing_kind = listing->kind});
 
-    listing->count = 0;
+    listing->match_count = 0;
     if (r < 0)
         return r;
     if (http->response.status != 200) {
         (void)gc_http_set_error(http, listing->prefix, "listed");
         return -EBADMSG;
     }
-    const struct gc_page page = {http->response.body, http->response.body_bytes,
-                                 listing->kind == GC_HTTP_LIST_VERSIONS};
-    r = gc_page_parse(&page, handle_gc_object_entry, listing, &next);
+    const struct gc_listing_page page = {http->response.body, http->response.body_bytes,
+                                         listing->kind == GC_HTTP_LIST_VERSIONS};
+    r = gc_page_parse(&page, handle_own_object_entry, listing, &next);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(listing->bucket, listing->prefix) : r;
     return next.token[0] != '\0';
 }
 
-static int delete_entry(struct gc_object_listing *listing, const struct gc_store_entry *entry)
+static int delete_listed_entry(struct own_objects_listing *listing,
+                               const struct gc_store_listing_entry *entry)
 {
     struct bucket *bucket = listing->bucket;
 
     if (!gc_http_try_delete(&bucket->cleanup_http, entry->key,
                             entry->version_id[0] != '\0' ? entry->version_id : NULL))
         return -EBADMSG;
-    listing->count++;
+    listing->match_count++;
     return bucket->store.on_progress(bucket->store.owner);
 }
 
@@ -384,11 +390,11 @@ static int delete_entry(struct gc_object_listing *listing, const struct gc_store
  * Deletes an object version unless it is the current one. This is safe without the gc lock, because
  * the object's current content does not change.
  */
-static int delete_if_old_version(struct gc_object_listing *listing,
-                                 const struct gc_store_entry *entry)
+static int delete_if_old_version(struct own_objects_listing *listing,
+                                 const struct gc_store_listing_entry *entry)
 {
     return !entry->is_latest_version && gc_lock_is_unique_version_id(entry->version_id)
-               ? delete_entry(listing, entry)
+               ? delete_listed_entry(listing, entry)
                : 0;
 }
 
@@ -396,21 +402,21 @@ static int delete_if_old_version(struct gc_object_listing *listing,
  * Repeats the listing until its callback has deleted all that it can. It is not an error if the
  * credentials may not list or delete versions; those versions stay in the bucket.
  */
-static int delete_listed_objects(struct gc_object_listing listing)
+static int delete_listed_objects(struct own_objects_listing listing)
 {
     int r;
 
     do
-        r = list_gc_objects(&listing);
-    while (r > 0 && listing.count > 0);
+        r = list_own_objects(&listing);
+    while (r > 0 && listing.match_count > 0);
     return r > 0 || r == -EBADMSG ? 0 : r;
 }
 
 static int purge_old_versions(struct bucket *bucket, const char *prefix)
 {
     return bucket->may_have_versions
-               ? delete_listed_objects((struct gc_object_listing){
-                     bucket, prefix, GC_HTTP_LIST_VERSIONS, .visit = delete_if_old_version})
+               ? delete_listed_objects((struct own_objects_listing){
+                     bucket, prefix, GC_HTTP_LIST_VERSIONS, .on_entry = delete_if_old_version})
                : 0;
 }
 
@@ -419,8 +425,8 @@ static int purge_old_versions(struct bucket *bucket, const char *prefix)
  */
 static int delete_leftover_test_objects(struct bucket *bucket)
 {
-    struct gc_object_listing listing = {bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_VERSIONS,
-                                        .visit = delete_entry};
+    struct own_objects_listing listing = {bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_VERSIONS,
+                                          .on_entry = delete_listed_entry};
     const int r = bucket->may_have_versions ? delete_listed_objects(listing) : 0;
 
     listing.kind = GC_HTTP_LIST_OBJECTS;
@@ -429,7 +435,7 @@ static int delete_leftover_test_objects(struct bucket *bucket)
 
 /* Requests a bucket subresource such as "versioning" or "replication". */
 
-static int get_bucket_setting(struct bucket *bucket, const char *name)
+static int request_bucket_setting(struct bucket *bucket, const char *name)
 {
     return gc_http_perform(&bucket->blocking_http,
                            &(struct gc_http_request){.query_parameter = {name, ""}});
@@ -442,7 +448,7 @@ static int get_bucket_setting(struct bucket *bucket, const char *name)
 static int read_versioning_state(struct bucket *bucket)
 {
     const struct gc_http_response *response = &bucket->blocking_http.response;
-    const int r = get_bucket_setting(bucket, "versioning");
+    const int r = request_bucket_setting(bucket, "versioning");
 
     if (r < 0)
         return r;
@@ -470,13 +476,13 @@ static int identify_s3_product(struct bucket *bucket)
     if (!product->server_header) {
         r = gc_http_perform(
             &bucket->blocking_http,
-            &(struct gc_http_request){"HEAD", .key = GC_OBJECT_KEY_PREFIX "absent"});
+            &(struct gc_http_request){"HEAD", .key = GC_OWN_OBJECTS_KEY_PREFIX "absent"});
         product = r == 0 && response->has_minio_error_header ? s3_products : product;
     }
     bucket->product = product;
     bucket->store.has_consistent_listings = product->has_consistent_listings;
-    bucket->store.may_hide_directories = product->may_omit_directories;
-    bucket->store.is_minio = product->server_header && product->may_omit_directories;
+    bucket->store.may_hide_directories = product->may_hide_directories;
+    bucket->store.is_minio = product->server_header && product->may_hide_directories;
     return r;
 }
 
@@ -485,12 +491,12 @@ static int identify_s3_product(struct bucket *bucket)
  * listing. MinIO allows version listings to every user who may list objects, so a refusal is
  * tolerated only from an unknown S3 product.
  */
-static int enable_version_listings(struct bucket *bucket)
+static int enable_version_listings_if_needed(struct bucket *bucket)
 {
     if (!bucket->store.may_hide_directories || !bucket->may_have_versions)
         return 0;
-    const int r = list_gc_objects(&(struct gc_object_listing){bucket, LISTING_TEST_KEY_PREFIX,
-                                                              .kind = GC_HTTP_LIST_VERSIONS});
+    const int r = list_own_objects(&(struct own_objects_listing){bucket, LISTING_TEST_KEY_PREFIX,
+                                                                 .kind = GC_HTTP_LIST_VERSIONS});
     bucket->store.must_list_versions = r >= 0;
     if (r != -EBADMSG)
         return MIN(r, 0);
@@ -502,21 +508,22 @@ static int enable_version_listings(struct bucket *bucket)
         bucket->blocking_http.response.status, bucket->product->server_header);
 }
 
-static int inspect_bucket(struct gc_store *store)
+static int detect_bucket_properties(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
     int r = read_versioning_state(bucket);
 
     if (r == 0)
         r = identify_s3_product(bucket);
-    return r < 0 ? r : enable_version_listings(bucket);
+    return r < 0 ? r : enable_version_listings_if_needed(bucket);
 }
 
 /* Listing callback that counts the entries with the expected key. */
 
-static int count_expected_key(struct gc_object_listing *listing, const struct gc_store_entry *entry)
+static int count_entry_if_key_matches(struct own_objects_listing *listing,
+                                      const struct gc_store_listing_entry *entry)
 {
-    listing->count += strcmp(entry->key, listing->expected_key) == 0;
+    listing->match_count += strcmp(entry->key, listing->expected_key) == 0;
     return 0;
 }
 
@@ -524,11 +531,11 @@ static int count_expected_key(struct gc_object_listing *listing, const struct gc
  * Fails unless the listing shows the test object that was just written. There is no retry, because
  * storage that lists this object late may also list a new manifest late.
  */
-static int verify_test_object_is_listed(struct gc_object_listing listing)
+static int verify_test_object_is_listed(struct own_objects_listing listing)
 {
-    const int r = list_gc_objects(&listing);
+    const int r = list_own_objects(&listing);
 
-    if (r < 0 || listing.count > 0)
+    if (r < 0 || listing.match_count > 0)
         return MIN(r, 0);
     return err_set(
         listing.bucket->store.err, ESTALE,
@@ -551,13 +558,13 @@ static void delete_test_object(struct bucket *bucket, const char *key, const cha
 static int check_listing_consistency(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
-    char key[sizeof(LISTING_TEST_KEY_PREFIX) + 16], version_id[GC_STORE_ID_BYTES];
+    char key[sizeof(LISTING_TEST_KEY_PREFIX) + 16], version_id[GC_STORE_HEADER_VALUE_BYTES];
     int r = 0;
 
     if (store->may_hide_directories &&
         !bucket->may_have_versions) { /* Versioning may have been enabled since the last check. */
         r = read_versioning_state(bucket);
-        r = r < 0 ? r : enable_version_listings(bucket);
+        r = r < 0 ? r : enable_version_listings_if_needed(bucket);
     }
     snprintf(key, sizeof(key), LISTING_TEST_KEY_PREFIX "%08x%08x", randombytes_random(),
              randombytes_random());
@@ -566,11 +573,11 @@ static int check_listing_consistency(struct gc_store *store)
     if (r < 0)
         return r;
     memcpy(version_id, bucket->blocking_http.response.version_id, sizeof(version_id));
-    r = verify_test_object_is_listed((struct gc_object_listing){
-        bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS, count_expected_key, key, 0});
+    r = verify_test_object_is_listed((struct own_objects_listing){
+        bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS, count_entry_if_key_matches, key, 0});
     if (r == 0 && store->must_list_versions)
-        r = verify_test_object_is_listed((struct gc_object_listing){
-            bucket, key, GC_HTTP_LIST_VERSIONS, count_expected_key, key, 0});
+        r = verify_test_object_is_listed((struct own_objects_listing){
+            bucket, key, GC_HTTP_LIST_VERSIONS, count_entry_if_key_matches, key, 0});
     delete_test_object(bucket, key, version_id);
     return r;
 }
@@ -587,11 +594,11 @@ static int write_object(struct gc_store *store, const char *key, const char *con
 
 static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
 {
-    struct gc_http *http = &((struct bucket *)store)->blocking_http;
+    struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
     const int r = gc_http_perform(http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
 
-    if (r == 0 && (http->response.date_s <= 0 ||
-                   __builtin_mul_overflow(http->response.date_s, NS_PER_S, ret_ns)))
+    if (r == 0 && (http->response.date_header_s <= 0 ||
+                   __builtin_mul_overflow(http->response.date_header_s, NS_PER_S, ret_ns)))
         return err_set(store->err, EPROTO, "the store's responses contain no valid Date header");
     return r;
 }
@@ -600,7 +607,7 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
 {
     struct bucket *bucket = (struct bucket *)store;
     const struct gc_http_response *response = &bucket->blocking_http.response;
-    int r = get_bucket_setting(bucket, "replication");
+    int r = request_bucket_setting(bucket, "replication");
 
     if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
         return err_set(store->err, ENOTSUP,
@@ -610,7 +617,7 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
      * storage's version limit.
      */
     if (r == 0)
-        r = purge_old_versions(bucket, GC_OBJECT_KEY_PREFIX);
+        r = purge_old_versions(bucket, GC_OWN_OBJECTS_KEY_PREFIX);
     if (r == 0)
         r = gc_lock_acquire(&bucket->lock, lock_owner, lifetime_ns);
     return r < 0 ? r : delete_leftover_test_objects(bucket);
@@ -626,7 +633,7 @@ static void close_bucket(struct gc_store *store)
     struct bucket *bucket = (struct bucket *)store;
 
     store->deadline = monotime_add(monotime_now(), UNLOCK_TIMEOUT_NS);
-    if (store->unanswered_deletes == 0)
+    if (store->unanswered_delete_count == 0)
         gc_lock_release(&bucket->lock);
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
         gc_http_fini(&bucket->slots[i].http);
@@ -650,7 +657,7 @@ static bool build_registry_key_prefix(const char *root_directory, char ret_prefi
 
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {inspect_bucket,
+    static const struct gc_store_driver driver = {detect_bucket_properties,
                                                   run_requests,
                                                   write_object,
                                                   acquire_lock,
@@ -666,7 +673,7 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
         free(bucket);
         return err_set(err, ENOMEM, "out of memory, or rootdirectory is too long");
     }
-    const struct gc_http http = {.store = &bucket->store, .config = config};
+    const struct gc_http_client http = {.store = &bucket->store, .config = config};
     bucket->store = (struct gc_store){.driver = &driver,
                                       .err = err,
                                       .deadline = MONOTIME_NEVER,

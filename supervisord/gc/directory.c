@@ -14,7 +14,7 @@
 
 #define TEMPORARY_FILE_PATH "regha/gc-new"
 
-struct directory {
+struct directory_store {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
     int lock_fd;
 };
@@ -51,7 +51,7 @@ static int open_dir_uncached(const char *key)
     return fd;
 }
 
-static int report_directory_entry(struct gc_store *store, const struct gc_store_request *request,
+static int handle_directory_entry(struct gc_store *store, const struct gc_store_request *request,
                                   const struct gc_store_handlers *handlers, int fd,
                                   const char *name)
 {
@@ -68,12 +68,13 @@ static int report_directory_entry(struct gc_store *store, const struct gc_store_
     if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
         GC_KEY_BYTES)
         return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
-    if (is_directory && request->verb == GC_STORE_LIST)
-        return gc_store_enqueue(store, GC_STORE_LIST, request->context, "%s", key);
-    struct gc_store_entry entry = {.key = key,
-                                   .size_bytes = (uint64_t)file_stat.st_size,
-                                   .written_ns = get_mtime_ns(&file_stat),
-                                   .is_special_file = !is_directory && !S_ISREG(file_stat.st_mode)};
+    if (is_directory && request->verb == GC_STORE_LIST_RECURSIVE)
+        return gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, request->context, "%s", key);
+    struct gc_store_listing_entry entry = {.key = key,
+                                           .size_bytes = (uint64_t)file_stat.st_size,
+                                           .written_ns = get_mtime_ns(&file_stat),
+                                           .is_special_file =
+                                               !is_directory && !S_ISREG(file_stat.st_mode)};
     snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)file_stat.st_ino);
     return handlers->on_entry(handlers->owner, request, &entry);
 }
@@ -98,7 +99,7 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
         const struct dirent *name = readdir(dir);
         if (!name && errno == 0)
             break;
-        r = name ? report_directory_entry(store, request, handlers, fd, name->d_name)
+        r = name ? handle_directory_entry(store, request, handlers, fd, name->d_name)
                  : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
     }
     closedir(dir);
@@ -111,7 +112,7 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     const int parent_fd = open_dir_uncached(request->key);
     struct file file;
     struct err read_err;
-    int r = file_read(request->key, GC_STORE_BODY_MAX, &file, &read_err);
+    int r = file_read(request->key, GC_STORE_OBJECT_BYTES_MAX, &file, &read_err);
 
     cleanup_close(&parent_fd);
     if (r == -ENOENT)
@@ -123,11 +124,11 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     return r;
 }
 
-static int read_file_prefix(struct gc_store *store, const struct gc_store_request *request,
-                            const struct gc_store_handlers *handlers)
+static int read_first_bytes_of_file(struct gc_store *store, const struct gc_store_request *request,
+                                    const struct gc_store_handlers *handlers)
 {
     const int parent_fd = open_dir_uncached(request->key);
-    char bytes[GC_STORE_READ_PREFIX_BYTES];
+    char bytes[GC_STORE_PARTIAL_READ_BYTES];
 
     cleanup_close(&parent_fd);
     CLEANUP(cleanup_close)
@@ -140,24 +141,25 @@ static int read_file_prefix(struct gc_store *store, const struct gc_store_reques
     return handlers->on_read(handlers->owner, request, bytes, (size_t)length);
 }
 
-static int read_clock(struct gc_store *store, int64_t *ret_ns)
+static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
 {
-    const struct directory *directory = (struct directory *)store;
+    const struct directory_store *directory_store = (struct directory_store *)store;
     struct stat lock_stat;
 
     /*
      * Normally the time is read from the lock file's mtime. A dry run takes no lock, so it uses the
      * local clock.
      */
-    if (directory->lock_fd < 0) {
+    if (directory_store->lock_fd < 0) {
         *ret_ns = wall_clock_ns();
         return 0;
     }
-    if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &lock_stat) < 0)
+    if (futimens(directory_store->lock_fd, NULL) < 0 ||
+        fstat(directory_store->lock_fd, &lock_stat) < 0)
         return err_set_from_errno(store->err,
                                   "the time of the registry's directory cannot be read");
     *ret_ns = get_mtime_ns(&lock_stat);
-    gc_store_record_time(store, *ret_ns);
+    gc_store_record_storage_time(store, *ret_ns);
     return 0;
 }
 
@@ -184,10 +186,10 @@ static int delete_file(struct gc_store *store, char *key)
      * Read the storage's clock before checking the time limit. Unlike an S3 response, a file
      * operation does not report the time.
      */
-    int r = read_clock(store, &unused_ns);
+    int r = read_storage_clock(store, &unused_ns);
 
     if (r == 0)
-        r = gc_store_check_time_limit(store);
+        r = gc_store_check_storage_deadline(store);
     if (r < 0)
         return r;
     if (unlink(key) < 0 && errno != ENOENT) {
@@ -195,7 +197,7 @@ static int delete_file(struct gc_store *store, char *key)
          * These errors can mean that a soft NFS mount timed out, in which case the server may still
          * delete the file.
          */
-        store->unanswered_deletes += errno == EIO || errno == ETIMEDOUT;
+        store->unanswered_delete_count += errno == EIO || errno == ETIMEDOUT;
         return err_set_from_errno(store->err, "%.160s cannot be deleted", key);
     }
     remove_empty_directories(key);
@@ -213,8 +215,8 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
             r = delete_file(store, request->key);
         else if (request->verb == GC_STORE_READ)
             r = read_file(store, request, handlers);
-        else if (request->verb == GC_STORE_READ_PREFIX)
-            r = read_file_prefix(store, request, handlers);
+        else if (request->verb == GC_STORE_READ_FIRST_BYTES)
+            r = read_first_bytes_of_file(store, request, handlers);
         else
             r = list_directory(store, request, handlers);
         free(request);
@@ -233,11 +235,11 @@ static int write_file(struct gc_store *store, const char *key, const char *conte
     return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
 }
 
-static int try_lock(int fd)
+static int try_lock_file(int fd)
 {
-    struct flock whole_file = {.l_type = F_WRLCK};
+    struct flock whole_file_lock = {.l_type = F_WRLCK};
 
-    if (fcntl(fd, F_OFD_SETLK, &whole_file) == 0)
+    if (fcntl(fd, F_OFD_SETLK, &whole_file_lock) == 0)
         return 0;
     return errno == EAGAIN || errno == EACCES ? -EBUSY : -ENOLCK;
 }
@@ -248,39 +250,41 @@ static int try_lock(int fd)
  */
 static int renew_lock(struct gc_store *store)
 {
-    const struct directory *directory = (struct directory *)store;
-    struct stat locked_stat, path_stat;
+    const struct directory_store *directory_store = (struct directory_store *)store;
+    struct stat locked_file_stat, lock_path_stat;
 
-    if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &locked_stat) < 0 ||
-        stat(GC_STORE_LOCK_KEY, &path_stat) < 0)
+    if (futimens(directory_store->lock_fd, NULL) < 0 ||
+        fstat(directory_store->lock_fd, &locked_file_stat) < 0 ||
+        stat(GC_STORE_LOCK_KEY, &lock_path_stat) < 0)
         return err_set_from_errno(store->err, "the lock cannot be renewed");
-    if (locked_stat.st_ino != path_stat.st_ino || try_lock(directory->lock_fd) < 0)
+    if (locked_file_stat.st_ino != lock_path_stat.st_ino ||
+        try_lock_file(directory_store->lock_fd) < 0)
         return err_set(store->err, EBUSY, "another collector has taken the lock");
-    gc_store_record_time(store, get_mtime_ns(&locked_stat));
+    gc_store_record_storage_time(store, get_mtime_ns(&locked_file_stat));
     return 0;
 }
 
 static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
 {
-    struct directory *directory = (struct directory *)store;
+    struct directory_store *directory_store = (struct directory_store *)store;
 
     (void)holder;
     (void)lifetime_ns;
     if (mkdir("regha", 0755) == 0 || errno == EEXIST)
-        directory->lock_fd =
+        directory_store->lock_fd =
             open(GC_STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
-    if (directory->lock_fd < 0 && errno == EROFS)
+    if (directory_store->lock_fd < 0 && errno == EROFS)
         return err_set(
             store->err, EROFS,
             "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
-    if (directory->lock_fd < 0)
+    if (directory_store->lock_fd < 0)
         return err_set_from_errno(store->err, GC_STORE_LOCK_KEY " cannot be written");
     CLEANUP(cleanup_close)
-    int second_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
-    const int r = try_lock(directory->lock_fd);
+    int second_lock_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
+    const int r = try_lock_file(directory_store->lock_fd);
     if (r == -EBUSY)
         return err_set(store->err, EBUSY, "another collector has the lock");
-    if (r < 0 || try_lock(second_fd) != -EBUSY)
+    if (r < 0 || try_lock_file(second_lock_fd) != -EBUSY)
         return err_set(store->err, ENOLCK, "the directory's file system has no working lock");
     return renew_lock(store);
 }
@@ -289,7 +293,7 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
  * Implements the driver's detect_properties() and check_listing_consistency() as no-ops. A file
  * system has no properties to detect, and its listings are always up to date.
  */
-static int do_nothing(struct gc_store *store)
+static int skip_s3_only_step(struct gc_store *store)
 {
     (void)store;
     return 0;
@@ -297,28 +301,28 @@ static int do_nothing(struct gc_store *store)
 
 static void close_directory(struct gc_store *store)
 {
-    struct directory *directory = (struct directory *)store;
+    struct directory_store *directory_store = (struct directory_store *)store;
 
-    cleanup_close(&directory->lock_fd);
-    free(directory);
+    cleanup_close(&directory_store->lock_fd);
+    free(directory_store);
 }
 
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {do_nothing,   run_requests,   write_file,
-                                                  acquire_lock, renew_lock,     do_nothing,
-                                                  read_clock,   close_directory};
+    static const struct gc_store_driver driver = {
+        skip_s3_only_step, run_requests,      write_file,         acquire_lock,
+        renew_lock,        skip_s3_only_step, read_storage_clock, close_directory};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
         return err_set_from_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
-    struct directory *directory = malloc(sizeof(*directory));
-    if (!directory)
+    struct directory_store *directory_store = malloc(sizeof(*directory_store));
+    if (!directory_store)
         return err_set(err, ENOMEM, "out of memory");
-    *directory = (struct directory){{.driver = &driver,
-                                     .err = err,
-                                     .deadline = MONOTIME_NEVER,
-                                     .has_consistent_listings = true},
-                                    -1};
-    *ret_store = &directory->store;
+    *directory_store = (struct directory_store){{.driver = &driver,
+                                                 .err = err,
+                                                 .deadline = MONOTIME_NEVER,
+                                                 .has_consistent_listings = true},
+                                                -1};
+    *ret_store = &directory_store->store;
     return 0;
 }

@@ -20,9 +20,9 @@
  */
 static void set_presigned_expiry(struct s3_request *request, const struct gc_store *store)
 {
-    const int64_t remaining_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
+    const int64_t remaining_s = (store->storage_deadline_ns - store->storage_time_ns) / NS_PER_S;
 
-    request->signing_time_s = store->time_ns / NS_PER_S;
+    request->signing_time_s = store->storage_time_ns / NS_PER_S;
     request->presigned_lifetime_s =
         (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, PRESIGNED_EXPIRY_MAX_S));
 }
@@ -32,26 +32,27 @@ static const char *null_if_empty(const char *string)
     return string[0] != '\0' ? string : NULL;
 }
 
-static void set_listing_query(struct s3_request *s3, const struct gc_http_request *request,
+static void set_listing_query(struct s3_request *s3_request, const struct gc_http_request *request,
                               const char *prefix)
 {
     const struct gc_page_cursor *cursor = request->cursor;
     const char *token = cursor ? null_if_empty(cursor->token) : NULL;
 
-    s3->query[1] = (struct s3_parameter){"prefix", prefix};
-    s3->query[2] = (struct s3_parameter){"delimiter", request->is_non_recursive ? "/" : NULL};
-    if (request->listing == GC_HTTP_LIST_OBJECTS) {
-        s3->query[3] = (struct s3_parameter){"list-type", "2"};
-        s3->query[4] = (struct s3_parameter){"continuation-token", token};
+    s3_request->query[1] = (struct s3_parameter){"prefix", prefix};
+    s3_request->query[2] =
+        (struct s3_parameter){"delimiter", request->is_non_recursive ? "/" : NULL};
+    if (request->listing_kind == GC_HTTP_LIST_OBJECTS) {
+        s3_request->query[3] = (struct s3_parameter){"list-type", "2"};
+        s3_request->query[4] = (struct s3_parameter){"continuation-token", token};
         return;
     }
-    s3->query[3] = (struct s3_parameter){"versions", ""};
-    s3->query[4] = (struct s3_parameter){"key-marker", token};
-    s3->query[5] = (struct s3_parameter){"version-id-marker",
-                                         token ? null_if_empty(cursor->version_id) : NULL};
+    s3_request->query[3] = (struct s3_parameter){"versions", ""};
+    s3_request->query[4] = (struct s3_parameter){"key-marker", token};
+    s3_request->query[5] = (struct s3_parameter){"version-id-marker",
+                                                 token ? null_if_empty(cursor->version_id) : NULL};
 }
 
-static int set_request_options(struct gc_http *http, const struct gc_http_request *request)
+static int set_request_options(struct gc_http_client *http, const struct gc_http_request *request)
 {
     const struct gc_store *store = http->store;
     char key[2 * GC_KEY_BYTES];
@@ -63,11 +64,12 @@ static int set_request_options(struct gc_http *http, const struct gc_http_reques
     if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
                          request->key ? request->key : "") >= sizeof(key))
         return err_set(store->err, ENAMETOOLONG, "an object key is too long");
-    if (request->listing != GC_HTTP_NO_LISTING)
+    if (request->listing_kind != GC_HTTP_NO_LISTING)
         set_listing_query(&s3, request, key);
     else if (request->key)
         s3.object_key = key;
-    if (request->expires_at_time_limit && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
+    if (request->expires_at_storage_deadline && store->storage_deadline_ns != 0 &&
+        s3_uses_proxy(http->config))
         set_presigned_expiry(&s3, store);
     const int r = s3_prepare_request(http->curl, http->config, &s3, &http->headers, store->err);
     if (strcmp(s3.method, "HEAD") == 0)
@@ -79,7 +81,8 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
 {
     struct gc_http_response *response = owner;
     const size_t total_bytes = response->body_bytes + size * count;
-    char *body = total_bytes <= GC_STORE_BODY_MAX ? realloc(response->body, total_bytes + 1) : NULL;
+    char *body =
+        total_bytes <= GC_STORE_OBJECT_BYTES_MAX ? realloc(response->body, total_bytes + 1) : NULL;
 
     if (!body)
         return 0;
@@ -93,7 +96,7 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct gc_http_response *response = owner;
-    char line[GC_STORE_ID_BYTES] = "", *value = line;
+    char line[GC_STORE_HEADER_VALUE_BYTES] = "", *value = line;
 
     if (size * count < sizeof(line))
         memcpy(line, bytes, size * count);
@@ -113,7 +116,7 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
     else if (strcasecmp(name, "x-amz-delete-marker") == 0)
         response->is_delete_marker = strcmp(value, "true") == 0;
     else if (strcasecmp(name, "Date") == 0)
-        response->date_s = curl_getdate(value, NULL);
+        response->date_header_s = curl_getdate(value, NULL);
     else if (strcasecmp(name, "Last-Modified") == 0)
         response->last_modified_s = curl_getdate(value, NULL);
     return size * count;
@@ -123,7 +126,7 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
  * Makes close() discard unsent data. Otherwise the kernel retransmits for minutes, and a DELETE
  * could arrive when a network partition heals.
  */
-static int set_abortive_close(void *owner, curl_socket_t socket, curlsocktype purpose)
+static int enable_reset_on_close(void *owner, curl_socket_t socket, curlsocktype purpose)
 {
     const struct linger no_linger = {.l_onoff = 1, .l_linger = 0};
 
@@ -134,7 +137,7 @@ static int set_abortive_close(void *owner, curl_socket_t socket, curlsocktype pu
                : CURL_SOCKOPT_OK;
 }
 
-static void set_transport_options(struct gc_http *http)
+static void set_transport_options(struct gc_http_client *http)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), http->store->deadline);
     const long timeout_ms = (long)(MIN(remaining_ns, REQUEST_TIMEOUT_NS) / NS_PER_MS);
@@ -148,7 +151,7 @@ static void set_transport_options(struct gc_http *http)
      * would stay open and could still deliver the request.
      */
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, set_abortive_close);
+    curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, enable_reset_on_close);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, &http->response);
@@ -156,7 +159,7 @@ static void set_transport_options(struct gc_http *http)
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, &http->response);
 }
 
-int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request)
+int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request)
 {
     free(http->response.body);
     http->response = (struct gc_http_response){.body = calloc(1, 1)};
@@ -167,18 +170,18 @@ int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request)
     return set_request_options(http, request);
 }
 
-void gc_http_finish(struct gc_http *http, CURLcode code)
+void gc_http_finish(struct gc_http_client *http, CURLcode code)
 {
     int64_t time_ns;
 
-    http->response.code = code;
+    http->response.curl_result = code;
     if (code == CURLE_OK)
         curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &http->response.status);
-    if (!__builtin_mul_overflow(http->response.date_s, NS_PER_S, &time_ns))
-        gc_store_record_time(http->store, time_ns);
+    if (!__builtin_mul_overflow(http->response.date_header_s, NS_PER_S, &time_ns))
+        gc_store_record_storage_time(http->store, time_ns);
 }
 
-int gc_http_perform(struct gc_http *http, const struct gc_http_request *request)
+int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request)
 {
     for (int i = 0; i == 0 || (i < GC_HTTP_ATTEMPTS_MAX && gc_http_is_transient_error(http)); i++) {
         gc_store_sleep_until(monotime_add(monotime_now(), i * GC_HTTP_RETRY_DELAY_NS));
@@ -201,7 +204,8 @@ static bool is_storage_full(const struct gc_http_response *response)
            (response->status >= 400 && strstr(response->body, "QuotaExceeded</Code>"));
 }
 
-int gc_http_put(struct gc_http *http, const char *key, const char *content, const char *condition)
+int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
+                const char *condition)
 {
     const struct gc_http_response *response = &http->response;
     const int r = gc_http_perform(
@@ -221,7 +225,7 @@ int gc_http_put(struct gc_http *http, const char *key, const char *content, cons
     return gc_http_set_error(http, key, "written");
 }
 
-bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id)
+bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id)
 {
     const struct gc_http_request request = {"DELETE", key,
                                             .query_parameter = {"versionId", version_id}};
@@ -232,38 +236,39 @@ bool gc_http_try_delete(struct gc_http *http, const char *key, const char *versi
     return r == 0 && http->response.status / 100 == 2;
 }
 
-bool gc_http_is_not_found(const struct gc_http *http)
+bool gc_http_is_not_found(const struct gc_http_client *http)
 {
     return http->response.status == 404 && strstr(http->response.body, "<Code>NoSuchKey</Code>");
 }
 
-bool gc_http_is_transient_error(const struct gc_http *http)
+bool gc_http_is_transient_error(const struct gc_http_client *http)
 {
     const struct gc_http_response *response = &http->response;
 
     if (response->status == 0)
-        return response->code != CURLE_OPERATION_TIMEDOUT;
+        return response->curl_result != CURLE_OPERATION_TIMEDOUT;
     return response->status == 409 || response->status == 429 ||
            (response->status >= 500 && response->status != 501 && !is_storage_full(response));
 }
 
-int gc_http_set_error(const struct gc_http *http, const char *key, const char *action)
+int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action)
 {
     const struct gc_http_response *response = &http->response;
-    const char *element = strstr(response->body, "<Code>");
+    const char *error_code_element = strstr(response->body, "<Code>");
     char code[40] = "";
 
     if (response->status == 0)
-        return err_set(http->store->err, response->code == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
-                       "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->code));
+        return err_set(
+            http->store->err, response->curl_result == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
+            "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->curl_result));
     /* Report only the S3 error code, because the error message may contain the access key. */
-    if (element)
-        (void)sscanf(element, "<Code>%39[A-Za-z]", code);
+    if (error_code_element)
+        (void)sscanf(error_code_element, "<Code>%39[A-Za-z]", code);
     return err_set(http->store->err, EIO, "%.160s cannot be %s: status %ld%s%s", key, action,
                    response->status, code[0] ? " " : "", code);
 }
 
-void gc_http_fini(struct gc_http *http)
+void gc_http_fini(struct gc_http_client *http)
 {
     curl_easy_cleanup(http->curl);
     curl_slist_free_all(http->headers);

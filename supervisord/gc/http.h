@@ -17,23 +17,23 @@
 
 /* An S3 response. Members for absent headers are "" or 0. */
 struct gc_http_response {
-    CURLcode code;
+    CURLcode curl_result;
     long status; /* HTTP status code; 0 if no complete response was received. */
     char *body;  /* NUL-terminated. */
     size_t body_bytes;
-    char etag[GC_STORE_ID_BYTES];
-    char version_id[GC_STORE_ID_BYTES];
-    char server_header[GC_STORE_ID_BYTES];
+    char etag[GC_STORE_HEADER_VALUE_BYTES];
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
+    char server_header[GC_STORE_HEADER_VALUE_BYTES];
     bool has_minio_error_header;
     bool is_delete_marker;
-    int64_t date_s, last_modified_s;
+    int64_t date_header_s, last_modified_s;
 };
 
 /*
  * An HTTP client that reuses its connection. To initialize it, zero it and set `store` and
  * `config`.
  */
-struct gc_http {
+struct gc_http_client {
     struct gc_store *store;
     const struct s3_config *config;
     CURL *curl;
@@ -50,51 +50,52 @@ struct gc_http_request {
      */
     const char *key;
     struct s3_parameter query_parameter;
-    enum gc_http_listing_kind listing;
+    enum gc_http_listing_kind listing_kind;
     bool is_non_recursive;
     const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
     const char *extra_header;
     const char *body; /* Must stay valid until the response has arrived. */
     /* The storage must reject this request if it arrives after `store->time_limit_ns`. */
-    bool expires_at_time_limit;
+    bool expires_at_storage_deadline;
 };
 
 /*
  * Prepares the libcurl handle for a request. The caller runs the transfer and then calls
  * gc_http_finish().
  */
-int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request);
-void gc_http_finish(struct gc_http *http, CURLcode code);
+int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request);
+void gc_http_finish(struct gc_http_client *http, CURLcode code);
 
 /*
  * Sends a request and retries transient errors. Returns 0 if a final response arrived, even one
  * with an error status.
  */
-int gc_http_perform(struct gc_http *http, const struct gc_http_request *request);
+int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request);
 
 /*
  * Writes an object. `condition` is a header such as If-Match, or NULL. Returns -EBUSY if the
  * condition fails, or -ENOSPC if the storage is full.
  */
-int gc_http_put(struct gc_http *http, const char *key, const char *content, const char *condition);
+int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
+                const char *condition);
 
 /*
  * Deletes an object, or only one version if `version_id` is set. Meant for best-effort cleanup, so
  * it does not change `store->err`.
  */
-bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id);
+bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id);
 
 /* True if the response is the S3 error NoSuchKey. */
-bool gc_http_is_not_found(const struct gc_http *http);
+bool gc_http_is_not_found(const struct gc_http_client *http);
 /* True if the request failed in a way that is worth a retry. */
-bool gc_http_is_transient_error(const struct gc_http *http);
+bool gc_http_is_transient_error(const struct gc_http_client *http);
 
 /*
  * Sets the error message "KEY cannot be ACTION: REASON" for a failed request, where `action` is a
  * word such as "read". Returns a negative errno.
  */
-int gc_http_set_error(const struct gc_http *http, const char *key, const char *action);
+int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action);
 
-void gc_http_fini(struct gc_http *http);
+void gc_http_fini(struct gc_http_client *http);
 
 #endif

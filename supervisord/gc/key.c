@@ -5,15 +5,15 @@
 
 #include "base/macro.h"
 
-#define DIGITS               "0123456789"
-#define LOWER_ALPHANUMERIC   DIGITS "abcdefghijklmnopqrstuvwxyz"
-#define ALPHANUMERIC         LOWER_ALPHANUMERIC "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define HEX_DIGITS           DIGITS "abcdef"
-#define ALGORITHM_LENGTH_MAX 15
-#define HEX_LENGTH_MIN       32
-#define HEX_LENGTH_MAX       128
-#define SHA256_HEX_LENGTH    64
-#define TAG_LENGTH_MAX       128
+#define DIGITS                      "0123456789"
+#define LOWER_ALPHANUMERIC          DIGITS "abcdefghijklmnopqrstuvwxyz"
+#define ALPHANUMERIC                LOWER_ALPHANUMERIC "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define HEX_DIGITS                  DIGITS "abcdef"
+#define DIGEST_ALGORITHM_LENGTH_MAX 15
+#define DIGEST_HEX_LENGTH_MIN       32
+#define DIGEST_HEX_LENGTH_MAX       128
+#define SHA256_HEX_LENGTH           64
+#define TAG_LENGTH_MAX              128
 
 static bool skip_prefix(const char **cursor, const char *prefix)
 {
@@ -27,7 +27,7 @@ static bool skip_prefix(const char **cursor, const char *prefix)
  * Returns the number of hex digits in a digest of the algorithm named at the start of the string,
  * or 0 if Distribution does not support it.
  */
-static size_t digest_hex_length(const char *algorithm)
+static size_t get_digest_hex_length(const char *algorithm)
 {
     if (strspn(algorithm, LOWER_ALPHANUMERIC) != strlen("sha256"))
         return 0;
@@ -35,7 +35,7 @@ static size_t digest_hex_length(const char *algorithm)
         return SHA256_HEX_LENGTH;
     if (skip_prefix(&algorithm, "sha384"))
         return 96;
-    return skip_prefix(&algorithm, "sha512") ? HEX_LENGTH_MAX : 0;
+    return skip_prefix(&algorithm, "sha512") ? DIGEST_HEX_LENGTH_MAX : 0;
 }
 
 /*
@@ -45,15 +45,16 @@ static size_t digest_hex_length(const char *algorithm)
 static bool parse_digest(const char **cursor, char separator, char ret_digest[GC_KEY_DIGEST_BYTES])
 {
     const size_t algorithm_length = strspn(*cursor, LOWER_ALPHANUMERIC),
-                 expected_digits = digest_hex_length(*cursor);
+                 expected_digit_count = get_digest_hex_length(*cursor);
 
-    if (algorithm_length == 0 || algorithm_length > ALGORITHM_LENGTH_MAX ||
+    if (algorithm_length == 0 || algorithm_length > DIGEST_ALGORITHM_LENGTH_MAX ||
         (*cursor)[algorithm_length] != separator)
         return false;
-    const size_t digits = strspn(*cursor + algorithm_length + 1, HEX_DIGITS),
-                 length = algorithm_length + 1 + digits;
-    if (expected_digits != 0 ? digits != expected_digits
-                             : digits < HEX_LENGTH_MIN || digits > HEX_LENGTH_MAX)
+    const size_t digit_count = strspn(*cursor + algorithm_length + 1, HEX_DIGITS),
+                 length = algorithm_length + 1 + digit_count;
+    if (expected_digit_count != 0
+            ? digit_count != expected_digit_count
+            : digit_count < DIGEST_HEX_LENGTH_MIN || digit_count > DIGEST_HEX_LENGTH_MAX)
         return false;
     memcpy(ret_digest, *cursor, length);
     ret_digest[algorithm_length] = ':';
@@ -64,13 +65,13 @@ static bool parse_digest(const char **cursor, char separator, char ret_digest[GC
 
 /* Parses "/ALGORITHM/HEX/link" at the end of a key. Returns `kind` if the whole pattern matches. */
 static enum gc_key_kind parse_link_path(const char *rest, enum gc_key_kind kind,
-                                        struct gc_key *parsed_key)
+                                        struct gc_parsed_key *parsed_key)
 {
     if (*rest == '\0')
         return GC_KEY_DIRECTORY;
     if (!skip_prefix(&rest, "/"))
         return GC_KEY_OTHER;
-    if (digest_hex_length(rest) != 0 && rest[strspn(rest, LOWER_ALPHANUMERIC)] == '\0')
+    if (get_digest_hex_length(rest) != 0 && rest[strspn(rest, LOWER_ALPHANUMERIC)] == '\0')
         return GC_KEY_DIRECTORY;
     if (!parse_digest(&rest, '/', parsed_key->digest))
         return GC_KEY_OTHER;
@@ -80,7 +81,7 @@ static enum gc_key_kind parse_link_path(const char *rest, enum gc_key_kind kind,
 }
 
 /* Parses the part of a key that follows "blobs". */
-static enum gc_key_kind parse_blob_path(const char *rest, struct gc_key *parsed_key)
+static enum gc_key_kind parse_blob_path(const char *rest, struct gc_parsed_key *parsed_key)
 {
     if (*rest == '\0' || strcmp(rest, "/sha256") == 0)
         return GC_KEY_DIRECTORY;
@@ -98,7 +99,8 @@ static enum gc_key_kind parse_blob_path(const char *rest, struct gc_key *parsed_
     return strcmp(hex + SHA256_HEX_LENGTH, "/data") == 0 ? GC_KEY_BLOB_DATA : GC_KEY_OTHER;
 }
 
-static enum gc_key_kind parse_tag_path(const char *key, const char *tag, struct gc_key *parsed_key)
+static enum gc_key_kind parse_tag_path(const char *key, const char *tag,
+                                       struct gc_parsed_key *parsed_key)
 {
     const size_t length = strcspn(tag, "/");
     const char *rest = tag + length;
@@ -110,25 +112,25 @@ static enum gc_key_kind parse_tag_path(const char *key, const char *tag, struct 
     if (*rest == '\0' || strcmp(rest, "/current") == 0)
         return is_valid ? GC_KEY_DIRECTORY : GC_KEY_OTHER;
     if (strcmp(rest, "/current/link") == 0)
-        return GC_KEY_TAG;
+        return GC_KEY_TAG_CURRENT_LINK;
     /*
      * Directories below a tag's index/ are not reported as GC_KEY_DIRECTORY. Their links keep no
      * blob alive, so it is harmless if they are missing from a listing.
      */
-    return skip_prefix(&rest, "/index") &&
-                   parse_link_path(rest, GC_KEY_TAG_HISTORY, parsed_key) == GC_KEY_TAG_HISTORY
-               ? GC_KEY_TAG_HISTORY
+    return skip_prefix(&rest, "/index") && parse_link_path(rest, GC_KEY_TAG_HISTORY_LINK,
+                                                           parsed_key) == GC_KEY_TAG_HISTORY_LINK
+               ? GC_KEY_TAG_HISTORY_LINK
                : GC_KEY_OTHER;
 }
 
-static enum gc_key_kind parse_repository_subpath(const char *key, struct gc_key *parsed_key)
+static enum gc_key_kind parse_repository_subpath(const char *key, struct gc_parsed_key *parsed_key)
 {
     const char *rest = key + parsed_key->repo_prefix_length;
 
     if (skip_prefix(&rest, "_layers"))
         return parse_link_path(rest, GC_KEY_LAYER_LINK, parsed_key);
     if (skip_prefix(&rest, GC_KEY_MANIFESTS_DIR "revisions"))
-        return parse_link_path(rest, GC_KEY_REVISION, parsed_key);
+        return parse_link_path(rest, GC_KEY_REVISION_LINK, parsed_key);
     if (skip_prefix(&rest, GC_KEY_TAGS_DIR))
         return parse_tag_path(key, rest, parsed_key);
     return strcmp(rest, "_manifests") == 0 || strcmp(rest, GC_KEY_MANIFESTS_DIR "tags") == 0
@@ -140,10 +142,11 @@ static enum gc_key_kind parse_repository_subpath(const char *key, struct gc_key 
  * Returns true for a valid component of a repository name: groups of `letters`, separated by one
  * dot, by hyphens, or by up to `underscores_max` underscores.
  */
-static bool is_valid_name_component(const char *name, const char *letters, size_t underscores_max)
+static bool is_valid_name_component(const char *name, const char *allowed_chars,
+                                    size_t underscores_max)
 {
-    for (size_t group_length = strspn(name, letters); group_length > 0;
-         group_length = strspn(name, letters)) {
+    for (size_t group_length = strspn(name, allowed_chars); group_length > 0;
+         group_length = strspn(name, allowed_chars)) {
         name += group_length;
         if (*name == '\0' || *name == '/')
             return true;
@@ -159,7 +162,7 @@ static bool is_valid_name_component(const char *name, const char *letters, size_
  * Validates a repository name. The first component may also be a host name, which allows upper
  * case.
  */
-static bool is_repository_name(const char *name)
+static bool is_valid_repository_name(const char *name)
 {
     if (!is_valid_name_component(name, LOWER_ALPHANUMERIC, 2) &&
         !is_valid_name_component(name, ALPHANUMERIC, 0))
@@ -171,9 +174,9 @@ static bool is_repository_name(const char *name)
     return true;
 }
 
-struct gc_key gc_key_parse(const char *key)
+struct gc_parsed_key gc_key_parse(const char *key)
 {
-    struct gc_key parsed_key = {.kind = GC_KEY_OTHER};
+    struct gc_parsed_key parsed_key = {.kind = GC_KEY_OTHER};
     const char *rest = key, *name_end = strstr(key, "/_");
 
     /*
@@ -189,7 +192,7 @@ struct gc_key gc_key_parse(const char *key)
     } else if (skip_prefix(&rest, GC_KEY_REPOSITORIES_DIR) && *rest != '_') {
         parsed_key.repo_prefix_length = name_end ? (size_t)(name_end + 1 - key) : 0;
         parsed_key.kind = name_end ? parse_repository_subpath(key, &parsed_key) : GC_KEY_DIRECTORY;
-        if (parsed_key.kind == GC_KEY_DIRECTORY && !is_repository_name(rest))
+        if (parsed_key.kind == GC_KEY_DIRECTORY && !is_valid_repository_name(rest))
             parsed_key.kind = GC_KEY_OTHER;
     }
     return parsed_key;
@@ -213,7 +216,7 @@ bool gc_key_is_sha256(const char *digest)
 
 bool gc_key_is_supported_digest(const char *digest)
 {
-    return digest_hex_length(digest) != 0;
+    return get_digest_hex_length(digest) != 0;
 }
 
 const char *gc_key_signature_suffix(size_t i)
@@ -224,7 +227,7 @@ const char *gc_key_signature_suffix(size_t i)
 }
 
 bool gc_key_parse_signature_tag(const char *tag, size_t length,
-                                char ret_subject[GC_KEY_DIGEST_BYTES])
+                                char ret_signed_digest[GC_KEY_DIGEST_BYTES])
 {
     char string[TAG_LENGTH_MAX + 1] = "";
     const char *cursor = string;
@@ -232,7 +235,7 @@ bool gc_key_parse_signature_tag(const char *tag, size_t length,
     if (length > TAG_LENGTH_MAX)
         return false;
     memcpy(string, tag, length);
-    if (!parse_digest(&cursor, '-', ret_subject) || !gc_key_is_sha256(ret_subject))
+    if (!parse_digest(&cursor, '-', ret_signed_digest) || !gc_key_is_sha256(ret_signed_digest))
         return false;
     for (size_t i = 0; gc_key_signature_suffix(i); i++)
         if (strcmp(cursor, gc_key_signature_suffix(i)) == 0)

@@ -27,13 +27,13 @@ enum gc_key_kind {
     GC_KEY_OTHER,     /* Uploads and stray files. They reference no blob and are never deleted. */
     GC_KEY_DIRECTORY, /* The path of one of the registry's directories, without a trailing slash. */
     GC_KEY_BLOB_DATA, /* blobs/sha256/XX/HEX/data, where XX is the first two digits of HEX. */
-    GC_KEY_LAYER_LINK,  /* repositories/NAME/_layers/ALGORITHM/HEX/link */
-    GC_KEY_REVISION,    /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
-    GC_KEY_TAG,         /* repositories/NAME/_manifests/tags/TAG/current/link */
-    GC_KEY_TAG_HISTORY, /* repositories/NAME/_manifests/tags/TAG/index/ALGORITHM/HEX/link */
+    GC_KEY_LAYER_LINK,       /* repositories/NAME/_layers/ALGORITHM/HEX/link */
+    GC_KEY_REVISION_LINK,    /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
+    GC_KEY_TAG_CURRENT_LINK, /* repositories/NAME/_manifests/tags/TAG/current/link */
+    GC_KEY_TAG_HISTORY_LINK, /* repositories/NAME/_manifests/tags/TAG/index/ALGORITHM/HEX/link */
 };
 
-struct gc_key {
+struct gc_parsed_key {
     enum gc_key_kind kind;
     char digest[GC_KEY_DIGEST_BYTES]; /* "ALGORITHM:HEX" if the key contains a digest. */
     /* Length of "repositories/NAME/"; 0 if the key has no complete repository name. */
@@ -41,7 +41,7 @@ struct gc_key {
     size_t tag_offset, tag_length; /* Position of the tag name in the key; 0 if there is no tag. */
 };
 
-struct gc_key gc_key_parse(const char *key);
+struct gc_parsed_key gc_key_parse(const char *key);
 
 /*
  * Returns true if the bytes are exactly one digest, "ALGORITHM:HEX", and copies it to `ret_digest`.
@@ -64,6 +64,6 @@ const char *gc_key_signature_suffix(size_t i);
  * receives the digest of the signed manifest.
  */
 bool gc_key_parse_signature_tag(const char *tag, size_t length,
-                                char ret_subject[GC_KEY_DIGEST_BYTES]);
+                                char ret_signed_digest[GC_KEY_DIGEST_BYTES]);
 
 #endif

@@ -31,17 +31,17 @@ static void delete_replaced_version(struct gc_lock *lock)
         lock->cannot_delete_versions = lock->http.response.status == 403;
 }
 
-static int write_lock(struct gc_lock *lock, const char *write_condition)
+static int write_lock_object(struct gc_lock *lock, const char *condition_header)
 {
-    char line[GC_LOCK_HOLDER_BYTES + 48];
+    char line[GC_LOCK_OWNER_NAME_BYTES + 48];
 
     /* Include a random nonce, so that every write gives the lock object a new ETag. */
     snprintf(line, sizeof(line), "%ld %08x%08x %s\n", lock->lifetime_s, randombytes_random(),
-             randombytes_random(), lock->holder);
-    const int r = gc_http_put(&lock->http, GC_STORE_LOCK_KEY, line, write_condition);
+             randombytes_random(), lock->owner_name);
+    const int r = gc_http_put(&lock->http, GC_STORE_LOCK_KEY, line, condition_header);
     if (r < 0)
         return r;
-    snprintf(lock->write_condition, sizeof(lock->write_condition), "If-Match: %s",
+    snprintf(lock->condition_header, sizeof(lock->condition_header), "If-Match: %s",
              lock->http.response.etag);
     delete_replaced_version(lock);
     return 0;
@@ -54,62 +54,64 @@ static int write_lock(struct gc_lock *lock, const char *write_condition)
 static int take_over_lock(struct gc_lock *lock)
 {
     const struct gc_http_response *response = &lock->http.response;
-    char holder[GC_LOCK_HOLDER_BYTES], write_condition[GC_LOCK_CONDITION_BYTES];
+    char owner_name[GC_LOCK_OWNER_NAME_BYTES], condition_header[GC_LOCK_CONDITION_HEADER_BYTES];
     struct err *err = lock->http.store->err;
     int lifetime_s;
 
     if (response->status != 200)
         return gc_http_set_error(&lock->http, GC_STORE_LOCK_KEY, "read");
-    if (sscanf(response->body, "%6d %*16s %127[ -~]", &lifetime_s, holder) != 2 ||
-        response->date_s <= 0 || response->last_modified_s <= 0)
+    if (sscanf(response->body, "%6d %*16s %127[ -~]", &lifetime_s, owner_name) != 2 ||
+        response->date_header_s <= 0 || response->last_modified_s <= 0)
         return err_set(err, EPROTO, GC_STORE_LOCK_KEY " in the store is not understood");
-    const int64_t remaining_s = response->last_modified_s + lifetime_s + 1 - response->date_s;
-    if (lifetime_s != 0 && remaining_s > 0 && strcmp(holder, lock->holder) != 0)
+    const int64_t remaining_s =
+        response->last_modified_s + lifetime_s + 1 - response->date_header_s;
+    if (lifetime_s != 0 && remaining_s > 0 && strcmp(owner_name, lock->owner_name) != 0)
         return err_set(err, EBUSY,
                        "the collector of %s has the lock; if it is dead, the lock ends in %lld s",
-                       holder, (long long)remaining_s);
-    snprintf(write_condition, sizeof(write_condition), "If-Match: %s", response->etag);
+                       owner_name, (long long)remaining_s);
+    snprintf(condition_header, sizeof(condition_header), "If-Match: %s", response->etag);
     memcpy(lock->version_id, response->version_id, sizeof(lock->version_id));
-    const int r = write_lock(lock, write_condition);
+    const int r = write_lock_object(lock, condition_header);
     /*
      * After a network partition, MinIO can answer every If-Match write with NoSuchKey. In that
      * case, create the lock as if it did not exist.
      */
-    return r < 0 && gc_http_is_not_found(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER) : r;
+    return r < 0 && gc_http_is_not_found(&lock->http) ? write_lock_object(lock, IF_ABSENT_HEADER)
+                                                      : r;
 }
 
-static int expect_write_refused(struct gc_lock *lock, const char *write_condition)
+static int verify_conditional_write_fails(struct gc_lock *lock, const char *condition_header)
 {
-    const int r = write_lock(lock, write_condition);
+    const int r = write_lock_object(lock, condition_header);
 
     if (r == 0)
         return err_set(lock->http.store->err, ENOLCK,
                        "the store has no working lock: it ignores %.*s",
-                       (int)strcspn(write_condition, ":"), write_condition);
+                       (int)strcspn(condition_header, ":"), condition_header);
     return r == -EBUSY ? 0 : r;
 }
 
-int gc_lock_acquire(struct gc_lock *lock, const char *holder, int64_t lifetime_ns)
+int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns)
 {
-    snprintf(lock->holder, sizeof(lock->holder), "%s", holder);
+    snprintf(lock->owner_name, sizeof(lock->owner_name), "%s", owner_name);
     lock->lifetime_s = (long)(lifetime_ns / NS_PER_S) + 1;
     int r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
     if (r == 0)
-        r = gc_http_is_not_found(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER)
+        r = gc_http_is_not_found(&lock->http) ? write_lock_object(lock, IF_ABSENT_HEADER)
                                               : take_over_lock(lock);
     if (r == 0)
-        r = expect_write_refused(lock, IF_ABSENT_HEADER);
-    return r < 0 ? r : expect_write_refused(lock, IF_WRONG_ETAG_HEADER);
+        r = verify_conditional_write_fails(lock, IF_ABSENT_HEADER);
+    return r < 0 ? r : verify_conditional_write_fails(lock, IF_WRONG_ETAG_HEADER);
 }
 
 int gc_lock_renew(struct gc_lock *lock)
 {
-    return write_lock(lock, lock->write_condition);
+    return write_lock_object(lock, lock->condition_header);
 }
 
 void gc_lock_release(struct gc_lock *lock)
 {
     lock->lifetime_s = 0;
-    if (lock->write_condition[0] != '\0')
+    if (lock->condition_header[0] != '\0')
         (void)gc_lock_renew(lock);
 }

@@ -12,28 +12,28 @@
 
 #include "supervisord/gc/http.h"
 
-#define GC_LOCK_HOLDER_BYTES    128
-#define GC_LOCK_CONDITION_BYTES (GC_STORE_ID_BYTES + 16)
+#define GC_LOCK_OWNER_NAME_BYTES       128
+#define GC_LOCK_CONDITION_HEADER_BYTES (GC_STORE_HEADER_VALUE_BYTES + 16)
 
 /* To initialize the lock, zero it and set `http`. */
 struct gc_lock {
     /* A separate connection, because the lock is renewed while other requests run. */
-    struct gc_http http;
-    char holder[GC_LOCK_HOLDER_BYTES];
+    struct gc_http_client http;
+    char owner_name[GC_LOCK_OWNER_NAME_BYTES];
     long lifetime_s;
     /*
      * If-Match header with the lock object's ETag, which makes the next write conditional; "" if
      * the lock is not held.
      */
-    char write_condition[GC_LOCK_CONDITION_BYTES];
+    char condition_header[GC_LOCK_CONDITION_HEADER_BYTES];
     /* Version of the lock object that the next write replaces. */
-    char version_id[GC_STORE_ID_BYTES];
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
     /* The storage has refused to delete an old version of the lock object. */
     bool cannot_delete_versions;
 };
 
 /* Acquires the lock, and verifies that the storage enforces conditional writes. */
-int gc_lock_acquire(struct gc_lock *lock, const char *holder, int64_t lifetime_ns);
+int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns);
 int gc_lock_renew(struct gc_lock *lock);
 
 /* Releases the lock if it is held. If that fails, the lock expires by itself. */

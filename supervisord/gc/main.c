@@ -31,7 +31,7 @@
  * regha-gc opened the wrong storage, it could delete blobs there while other registries are
  * writing.
  */
-static int check_storage(const struct registry_storage *storage, struct err *err)
+static int check_storage_is_supported(const struct registry_storage *storage, struct err *err)
 {
     if (storage->is_pull_through_cache)
         return err_set(err, ENOTSUP,
@@ -54,30 +54,31 @@ static int check_storage(const struct registry_storage *storage, struct err *err
  * "PROGRAM serve FILE", because any other command, such as a container's, may use storage that the
  * file does not name.
  */
-static int read_config(int argc, char **argv, struct registry_storage *ret_storage, struct err *err)
+static int read_registry_storage_config(int argc, char **argv, struct registry_storage *ret_storage,
+                                        struct err *err)
 {
-    const char *program = getenv(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE);
+    const char *registry_binary = getenv(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE);
     struct file file;
-    struct err cause;
+    struct err cause_err;
 
     if (argc != 3 || strcmp(argv[1], "serve") != 0)
         return err_set(
             err, ENOTSUP,
             "the registry's command is not PROGRAM serve FILE, so its storage is not known for sure");
-    int r = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &cause);
+    int r = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &cause_err);
     if (r < 0)
-        return err_set(err, -r, "%.160s %.80s", argv[2], cause.text);
+        return err_set(err, -r, "%.160s %.80s", argv[2], cause_err.text);
     const struct registry_config_source source = {
         file.bytes, file.length_bytes, (const char *const *)environ,
-        program ? registry_binary_detect_major_version(program) : 0};
-    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, &cause);
+        registry_binary ? registry_binary_detect_major_version(registry_binary) : 0};
+    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, &cause_err);
     file_free(&file);
     if (r < 0)
-        return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause.text);
-    return check_storage(ret_storage, err);
+        return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause_err.text);
+    return check_storage_is_supported(ret_storage, err);
 }
 
-static int run_job(int argc, char **argv)
+static int run_gc_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
     struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
@@ -87,7 +88,7 @@ static int run_job(int argc, char **argv)
     int r = gc_run_receive_job(STDIN_FILENO, &job, &err);
 
     if (r == 0)
-        r = read_config(argc, argv, &config, &err);
+        r = read_registry_storage_config(argc, argv, &config, &err);
     if (r == 0)
         r = config.driver == REGISTRY_STORAGE_FILESYSTEM
                 ? gc_directory_open(config.directory, &store, &err)
@@ -119,5 +120,5 @@ int main(int argc, char **argv)
     }
     /* Prevent core dumps, because the process holds the storage credentials. */
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
-    return sodium_init() < 0 ? EXIT_FAILURE : run_job(argc, argv);
+    return sodium_init() < 0 ? EXIT_FAILURE : run_gc_job(argc, argv);
 }

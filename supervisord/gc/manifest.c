@@ -13,25 +13,26 @@
 #define NON_ASCII_PLACEHOLDER '?'
 
 enum manifest_part {
-    PART_OTHER,
-    PART_ROOT_OBJECT,
-    PART_MANIFESTS_ARRAY,
-    PART_MANIFESTS_ENTRY,
-    PART_SUBJECT,
-    PART_ANNOTATIONS
+    MANIFEST_PART_OTHER,
+    MANIFEST_PART_ROOT_OBJECT,
+    MANIFEST_PART_CHILD_LIST,
+    MANIFEST_PART_CHILD_ENTRY,
+    MANIFEST_PART_SUBJECT,
+    MANIFEST_PART_ANNOTATIONS
 };
 
 /* A JSON object or array that the scanner is inside of. */
 struct json_container {
     /* Position in the input of this object's last valid digest value; 0 if it has none. */
     uint32_t digest_offset;
-    uint8_t part;
-    bool is_object, has_manifest_type;
+    uint8_t manifest_part;
+    bool is_object, has_manifest_media_type;
 };
 
-struct scanner {
+struct json_scanner {
     const char *start, *cursor, *end;
-    gc_manifest_callback *callback; /* NULL during the first pass, which only validates. */
+    gc_manifest_reference_callback
+        *callback; /* NULL during the first pass, which only validates. */
     void *owner;
     char
         key[JSON_STRING_BYTES]; /* Name of the current JSON member in lower case; "" in an array. */
@@ -59,57 +60,58 @@ static bool is_manifest_media_type(const char *media_type)
 
 /* Returns true if the next input character is one of those in `set`. */
 
-static bool next_char_is_in(const struct scanner *scanner, const char *set)
+static bool next_char_is_in(const struct json_scanner *json_scanner, const char *char_set)
 {
-    return scanner->cursor < scanner->end && *scanner->cursor && strchr(set, *scanner->cursor);
+    return json_scanner->cursor < json_scanner->end && *json_scanner->cursor &&
+           strchr(char_set, *json_scanner->cursor);
 }
 
-static size_t skip_chars(struct scanner *scanner, const char *set)
+static size_t skip_chars(struct json_scanner *json_scanner, const char *char_set)
 {
-    const char *start = scanner->cursor;
+    const char *start = json_scanner->cursor;
 
-    while (next_char_is_in(scanner, set))
-        scanner->cursor++;
-    return (size_t)(scanner->cursor - start);
+    while (next_char_is_in(json_scanner, char_set))
+        json_scanner->cursor++;
+    return (size_t)(json_scanner->cursor - start);
 }
 
-static void skip_space(struct scanner *scanner)
+static void skip_space(struct json_scanner *json_scanner)
 {
-    (void)skip_chars(scanner, " \t\r\n");
+    (void)skip_chars(json_scanner, " \t\r\n");
 }
 
-static bool consume_token(struct scanner *scanner, const char *token)
+static bool consume_token(struct json_scanner *json_scanner, const char *token)
 {
     const size_t length = strlen(token);
 
-    if ((size_t)(scanner->end - scanner->cursor) < length ||
-        memcmp(scanner->cursor, token, length) != 0)
+    if ((size_t)(json_scanner->end - json_scanner->cursor) < length ||
+        memcmp(json_scanner->cursor, token, length) != 0)
         return false;
-    scanner->cursor += length;
+    json_scanner->cursor += length;
     return true;
 }
 
 /* Parses the escape sequence after a backslash. Returns its UTF-16 code unit, or -1. */
-static int read_escape(struct scanner *scanner)
+static int read_escape(struct json_scanner *json_scanner)
 {
     static const char escape_letters[] = "\"\\/bfnrt", escaped_chars[] = "\"\\/\b\f\n\r\t";
     int code = 0;
 
-    if (next_char_is_in(scanner, escape_letters))
-        return escaped_chars[strchr(escape_letters, *scanner->cursor++) - escape_letters];
-    if (!consume_token(scanner, "u"))
+    if (next_char_is_in(json_scanner, escape_letters))
+        return escaped_chars[strchr(escape_letters, *json_scanner->cursor++) - escape_letters];
+    if (!consume_token(json_scanner, "u"))
         return -1;
     for (int i = 0; i < 4; i++) {
-        if (!next_char_is_in(scanner, "0123456789abcdefABCDEF"))
+        if (!next_char_is_in(json_scanner, "0123456789abcdefABCDEF"))
             return -1;
-        const int digit = *scanner->cursor++;
+        const int digit = *json_scanner->cursor++;
         code = code * 16 + (digit <= '9' ? digit - '0' : (digit | 0x20) - 'a' + 10);
     }
     return code;
 }
 
 /* Reads one character of a string. Returns it as ASCII, NON_ASCII_PLACEHOLDER, or -1 for a syntax error. */
-static int read_character(struct scanner *scanner, bool fold_case)
+static int read_character(struct json_scanner *json_scanner, bool fold_case)
 {
     /* The non-ASCII letters that Unicode case mapping treats as equal to ASCII letters. */
     static const struct {
@@ -120,15 +122,15 @@ static int read_character(struct scanner *scanner, bool fold_case)
                          {0x130, "\xc4\xb0", 'i'},
                          {0x131, "\xc4\xb1", 'i'}};
 
-    if (scanner->cursor == scanner->end || (unsigned char)*scanner->cursor < ' ')
+    if (json_scanner->cursor == json_scanner->end || (unsigned char)*json_scanner->cursor < ' ')
         return -1;
-    const bool is_escape = consume_token(scanner, "\\");
-    const int code = is_escape ? read_escape(scanner) : (unsigned char)*scanner->cursor;
+    const bool is_escape = consume_token(json_scanner, "\\");
+    const int code = is_escape ? read_escape(json_scanner) : (unsigned char)*json_scanner->cursor;
     for (size_t i = 0; fold_case && code >= 0x80 && i < ARRAY_SIZE(case_foldings); i++)
         if (is_escape ? code == case_foldings[i].code
-                      : consume_token(scanner, case_foldings[i].utf8))
+                      : consume_token(json_scanner, case_foldings[i].utf8))
             return case_foldings[i].ascii;
-    scanner->cursor += !is_escape;
+    json_scanner->cursor += !is_escape;
     if (fold_case && code >= 'A' && code <= 'Z')
         return code | 0x20;
     return code == 0 || code >= 0x80 ? NON_ASCII_PLACEHOLDER : code;
@@ -138,14 +140,15 @@ static int read_character(struct scanner *scanner, bool fold_case)
  * Reads a JSON string. An overlong string is truncated and ends with NON_ASCII_PLACEHOLDER, so that it matches
  * no known name or digest.
  */
-static bool read_string(struct scanner *scanner, bool fold_case, char ret_string[JSON_STRING_BYTES])
+static bool read_json_string(struct json_scanner *json_scanner, bool fold_case,
+                             char ret_string[JSON_STRING_BYTES])
 {
     size_t length = 0;
 
-    if (!consume_token(scanner, "\""))
+    if (!consume_token(json_scanner, "\""))
         return false;
-    while (!consume_token(scanner, "\"")) {
-        const int character = read_character(scanner, fold_case);
+    while (!consume_token(json_scanner, "\"")) {
+        const int character = read_character(json_scanner, fold_case);
 
         if (character < 0)
             return false;
@@ -160,61 +163,63 @@ static bool read_string(struct scanner *scanner, bool fold_case, char ret_string
 
 /* Returns true if the current JSON member has this name. */
 
-static bool is_member_named(const struct scanner *scanner, const char *key)
+static bool is_member_named(const struct json_scanner *json_scanner, const char *key)
 {
-    return strcmp(scanner->key, key) == 0;
+    return strcmp(json_scanner->key, key) == 0;
 }
 
-static struct json_container *current_container(struct scanner *scanner)
+static struct json_container *get_current_container(struct json_scanner *json_scanner)
 {
-    return &scanner->containers[scanner->depth - 1];
+    return &json_scanner->containers[json_scanner->depth - 1];
 }
 
-static int read_string_value(struct scanner *scanner)
+static int read_string_value(struct json_scanner *json_scanner)
 {
-    struct json_container *container = current_container(scanner);
-    const uint32_t offset = (uint32_t)(scanner->cursor - scanner->start);
+    struct json_container *container = get_current_container(json_scanner);
+    const uint32_t offset = (uint32_t)(json_scanner->cursor - json_scanner->start);
     char value[JSON_STRING_BYTES], digest[GC_KEY_DIGEST_BYTES];
 
-    if (!read_string(scanner, false, value))
+    if (!read_json_string(json_scanner, false, value))
         return -EBADMSG;
-    if (is_member_named(scanner, "mediatype")) {
+    if (is_member_named(json_scanner, "mediatype")) {
         const bool is_known_type = is_manifest_media_type(value);
 
-        container->has_manifest_type |= is_known_type;
-        scanner->has_known_media_type |=
-            container->part == PART_ROOT_OBJECT && (is_known_type || value[0] == '\0');
-        scanner->has_unknown_media_type |= container->part == PART_ROOT_OBJECT && !is_known_type;
+        container->has_manifest_media_type |= is_known_type;
+        json_scanner->has_known_media_type |=
+            container->manifest_part == MANIFEST_PART_ROOT_OBJECT &&
+            (is_known_type || value[0] == '\0');
+        json_scanner->has_unknown_media_type |=
+            container->manifest_part == MANIFEST_PART_ROOT_OBJECT && !is_known_type;
     }
-    if (!scanner->callback || container->part == PART_ANNOTATIONS ||
-        !(is_member_named(scanner, "digest") || is_member_named(scanner, "blobsum")) ||
+    if (!json_scanner->callback || container->manifest_part == MANIFEST_PART_ANNOTATIONS ||
+        !(is_member_named(json_scanner, "digest") || is_member_named(json_scanner, "blobsum")) ||
         !gc_key_parse_digest(value, strlen(value), digest))
         return 0;
-    if (container->part == PART_SUBJECT)
-        return scanner->callback(scanner->owner, digest, GC_REFERENCE_SUBJECT);
-    if (container->part == PART_MANIFESTS_ENTRY)
-        return scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD);
+    if (container->manifest_part == MANIFEST_PART_SUBJECT)
+        return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_OCI_SUBJECT);
+    if (container->manifest_part == MANIFEST_PART_CHILD_ENTRY)
+        return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_CHILD_MANIFEST);
     container->digest_offset = offset;
-    return scanner->callback(scanner->owner, digest, GC_REFERENCE_BLOB);
+    return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_BLOB);
 }
 
 /*
  * Skips true, false, null or a number, and records the schemaVersion. Numbers are not converted, so
  * they may have any size.
  */
-static int read_scalar(struct scanner *scanner)
+static int read_json_scalar(struct json_scanner *json_scanner)
 {
-    const char *start = scanner->cursor;
+    const char *start = json_scanner->cursor;
 
-    if (consume_token(scanner, "true") || consume_token(scanner, "false") ||
-        consume_token(scanner, "null"))
+    if (consume_token(json_scanner, "true") || consume_token(json_scanner, "false") ||
+        consume_token(json_scanner, "null"))
         return 0;
-    if (!next_char_is_in(scanner, "-0123456789"))
+    if (!next_char_is_in(json_scanner, "-0123456789"))
         return -EBADMSG;
-    if (skip_chars(scanner, "+-.eE0123456789") == 1 && scanner->depth == 1 &&
-        is_member_named(scanner, "schemaversion")) {
-        scanner->is_schema1 |= *start == '1';
-        scanner->is_schema2 |= *start == '2';
+    if (skip_chars(json_scanner, "+-.eE0123456789") == 1 && json_scanner->depth == 1 &&
+        is_member_named(json_scanner, "schemaversion")) {
+        json_scanner->is_schema1 |= *start == '1';
+        json_scanner->is_schema2 |= *start == '2';
     }
     return 0;
 }
@@ -223,26 +228,27 @@ static int read_scalar(struct scanner *scanner)
  * Determines which part of a manifest (index entry, subject, annotations ...) the JSON object or
  * array at the cursor is.
  */
-static enum manifest_part classify_container(struct scanner *scanner)
+static enum manifest_part classify_json_container(struct json_scanner *json_scanner)
 {
-    const enum manifest_part parent = current_container(scanner)->part;
+    const enum manifest_part parent = get_current_container(json_scanner)->manifest_part;
 
-    if (parent == PART_ANNOTATIONS || is_member_named(scanner, "annotations"))
-        return PART_ANNOTATIONS;
-    if (parent == PART_MANIFESTS_ARRAY)
-        return PART_MANIFESTS_ENTRY;
-    if (parent == PART_ROOT_OBJECT && is_member_named(scanner, "manifests"))
-        return PART_MANIFESTS_ARRAY;
-    return parent == PART_ROOT_OBJECT && is_member_named(scanner, "subject") ? PART_SUBJECT
-                                                                             : PART_OTHER;
+    if (parent == MANIFEST_PART_ANNOTATIONS || is_member_named(json_scanner, "annotations"))
+        return MANIFEST_PART_ANNOTATIONS;
+    if (parent == MANIFEST_PART_CHILD_LIST)
+        return MANIFEST_PART_CHILD_ENTRY;
+    if (parent == MANIFEST_PART_ROOT_OBJECT && is_member_named(json_scanner, "manifests"))
+        return MANIFEST_PART_CHILD_LIST;
+    return parent == MANIFEST_PART_ROOT_OBJECT && is_member_named(json_scanner, "subject")
+               ? MANIFEST_PART_SUBJECT
+               : MANIFEST_PART_OTHER;
 }
 
-static int open_container(struct scanner *scanner, enum manifest_part part)
+static int enter_json_container(struct json_scanner *json_scanner, enum manifest_part part)
 {
-    if (scanner->depth == JSON_DEPTH_MAX)
+    if (json_scanner->depth == JSON_DEPTH_MAX)
         return -EBADMSG;
-    scanner->containers[scanner->depth++] =
-        (struct json_container){.part = (uint8_t)part, .is_object = *scanner->cursor++ == '{'};
+    json_scanner->containers[json_scanner->depth++] = (struct json_container){
+        .manifest_part = (uint8_t)part, .is_object = *json_scanner->cursor++ == '{'};
     return 0;
 }
 
@@ -251,79 +257,87 @@ static int open_container(struct scanner *scanner, enum manifest_part part)
  * reports the digest as a child manifest. This must wait until the end, because the two members can
  * come in either order.
  */
-static int close_container(struct scanner *scanner)
+static int leave_json_container(struct json_scanner *json_scanner)
 {
-    const struct json_container *container = &scanner->containers[--scanner->depth];
-    const char *cursor = scanner->cursor;
+    const struct json_container *container = &json_scanner->containers[--json_scanner->depth];
+    const char *cursor = json_scanner->cursor;
     char digest[JSON_STRING_BYTES];
 
-    if (!container->has_manifest_type || container->digest_offset == 0)
+    if (!container->has_manifest_media_type || container->digest_offset == 0)
         return 0;
-    scanner->cursor = scanner->start + container->digest_offset;
-    const bool is_valid_string = read_string(scanner, false, digest);
-    scanner->cursor = cursor;
-    return is_valid_string ? scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD)
-                           : -EBADMSG;
+    json_scanner->cursor = json_scanner->start + container->digest_offset;
+    const bool is_valid_string = read_json_string(json_scanner, false, digest);
+    json_scanner->cursor = cursor;
+    return is_valid_string
+               ? json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_CHILD_MANIFEST)
+               : -EBADMSG;
 }
 
 /*
  * Reads one object member or array element. If its value is an object or array, only the opening
  * bracket is read.
  */
-static int read_member(struct scanner *scanner)
+static int read_json_member(struct json_scanner *json_scanner)
 {
-    scanner->key[0] = '\0';
-    skip_space(scanner);
-    if (current_container(scanner)->is_object) {
-        if (!read_string(scanner, true, scanner->key))
+    json_scanner->key[0] = '\0';
+    skip_space(json_scanner);
+    if (get_current_container(json_scanner)->is_object) {
+        if (!read_json_string(json_scanner, true, json_scanner->key))
             return -EBADMSG;
-        skip_space(scanner);
-        if (!consume_token(scanner, ":"))
+        skip_space(json_scanner);
+        if (!consume_token(json_scanner, ":"))
             return -EBADMSG;
-        skip_space(scanner);
+        skip_space(json_scanner);
     }
     /* Distribution 2.8 stores a schema 1 manifest without checking its schemaVersion. */
-    scanner->is_schema1 |= scanner->depth == 1 && is_member_named(scanner, "fslayers");
-    if (next_char_is_in(scanner, "{["))
-        return open_container(scanner, classify_container(scanner));
-    return next_char_is_in(scanner, "\"") ? read_string_value(scanner) : read_scalar(scanner);
+    json_scanner->is_schema1 |=
+        json_scanner->depth == 1 && is_member_named(json_scanner, "fslayers");
+    if (next_char_is_in(json_scanner, "{["))
+        return enter_json_container(json_scanner, classify_json_container(json_scanner));
+    return next_char_is_in(json_scanner, "\"") ? read_string_value(json_scanner)
+                                               : read_json_scalar(json_scanner);
 }
 
-static int scan_document(struct scanner *scanner)
+static int scan_json_document(struct json_scanner *json_scanner)
 {
     bool is_first_member = true;
 
-    scanner->cursor = scanner->start;
-    skip_space(scanner);
-    int r = next_char_is_in(scanner, "{") ? open_container(scanner, PART_ROOT_OBJECT) : -EBADMSG;
-    while (r == 0 && scanner->depth > 0) {
-        const size_t depth = scanner->depth;
+    json_scanner->cursor = json_scanner->start;
+    skip_space(json_scanner);
+    int r = next_char_is_in(json_scanner, "{")
+                ? enter_json_container(json_scanner, MANIFEST_PART_ROOT_OBJECT)
+                : -EBADMSG;
+    while (r == 0 && json_scanner->depth > 0) {
+        const size_t depth = json_scanner->depth;
 
-        skip_space(scanner);
-        if (consume_token(scanner, current_container(scanner)->is_object ? "}" : "]"))
-            r = close_container(scanner);
+        skip_space(json_scanner);
+        if (consume_token(json_scanner, get_current_container(json_scanner)->is_object ? "}" : "]"))
+            r = leave_json_container(json_scanner);
         else
-            r = is_first_member || consume_token(scanner, ",") ? read_member(scanner) : -EBADMSG;
-        is_first_member = scanner->depth > depth;
+            r = is_first_member || consume_token(json_scanner, ",") ? read_json_member(json_scanner)
+                                                                    : -EBADMSG;
+        is_first_member = json_scanner->depth > depth;
     }
-    skip_space(scanner);
-    return r == 0 && scanner->cursor != scanner->end ? -EBADMSG : r;
+    skip_space(json_scanner);
+    return r == 0 && json_scanner->cursor != json_scanner->end ? -EBADMSG : r;
 }
 
-int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *callback, void *owner)
+int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_callback *callback,
+                      void *owner)
 {
-    struct scanner scanner;
+    struct json_scanner json_scanner;
 
-    memset(&scanner, 0, offsetof(struct scanner, containers));
-    scanner.start = bytes;
-    scanner.end = bytes + length;
-    const int r = length <= UINT32_MAX ? scan_document(&scanner) : -EBADMSG;
+    memset(&json_scanner, 0, offsetof(struct json_scanner, containers));
+    json_scanner.start = bytes;
+    json_scanner.end = bytes + length;
+    const int r = length <= UINT32_MAX ? scan_json_document(&json_scanner) : -EBADMSG;
     if (r < 0)
         return r;
-    if (!scanner.is_schema1 &&
-        (!scanner.is_schema2 || (scanner.has_unknown_media_type && !scanner.has_known_media_type)))
+    if (!json_scanner.is_schema1 &&
+        (!json_scanner.is_schema2 ||
+         (json_scanner.has_unknown_media_type && !json_scanner.has_known_media_type)))
         return -ENOTSUP;
-    scanner.callback = callback;
-    scanner.owner = owner;
-    return scan_document(&scanner);
+    json_scanner.callback = callback;
+    json_scanner.owner = owner;
+    return scan_json_document(&json_scanner);
 }

@@ -19,28 +19,29 @@ enum gc_reference_kind {
      * A reference to another manifest: an entry of an image index, or a descriptor with a manifest
      * media type.
      */
-    GC_REFERENCE_CHILD,
+    GC_REFERENCE_CHILD_MANIFEST,
     /* The `subject` field: the manifest is a signature or another OCI referrer of this digest. */
-    GC_REFERENCE_SUBJECT,
+    GC_REFERENCE_OCI_SUBJECT,
     /*
      * An alias: a link file is stored under one digest (such as a sha512) but contains another.
      * Manifests never produce this kind.
      */
-    GC_REFERENCE_ALIAS,
+    GC_REFERENCE_DIGEST_ALIAS,
 };
 
 /*
  * Called for each reference. `digest` is "ALGORITHM:HEX" and can be reported more than once.
  * Returns 0 or a negative errno.
  */
-typedef int gc_manifest_callback(void *owner, const char *digest, enum gc_reference_kind kind);
+typedef int gc_manifest_reference_callback(void *owner, const char *digest,
+                                           enum gc_reference_kind kind);
 
 /*
  * Calls `callback` for each digest that the manifest references, but only if the manifest is valid.
  * Returns 0, -EBADMSG if the bytes are not a JSON object, -ENOTSUP if the format is unknown, or the
  * callback's error.
  */
-int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *callback,
+int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_callback *callback,
                       void *owner);
 
 #endif

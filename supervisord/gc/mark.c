@@ -16,17 +16,17 @@
  * Limit on the graph's size, reached at several gigabytes. An endless listing must not exhaust the
  * node's memory.
  */
-#define GRAPH_KEYS_MAX 20000000
+#define GRAPH_NODES_MAX 20000000
 
 /*
  * A blob that may be a layer is read whole only up to this size. A larger one is read only if its
  * first bytes look like JSON.
  */
-#define FULL_READ_BYTES_MAX (16 * 1024)
+#define WHOLE_BLOB_READ_BYTES_MAX (16 * 1024)
 
 /* Cost estimates for choosing how to list: one request costs about as much as 16 listed keys. */
-#define REQUEST_COST_IN_KEYS    16
-#define REQUESTS_PER_REPOSITORY 3 /* Requests to walk one repository. */
+#define REQUEST_COST_IN_LISTED_KEYS  16
+#define LIST_REQUESTS_PER_REPOSITORY 3 /* Requests to walk one repository. */
 
 static int compare_strings(const void *a, const void *b)
 {
@@ -47,19 +47,20 @@ static void free_nothing(void *node)
     (void)node;
 }
 
-static int fail_no_memory(const struct gc_mark *mark)
+static int fail_no_memory(const struct gc_mark_state *mark)
 {
-    return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys", GRAPH_KEYS_MAX);
+    return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys",
+                   GRAPH_NODES_MAX);
 }
 
-static void *allocate_node(const struct gc_mark *mark, size_t size_bytes)
+static void *allocate_graph_node(const struct gc_mark_state *mark, size_t size_bytes)
 {
-    return mark->blob_count + mark->link_count + mark->bad_key_count < GRAPH_KEYS_MAX
+    return mark->blob_count + mark->link_count + mark->unsafe_object_count < GRAPH_NODES_MAX
                ? arena_allocate(mark->arena, 1, size_bytes)
                : NULL;
 }
 
-struct gc_blob *gc_mark_find_blob(const struct gc_mark *mark, const char *digest)
+struct gc_blob *gc_mark_find_blob(const struct gc_mark_state *mark, const char *digest)
 {
     char *const *tree_node = tfind(digest, &mark->blob_tree, compare_strings);
 
@@ -77,12 +78,12 @@ static void *find_by_key(void *const *tree, const char *key)
  * The ensure_ functions find an object in the graph or create it. They return NULL if memory runs
  * out.
  */
-static struct gc_blob *ensure_blob(struct gc_mark *mark, const char *digest)
+static struct gc_blob *find_or_add_blob(struct gc_mark_state *mark, const char *digest)
 {
     struct gc_blob *blob = gc_mark_find_blob(mark, digest);
     const size_t size_bytes = strlen(digest) + 1;
 
-    if (blob || !(blob = allocate_node(mark, sizeof(*blob) + size_bytes)))
+    if (blob || !(blob = allocate_graph_node(mark, sizeof(*blob) + size_bytes)))
         return blob;
     memcpy(blob->digest, digest, size_bytes);
     blob->next = mark->graph.blobs;
@@ -91,7 +92,8 @@ static struct gc_blob *ensure_blob(struct gc_mark *mark, const char *digest)
     return tsearch(blob->digest, &mark->blob_tree, compare_strings) ? blob : NULL;
 }
 
-static struct gc_repository *ensure_repository(struct gc_mark *mark, const char *key, size_t length)
+static struct gc_repository *find_or_add_repository(struct gc_mark_state *mark, const char *key,
+                                                    size_t length)
 {
     char prefix[GC_KEY_BYTES];
 
@@ -99,7 +101,7 @@ static struct gc_repository *ensure_repository(struct gc_mark *mark, const char 
     struct gc_repository *repository = find_by_key(&mark->repository_tree, prefix);
     if (repository)
         return repository;
-    repository = allocate_node(mark, sizeof(*repository));
+    repository = allocate_graph_node(mark, sizeof(*repository));
     mark->repository_count++;
     return repository && (repository->prefix = arena_strdup(mark->arena, prefix)) &&
                    tsearch(repository, &mark->repository_tree, compare_by_path)
@@ -107,49 +109,51 @@ static struct gc_repository *ensure_repository(struct gc_mark *mark, const char 
                : NULL;
 }
 
-static struct gc_link *create_link(struct gc_mark *mark, const char *key,
-                                   const struct gc_key *parsed, enum gc_key_kind kind)
+static struct gc_link_file *create_link(struct gc_mark_state *mark, const char *key,
+                                        const struct gc_parsed_key *parsed, enum gc_key_kind kind)
 {
-    struct gc_link *link =
-        allocate_node(mark, kind == GC_KEY_TAG ? sizeof(struct gc_tag) : sizeof(*link));
+    struct gc_link_file *link = allocate_graph_node(
+        mark, kind == GC_KEY_TAG_CURRENT_LINK ? sizeof(struct gc_tag) : sizeof(*link));
 
     if (!link || !(link->key = arena_strdup(mark->arena, key)) ||
-        !(link->repository = ensure_repository(mark, key, parsed->repo_prefix_length)))
+        !(link->repository = find_or_add_repository(mark, key, parsed->repo_prefix_length)))
         return NULL;
     link->kind = (uint8_t)kind;
-    if (kind == GC_KEY_REVISION && link->repository->revision_count++ == 0)
-        mark->used_repository_count++;
+    if (kind == GC_KEY_REVISION_LINK && link->repository->revision_count++ == 0)
+        mark->nonempty_repository_count++;
     mark->link_count++;
     return tsearch(link, &mark->link_tree, compare_by_path) ? link : NULL;
 }
 
 /* Finds or creates a tag. `key` is the path of any file inside the tag's directory. */
-static struct gc_tag *ensure_tag(struct gc_mark *mark, const char *key, const struct gc_key *parsed)
+static struct gc_tag *find_or_add_tag(struct gc_mark_state *mark, const char *key,
+                                      const struct gc_parsed_key *parsed)
 {
-    char current_key[GC_KEY_BYTES], subject[GC_KEY_DIGEST_BYTES];
+    char current_link_key[GC_KEY_BYTES], signed_digest[GC_KEY_DIGEST_BYTES];
 
-    snprintf(current_key, sizeof(current_key), "%.*s/current/link",
+    snprintf(current_link_key, sizeof(current_link_key), "%.*s/current/link",
              (int)(parsed->tag_offset + parsed->tag_length), key);
-    struct gc_tag *tag = find_by_key(&mark->link_tree, current_key);
-    if (tag || !(tag = (struct gc_tag *)create_link(mark, current_key, parsed, GC_KEY_TAG)))
+    struct gc_tag *tag = find_by_key(&mark->link_tree, current_link_key);
+    if (tag || !(tag = (struct gc_tag *)create_link(mark, current_link_key, parsed,
+                                                    GC_KEY_TAG_CURRENT_LINK)))
         return tag;
     tag->next = mark->graph.tags;
     mark->graph.tags = tag;
-    if (!gc_key_parse_signature_tag(key + parsed->tag_offset, parsed->tag_length, subject))
+    if (!gc_key_parse_signature_tag(key + parsed->tag_offset, parsed->tag_length, signed_digest))
         return tag;
-    tag->subject = ensure_blob(mark, subject);
-    if (!tag->subject)
+    tag->signed_blob = find_or_add_blob(mark, signed_digest);
+    if (!tag->signed_blob)
         return NULL;
-    tag->next_signature = tag->subject->signature_tags;
-    tag->subject->signature_tags = tag;
+    tag->next_signature_tag = tag->signed_blob->signature_tags;
+    tag->signed_blob->signature_tags = tag;
     return tag;
 }
 
 /* Moves a link to `blob`, so that the link is deleted together with that blob. */
-static void attach_link(struct gc_link *link, struct gc_blob *blob)
+static void attach_link_to_blob(struct gc_link_file *link, struct gc_blob *blob)
 {
     if (link->blob) {
-        struct gc_link **slot = &link->blob->links;
+        struct gc_link_file **slot = &link->blob->links;
 
         while (*slot != link)
             slot = &(*slot)->next;
@@ -164,21 +168,21 @@ static void attach_link(struct gc_link *link, struct gc_blob *blob)
  * Finds or creates a link. A new link is attached to the blob named in its path until its content
  * has been read.
  */
-static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
-                                   const struct gc_key *parsed)
+static struct gc_link_file *find_or_add_link(struct gc_mark_state *mark, const char *key,
+                                             const struct gc_parsed_key *parsed)
 {
-    struct gc_link *link = find_by_key(&mark->link_tree, key);
+    struct gc_link_file *link = find_by_key(&mark->link_tree, key);
 
     if (link)
         return link;
-    struct gc_blob *blob = ensure_blob(mark, parsed->digest);
+    struct gc_blob *blob = find_or_add_blob(mark, parsed->digest);
     if (!blob || !(link = create_link(mark, key, parsed, parsed->kind)))
         return NULL;
-    attach_link(link, blob);
-    if (parsed->kind != GC_KEY_TAG_HISTORY)
+    attach_link_to_blob(link, blob);
+    if (parsed->kind != GC_KEY_TAG_HISTORY_LINK)
         return link;
-    struct gc_tag *tag = ensure_tag(mark, key, parsed);
-    struct gc_tag_history_entry *history = allocate_node(mark, sizeof(*history));
+    struct gc_tag *tag = find_or_add_tag(mark, key, parsed);
+    struct gc_tag_history_entry *history = allocate_graph_node(mark, sizeof(*history));
     if (!tag || !history)
         return NULL;
     *history = (struct gc_tag_history_entry){link, tag->history};
@@ -186,10 +190,10 @@ static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
     return link;
 }
 
-static int add_reference(struct gc_mark *mark, struct gc_blob *from, struct gc_blob *to,
+static int add_reference(struct gc_mark_state *mark, struct gc_blob *from, struct gc_blob *to,
                          enum gc_reference_kind kind)
 {
-    struct gc_reference *ref = allocate_node(mark, sizeof(*ref));
+    struct gc_reference *ref = allocate_graph_node(mark, sizeof(*ref));
 
     if (!ref || !to)
         return fail_no_memory(mark);
@@ -198,18 +202,18 @@ static int add_reference(struct gc_mark *mark, struct gc_blob *from, struct gc_b
     return 0;
 }
 
-static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, const char *key,
-                       const char *version_id)
+static int add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object_reason reason,
+                             const char *key, const char *version_id)
 {
-    struct gc_bad_key *bad_key = allocate_node(mark, sizeof(*bad_key));
+    struct gc_unsafe_object *unsafe_object = allocate_graph_node(mark, sizeof(*unsafe_object));
 
-    if (!bad_key || !(bad_key->key = arena_strdup(mark->arena, key)) ||
-        !(bad_key->version_id = arena_strdup(mark->arena, version_id)))
+    if (!unsafe_object || !(unsafe_object->key = arena_strdup(mark->arena, key)) ||
+        !(unsafe_object->version_id = arena_strdup(mark->arena, version_id)))
         return fail_no_memory(mark);
-    bad_key->reason = reason;
-    bad_key->next = mark->bad_keys;
-    mark->bad_keys = bad_key;
-    mark->bad_key_count++;
+    unsafe_object->reason = reason;
+    unsafe_object->next = mark->unsafe_objects;
+    mark->unsafe_objects = unsafe_object;
+    mark->unsafe_object_count++;
     return 0;
 }
 
@@ -217,55 +221,55 @@ static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, cons
  * Updates the link's fingerprint (a hash of write time and ETag) from a listing entry. Returns true
  * if the link was written during this gc run.
  */
-static bool update_fingerprint(struct gc_mark *mark, struct gc_link *link,
-                               const struct gc_store_entry *entry)
+static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_file *link,
+                                    const struct gc_store_listing_entry *entry)
 {
     uint8_t key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
 
     integer_put_le(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
     crypto_shorthash(hash, (const uint8_t *)entry->etag, strlen(entry->etag), key);
     const uint64_t fingerprint = integer_get_le(hash, sizeof(hash)) | 1;
-    link->listed_in_scan = mark->scan_number;
+    link->last_seen_scan_number = mark->scan_number;
     if (fingerprint == link->fingerprint)
         return false;
     link->fingerprint = fingerprint;
-    link->is_read = false;
-    if (entry->written_ns >= mark->newest_link_ns) {
+    link->is_content_read = false;
+    if (entry->written_ns >= mark->newest_link_written_ns) {
         mark->newest_link_key = link->key;
-        mark->newest_link_ns = entry->written_ns;
+        mark->newest_link_written_ns = entry->written_ns;
     }
     return mark->scan_number > 0;
 }
 
-static int queue_link_read(const struct gc_mark *mark, struct gc_link *link)
+static int queue_link_read(const struct gc_mark_state *mark, struct gc_link_file *link)
 {
-    return link->is_read || link->kind == GC_KEY_TAG_HISTORY
+    return link->is_content_read || link->kind == GC_KEY_TAG_HISTORY_LINK
                ? 0
                : gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key);
 }
 
-static int record_tag(struct gc_mark *mark, const struct gc_store_entry *entry,
-                      const struct gc_key *parsed)
+static int record_tag(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
+                      const struct gc_parsed_key *parsed)
 {
-    struct gc_tag *tag = ensure_tag(mark, entry->key, parsed);
+    struct gc_tag *tag = find_or_add_tag(mark, entry->key, parsed);
 
     if (!tag)
         return fail_no_memory(mark);
-    tag->is_recent |= update_fingerprint(mark, &tag->current_link, entry);
+    tag->is_written_during_gc |= update_link_fingerprint(mark, &tag->current_link, entry);
     tag->written_ns = MAX(tag->written_ns, entry->written_ns);
     return queue_link_read(mark, &tag->current_link);
 }
 
-static int record_blob_data(struct gc_mark *mark, const struct gc_store_entry *entry,
-                            const struct gc_key *parsed)
+static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
+                            const struct gc_parsed_key *parsed)
 {
-    struct gc_blob *blob = ensure_blob(mark, parsed->digest);
+    struct gc_blob *blob = find_or_add_blob(mark, parsed->digest);
 
     if (!blob)
         return fail_no_memory(mark);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->size_bytes = entry->size_bytes;
-    blob->is_stored = true;
+    blob->has_stored_data = true;
     return 0;
 }
 
@@ -274,43 +278,45 @@ static int record_blob_data(struct gc_mark *mark, const struct gc_store_entry *e
  * links would take ten times as many requests. A link whose path has the sha256 digest of a stored
  * blob is therefore not read; clients would reject any other content.
  */
-static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
-                       const struct gc_key *parsed)
+static int record_link(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
+                       const struct gc_parsed_key *parsed)
 {
-    struct gc_link *link = ensure_link(mark, entry->key, parsed);
+    struct gc_link_file *link = find_or_add_link(mark, entry->key, parsed);
 
     if (!link)
         return fail_no_memory(mark);
     struct gc_blob *blob = link->blob;
-    const bool is_fresh = update_fingerprint(mark, link, entry),
+    const bool is_written_during_gc = update_link_fingerprint(mark, link, entry),
                is_sha256 = gc_key_is_sha256(parsed->digest);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
-    blob->is_recent |= is_fresh;
-    if (link->kind == GC_KEY_REVISION) {
+    blob->is_written_during_gc |= is_written_during_gc;
+    if (link->kind == GC_KEY_REVISION_LINK) {
         blob->is_manifest = true;
-        mark->must_list_aliases |= !is_sha256;
-        if (is_fresh)
-            link->repository->changed_in_scan = mark->scan_number;
+        mark->must_list_non_sha256_links |= !is_sha256;
+        if (is_written_during_gc)
+            link->repository->last_change_scan_number = mark->scan_number;
     }
     return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link_read(mark, link);
 }
 
 /* Counts a listed S3 object version. The count is only used to estimate the cost of listings. */
-static int record_version(struct gc_mark *mark, const struct gc_store_entry *entry,
-                          const struct gc_key *parsed)
+static int count_object_version(struct gc_mark_state *mark,
+                                const struct gc_store_listing_entry *entry,
+                                const struct gc_parsed_key *parsed)
 {
     if (mark->scan_number > 0 || parsed->repo_prefix_length == 0)
         return 0;
-    mark->version_count++;
-    return ensure_repository(mark, entry->key, parsed->repo_prefix_length) ? 0
-                                                                           : fail_no_memory(mark);
+    mark->object_version_count++;
+    return find_or_add_repository(mark, entry->key, parsed->repo_prefix_length)
+               ? 0
+               : fail_no_memory(mark);
 }
 
 /* Queues a recursive listing of `directory`, including object versions if the storage needs it. */
 
-static int queue_tree_listing(struct gc_store *store, const char *directory)
+static int queue_recursive_listing(struct gc_store *store, const char *directory)
 {
-    const int r = gc_store_enqueue(store, GC_STORE_LIST, NULL, "%s", directory);
+    const int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%s", directory);
 
     return r < 0 || !store->must_list_versions
                ? r
@@ -322,53 +328,58 @@ static int queue_tree_listing(struct gc_store *store, const char *directory)
  * few of these, lists all revisions of the repository at once instead, because a versioned bucket
  * keeps showing the directory of every deleted manifest.
  */
-static int visit_revision(struct gc_mark *mark, const char *parent, const char *directory)
+static int visit_revision_directory(struct gc_mark_state *mark, const char *parent,
+                                    const char *directory)
 {
     char key[GC_KEY_BYTES + sizeof("link")];
 
     snprintf(key, sizeof(key), "%slink", directory);
-    struct gc_link *link = find_by_key(&mark->link_tree, key);
-    if (link && link->fingerprint != 0 && !(mark->is_paused && link->blob->is_selected)) {
-        link->listed_in_scan = mark->scan_number;
+    struct gc_link_file *link = find_by_key(&mark->link_tree, key);
+    if (link && link->fingerprint != 0 &&
+        !(mark->is_registry_paused && link->blob->is_selected_for_deletion)) {
+        link->last_seen_scan_number = mark->scan_number;
         return 0;
     }
     struct gc_repository *repository =
-        ensure_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
+        find_or_add_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
     if (!repository)
         return fail_no_memory(mark);
-    if (repository->lookup_scan != mark->scan_number)
-        repository->lookup_count = 0;
-    repository->lookup_scan = mark->scan_number;
-    if (repository->listed_in_scan == mark->scan_number)
+    if (repository->last_single_listing_scan != mark->scan_number)
+        repository->single_listing_count = 0;
+    repository->last_single_listing_scan = mark->scan_number;
+    if (repository->last_full_listing_scan == mark->scan_number)
         return 0;
-    if (++repository->lookup_count <= 2 + repository->revision_count / REQUEST_COST_IN_KEYS)
-        return gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%s", directory);
-    repository->listed_in_scan = mark->scan_number;
-    return gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s", parent);
+    if (++repository->single_listing_count <=
+        2 + repository->revision_count / REQUEST_COST_IN_LISTED_KEYS)
+        return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s", directory);
+    repository->last_full_listing_scan = mark->scan_number;
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s", parent);
 }
 
-static int visit_directory(struct gc_mark *mark, const char *parent, const char *directory)
+static int visit_directory(struct gc_mark_state *mark, const char *parent, const char *directory)
 {
     struct gc_store *store = mark->store;
     const char *name = directory + strlen(parent), *repository_suffix = strstr(parent, "/_");
 
     if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS_DIR "sha256/") == 0)
-        return visit_revision(mark, parent, directory);
+        return visit_revision_directory(mark, parent, directory);
     if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
-        return strcmp(name, "sha256/") == 0 ? 0 : queue_tree_listing(store, directory);
+        return strcmp(name, "sha256/") == 0 ? 0 : queue_recursive_listing(store, directory);
     if (name[0] != '_')
-        return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
-    if (strcmp(name, GC_KEY_LAYERS_DIR) == 0 && mark->must_list_aliases)
-        return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
+        return gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
+    if (strcmp(name, GC_KEY_LAYERS_DIR) == 0 && mark->must_list_non_sha256_links)
+        return gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
     if (strcmp(name, GC_KEY_MANIFESTS_DIR) != 0)
         return 0;
-    int r = gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
+    int r =
+        gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
     /* Check for an object named revisions/sha256, which could hide entries of that directory. */
-    if (r == 0 && store->is_minio && mark->is_first_paused_scan)
-        r = gc_store_enqueue(store, GC_STORE_LIST_EXACT, NULL, "%srevisions/sha256", directory);
-    return r < 0 || !mark->must_list_aliases
+    if (r == 0 && store->is_minio && mark->is_first_scan_of_pause)
+        r = gc_store_enqueue(store, GC_STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256",
+                             directory);
+    return r < 0 || !mark->must_list_non_sha256_links
                ? r
-               : gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/", directory);
+               : gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%srevisions/", directory);
 }
 
 static bool is_subdirectory(const char *parent, const char *key)
@@ -379,13 +390,13 @@ static bool is_subdirectory(const char *parent, const char *key)
            strcmp(name, "./") != 0 && strcmp(name, "../") != 0;
 }
 
-static int queue_parent_listing(struct gc_mark *mark, const char *key)
+static int queue_parent_listing(struct gc_mark_state *mark, const char *key)
 {
     size_t length = strlen(key) - 1;
 
     while (length > 0 && key[length - 1] != '/')
         length--;
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_LEVEL, mark, "%.*s", (int)length, key);
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, mark, "%.*s", (int)length, key);
 }
 
 /*
@@ -394,30 +405,32 @@ static int queue_parent_listing(struct gc_mark *mark, const char *key)
  * - GC_STORE_LIST_LEVEL that looks for an object that hides a directory.
  */
 static int handle_listing_entry(void *owner, const struct gc_store_request *request,
-                                const struct gc_store_entry *entry)
+                                const struct gc_store_listing_entry *entry)
 {
-    struct gc_mark *mark = owner;
+    struct gc_mark_state *mark = owner;
 
     if (entry->is_special_file)
-        return add_bad_key(mark, GC_BAD_KEY_SPECIAL_FILE, entry->key, "");
-    if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
+        return add_unsafe_object(mark, GC_UNSAFE_OBJECT_SPECIAL_FILE, entry->key, "");
+    if (request->verb == GC_STORE_LIST_ONE_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
-    if (request->verb == GC_STORE_LIST_EXACT) { /* List the parent to find old versions. */
+    if (request->verb == GC_STORE_LOOKUP_EXACT_KEY) { /* List the parent to find old versions. */
         const int r = queue_parent_listing(mark, request->key);
 
         return r < 0 ? r
-                     : add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, entry->key, entry->version_id);
+                     : add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, entry->key,
+                                         entry->version_id);
     }
-    const struct gc_key parsed = gc_key_parse(entry->key);
+    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
     if (parsed.kind == GC_KEY_DIRECTORY)
         return mark->store->may_hide_directories
-                   ? add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, entry->key, entry->version_id)
+                   ? add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, entry->key,
+                                       entry->version_id)
                    : 0;
     if (request->verb == GC_STORE_LIST_VERSIONS)
-        return record_version(mark, entry, &parsed);
-    if (parsed.kind == GC_KEY_OTHER || request->verb != GC_STORE_LIST)
+        return count_object_version(mark, entry, &parsed);
+    if (parsed.kind == GC_KEY_OTHER || request->verb != GC_STORE_LIST_RECURSIVE)
         return 0;
-    if (parsed.kind == GC_KEY_TAG)
+    if (parsed.kind == GC_KEY_TAG_CURRENT_LINK)
         return record_tag(mark, entry, &parsed);
     return parsed.kind == GC_KEY_BLOB_DATA ? record_blob_data(mark, entry, &parsed)
                                            : record_link(mark, entry, &parsed);
@@ -430,10 +443,10 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
  */
 static int handle_empty_listing(void *owner, const struct gc_store_request *request)
 {
-    struct gc_mark *mark = owner;
+    struct gc_mark_state *mark = owner;
 
     if (request->verb == GC_STORE_LIST_VERSIONS ||
-        (request->verb == GC_STORE_LIST && request->context))
+        (request->verb == GC_STORE_LIST_RECURSIVE && request->context))
         return 0;
     if (request->key[0] != '\0')
         return queue_parent_listing(mark, request->key);
@@ -446,19 +459,20 @@ static int handle_empty_listing(void *owner, const struct gc_store_request *requ
  * different, records that digest as an alias of the blob.
  */
 
-static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_blob *target)
+static int record_link_target(struct gc_mark_state *mark, struct gc_link_file *link,
+                              struct gc_blob *target)
 {
     struct gc_blob *alias = gc_mark_find_blob(mark, gc_key_parse(link->key).digest);
 
     target->written_ns = MAX(target->written_ns, link->blob->written_ns);
-    target->is_recent |= link->blob->is_recent;
-    target->is_manifest |= link->kind == GC_KEY_REVISION;
-    attach_link(link, target);
-    if (alias == target || alias->canonical == target)
+    target->is_written_during_gc |= link->blob->is_written_during_gc;
+    target->is_manifest |= link->kind == GC_KEY_REVISION_LINK;
+    attach_link_to_blob(link, target);
+    if (alias == target || alias->alias_target == target)
         return 0;
-    if (!alias->canonical)
-        alias->canonical = target;
-    return add_reference(mark, alias, target, GC_REFERENCE_ALIAS);
+    if (!alias->alias_target)
+        alias->alias_target = target;
+    return add_reference(mark, alias, target, GC_REFERENCE_DIGEST_ALIAS);
 }
 
 /*
@@ -468,7 +482,7 @@ static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_bl
 static void record_tag_target(struct gc_tag *tag, struct gc_blob *target)
 {
     if (tag->target && tag->target != target)
-        tag->target->was_tagged = true;
+        tag->target->was_tagged_during_gc = true;
     tag->target = target;
     target->is_manifest = true;
 }
@@ -476,102 +490,104 @@ static void record_tag_target(struct gc_tag *tag, struct gc_blob *target)
 static int handle_link_content(void *owner, const struct gc_store_request *request,
                                const char *bytes, size_t length)
 {
-    struct gc_mark *mark = owner;
-    struct gc_link *link = request->context;
+    struct gc_mark_state *mark = owner;
+    struct gc_link_file *link = request->context;
     char digest[GC_KEY_DIGEST_BYTES];
 
-    if (!bytes && !mark->is_paused)
+    if (!bytes && !mark->is_registry_paused)
         link->fingerprint = 0; /* A client has deleted the link. */
-    if ((!bytes || length == 0) && (!mark->is_paused || link->kind != GC_KEY_TAG))
+    if ((!bytes || length == 0) &&
+        (!mark->is_registry_paused || link->kind != GC_KEY_TAG_CURRENT_LINK))
         return 0; /* Ignore a missing or empty link: it is being written or is unusable. */
-    link->is_read = true;
+    link->is_content_read = true;
     if (!bytes || !gc_key_parse_digest(bytes, length, digest))
-        return add_bad_key(mark, GC_BAD_KEY_NO_DIGEST, link->key, "");
-    struct gc_blob *target = ensure_blob(mark, digest);
+        return add_unsafe_object(mark, GC_UNSAFE_OBJECT_INVALID_LINK, link->key, "");
+    struct gc_blob *target = find_or_add_blob(mark, digest);
     if (!target)
         return fail_no_memory(mark);
-    if (link->kind != GC_KEY_TAG)
-        return record_alias(mark, link, target);
+    if (link->kind != GC_KEY_TAG_CURRENT_LINK)
+        return record_link_target(mark, link, target);
     record_tag_target((struct gc_tag *)link, target);
     return 0;
 }
 
-static int run_listings(struct gc_mark *mark)
+static int run_queued_requests(struct gc_mark_state *mark)
 {
-    return gc_store_run(mark->store,
-                        &(struct gc_store_handlers){mark, handle_listing_entry, handle_link_content,
-                                                    handle_empty_listing});
+    return gc_store_run_requests(
+        mark->store, &(struct gc_store_handlers){mark, handle_listing_entry, handle_link_content,
+                                                 handle_empty_listing});
 }
 
 /* Copies the flags and links of an alias (such as a sha512 digest) to the blobs that it names. */
-static void propagate_alias(struct gc_blob *alias)
+static void propagate_alias_to_target(struct gc_blob *alias)
 {
-    struct gc_blob *canonical = alias->canonical;
+    struct gc_blob *target = alias->alias_target;
 
     for (const struct gc_reference *ref = alias->references; ref; ref = ref->next) {
-        ref->blob->is_manifest |= ref->kind == GC_REFERENCE_ALIAS && alias->is_manifest;
-        ref->blob->is_sub_manifest |= ref->kind == GC_REFERENCE_ALIAS && alias->is_sub_manifest;
+        ref->blob->is_manifest |= ref->kind == GC_REFERENCE_DIGEST_ALIAS && alias->is_manifest;
+        ref->blob->is_child_manifest |=
+            ref->kind == GC_REFERENCE_DIGEST_ALIAS && alias->is_child_manifest;
     }
-    alias->is_manifest &= alias->content != GC_CONTENT_ABSENT;
+    alias->is_manifest &= alias->content_state != GC_CONTENT_MISSING;
     if (gc_key_is_sha256(alias->digest))
         return;
     /*
      * When a client mounts a blob by its alias digest, the registry writes a link that contains the
      * alias.
      */
-    canonical->written_ns = MAX(canonical->written_ns, alias->written_ns);
-    canonical->is_recent |= alias->is_recent;
+    target->written_ns = MAX(target->written_ns, alias->written_ns);
+    target->is_written_during_gc |= alias->is_written_during_gc;
     while (alias->links)
-        attach_link(alias->links, canonical);
+        attach_link_to_blob(alias->links, target);
 }
 
 /*
  * Reads the links of digests that are referenced but have no data, because they may be aliases of
  * other blobs.
  */
-static int resolve_aliases(struct gc_mark *mark)
+static int resolve_digest_aliases(struct gc_mark_state *mark)
 {
     int r = 0;
 
     for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
-        if (blob->is_stored || blob->content == GC_CONTENT_MANIFEST ||
+        if (blob->has_stored_data || blob->content_state == GC_CONTENT_VALID_MANIFEST ||
             !(blob->is_referenced || blob->is_manifest))
             continue;
-        for (struct gc_link *link = blob->links; link && r == 0; link = link->next)
+        for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
             r = link->fingerprint != 0 ? queue_link_read(mark, link) : 0;
     }
     if (r == 0)
-        r = run_listings(mark);
+        r = run_queued_requests(mark);
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        if (blob->canonical)
-            propagate_alias(blob);
+        if (blob->alias_target)
+            propagate_alias_to_target(blob);
     return r;
 }
 
 /* Context for the callback that records the references of one manifest. */
 
 struct manifest_context {
-    struct gc_mark *mark;
+    struct gc_mark_state *mark;
     struct gc_blob *manifest;
 };
 
 static int record_reference(void *owner, const char *digest, enum gc_reference_kind kind)
 {
     const struct manifest_context *manifest_context = owner;
-    struct gc_blob *blob = ensure_blob(manifest_context->mark, digest);
+    struct gc_blob *blob = find_or_add_blob(manifest_context->mark, digest);
     const int r = add_reference(manifest_context->mark, manifest_context->manifest, blob, kind);
 
     if (r < 0)
         return r;
     blob->is_referenced = true;
-    blob->is_sub_manifest |= kind == GC_REFERENCE_CHILD;
+    blob->is_child_manifest |= kind == GC_REFERENCE_CHILD_MANIFEST;
     /*
      * Read the child again: it may have been uploaded with this new index after an earlier read
      * found it absent.
      */
-    if (kind == GC_REFERENCE_CHILD && blob->content == GC_CONTENT_ABSENT && !blob->is_manifest &&
-        manifest_context->mark->scan_number > 0)
-        blob->content = GC_CONTENT_UNREAD;
+    if (kind == GC_REFERENCE_CHILD_MANIFEST && blob->content_state == GC_CONTENT_MISSING &&
+        !blob->is_manifest && manifest_context->mark->scan_number > 0)
+        blob->content_state = GC_CONTENT_UNREAD;
     return 0;
 }
 
@@ -600,28 +616,28 @@ static int parse_manifest(struct manifest_context *manifest_context, const char 
 
     if (r == -ENOMEM)
         return r;
-    manifest_context->manifest->content = r == 0          ? GC_CONTENT_MANIFEST
-                                          : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
-                                                          : GC_CONTENT_NOT_JSON;
+    manifest_context->manifest->content_state = r == 0          ? GC_CONTENT_VALID_MANIFEST
+                                                : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
+                                                                : GC_CONTENT_NOT_JSON;
     manifest_context->mark->manifest_count += r == 0;
     return 0;
 }
 
-static int handle_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
-                           size_t length)
+static int handle_manifest_content(void *owner, const struct gc_store_request *request,
+                                   const char *bytes, size_t length)
 {
     struct manifest_context manifest_context = {owner, request->context};
     struct gc_blob *blob = manifest_context.manifest;
 
     if (!bytes)
-        blob->content = GC_CONTENT_ABSENT;
+        blob->content_state = GC_CONTENT_MISSING;
     else if (!blob->is_manifest && !starts_like_json(bytes, length))
-        blob->content = GC_CONTENT_NOT_JSON;
-    else if (request->verb == GC_STORE_READ_PREFIX)
-        return gc_store_enqueue_blob(manifest_context.mark->store, GC_STORE_READ, blob,
-                                     blob->digest);
+        blob->content_state = GC_CONTENT_NOT_JSON;
+    else if (request->verb == GC_STORE_READ_FIRST_BYTES)
+        return gc_store_enqueue_blob_request(manifest_context.mark->store, GC_STORE_READ, blob,
+                                             blob->digest);
     else if (!matches_digest(blob, bytes, length))
-        blob->content = GC_CONTENT_DAMAGED;
+        blob->content_state = GC_CONTENT_DIGEST_MISMATCH;
     else
         return parse_manifest(&manifest_context, bytes, length);
     return 0;
@@ -631,22 +647,24 @@ static int handle_manifest(void *owner, const struct gc_store_request *request, 
  * Queues a read for each unread blob that may be a manifest. Returns the number of reads, or a
  * negative errno.
  */
-static int queue_manifest_reads(struct gc_mark *mark)
+static int queue_manifest_reads(struct gc_mark_state *mark)
 {
     int count = 0;
 
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
-        if (blob->content != GC_CONTENT_UNREAD || !(blob->is_manifest || blob->is_sub_manifest ||
-                                                    (blob->signature_tags && blob->is_stored)))
+        if (blob->content_state != GC_CONTENT_UNREAD ||
+            !(blob->is_manifest || blob->is_child_manifest ||
+              (blob->signature_tags && blob->has_stored_data)))
             continue;
-        if (blob->size_bytes > GC_STORE_BODY_MAX) {
-            blob->content = GC_CONTENT_TOO_LARGE;
+        if (blob->size_bytes > GC_STORE_OBJECT_BYTES_MAX) {
+            blob->content_state = GC_CONTENT_TOO_LARGE;
             continue;
         }
         const bool should_read_whole =
-            blob->is_manifest || (blob->is_stored && blob->size_bytes <= FULL_READ_BYTES_MAX);
-        const int r = gc_store_enqueue_blob(
-            mark->store, should_read_whole ? GC_STORE_READ : GC_STORE_READ_PREFIX, blob,
+            blob->is_manifest ||
+            (blob->has_stored_data && blob->size_bytes <= WHOLE_BLOB_READ_BYTES_MAX);
+        const int r = gc_store_enqueue_blob_request(
+            mark->store, should_read_whole ? GC_STORE_READ : GC_STORE_READ_FIRST_BYTES, blob,
             blob->digest);
         if (r < 0)
             return r;
@@ -658,22 +676,23 @@ static int queue_manifest_reads(struct gc_mark *mark)
 /*
  * Reads all unread manifests. Each iteration follows one more level of index children and aliases.
  */
-static int read_manifests(struct gc_mark *mark)
+static int read_manifests(struct gc_mark_state *mark)
 {
     /*
      * Retry absent manifests: pushing one again restores its data without adding a revision
      * directory.
      */
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        if (blob->is_manifest && blob->content == GC_CONTENT_ABSENT)
-            blob->content = GC_CONTENT_UNREAD;
+        if (blob->is_manifest && blob->content_state == GC_CONTENT_MISSING)
+            blob->content_state = GC_CONTENT_UNREAD;
     int r = queue_manifest_reads(mark);
     do {
         if (r >= 0)
-            r = gc_store_run(mark->store, &(struct gc_store_handlers){.owner = mark,
-                                                                      .on_read = handle_manifest});
+            r = gc_store_run_requests(
+                mark->store,
+                &(struct gc_store_handlers){.owner = mark, .on_read = handle_manifest_content});
         if (r == 0)
-            r = resolve_aliases(mark);
+            r = resolve_digest_aliases(mark);
         if (r == 0)
             r = queue_manifest_reads(mark);
     } while (r > 0);
@@ -685,61 +704,63 @@ static int read_manifests(struct gc_mark *mark)
  * directory's keys in its own erasure set. With several sets the listing is then incomplete but not
  * empty, so handle_empty_listing() would not notice.
  */
-static int queue_collision_check(struct gc_store *store, const char *directory)
+static int queue_hidden_directory_check(struct gc_store *store, const char *directory)
 {
-    return store->is_minio ? gc_store_enqueue(store, GC_STORE_LIST_EXACT, NULL, "%.*s",
+    return store->is_minio ? gc_store_enqueue(store, GC_STORE_LOOKUP_EXACT_KEY, NULL, "%.*s",
                                               (int)strlen(directory) - 1, directory)
                            : 0;
 }
 
-static int check_root_not_hidden(struct gc_mark *mark)
+static int check_root_directory_not_hidden(struct gc_mark_state *mark)
 {
     return mark->is_root_listing_empty && mark->blob_count > 0
-               ? add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, "", "")
+               ? add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, "", "")
                : 0;
 }
 
 /* A versioned bucket keeps listing emptied repositories, and walking each costs requests. */
-static bool is_recursive_list_cheaper(const struct gc_mark *mark)
+static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
 {
-    const uint64_t empty_count = mark->repository_count - mark->used_repository_count;
+    const uint64_t empty_repository_count =
+        mark->repository_count - mark->nonempty_repository_count;
 
-    return mark->version_count > 0 &&
-           empty_count * REQUESTS_PER_REPOSITORY * REQUEST_COST_IN_KEYS > mark->version_count;
+    return mark->object_version_count > 0 &&
+           empty_repository_count * LIST_REQUESTS_PER_REPOSITORY * REQUEST_COST_IN_LISTED_KEYS >
+               mark->object_version_count;
 }
 
-int gc_mark_all(struct gc_mark *mark)
+int gc_mark_scan_all(struct gc_mark_state *mark)
 {
     mark->arena = arena_new();
-    int r = mark->arena ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
+    int r = mark->arena ? queue_recursive_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
                         : fail_no_memory(mark);
     if (r == 0)
-        r = queue_tree_listing(mark->store, GC_KEY_BLOBS_DIR);
+        r = queue_recursive_listing(mark->store, GC_KEY_BLOBS_DIR);
     if (r == 0)
-        r = queue_collision_check(mark->store, GC_KEY_REPOSITORIES_DIR);
+        r = queue_hidden_directory_check(mark->store, GC_KEY_REPOSITORIES_DIR);
     if (r == 0)
-        r = queue_collision_check(mark->store, GC_KEY_BLOBS_DIR);
+        r = queue_hidden_directory_check(mark->store, GC_KEY_BLOBS_DIR);
     if (r == 0)
-        r = run_listings(mark);
+        r = run_queued_requests(mark);
     if (r == 0)
-        r = check_root_not_hidden(mark);
-    mark->lists_recursively = is_recursive_list_cheaper(mark);
-    if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->bad_keys)
+        r = check_root_directory_not_hidden(mark);
+    mark->use_recursive_listing = is_recursive_list_cheaper(mark);
+    if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->unsafe_objects)
         return err_set(mark->store->err, EPROTO,
                        "the store lists blobs but no repository, as if a part of it were missing");
     return r < 0 ? r : read_manifests(mark);
 }
 
 /* Queues a listing of the manifests and tags of each repository that contains this manifest. */
-static int queue_repository_listings(struct gc_mark *mark, const struct gc_blob *manifest)
+static int queue_repository_listings(struct gc_mark_state *mark, const struct gc_blob *manifest)
 {
     int r = 0;
 
-    for (const struct gc_link *link = manifest->links; link && r == 0; link = link->next) {
-        if (link->repository->listed_in_scan == mark->scan_number)
+    for (const struct gc_link_file *link = manifest->links; link && r == 0; link = link->next) {
+        if (link->repository->last_full_listing_scan == mark->scan_number)
             continue;
-        link->repository->listed_in_scan = mark->scan_number;
-        r = gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s" GC_KEY_MANIFESTS_DIR,
+        link->repository->last_full_listing_scan = mark->scan_number;
+        r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s" GC_KEY_MANIFESTS_DIR,
                              link->repository->prefix);
     }
     return r;
@@ -747,22 +768,24 @@ static int queue_repository_listings(struct gc_mark *mark, const struct gc_blob 
 
 static bool tag_may_be_removed(const struct gc_tag *tag)
 {
-    return tag->target && (tag->is_selected || (tag->subject && tag->subject->is_selected));
+    return tag->target && (tag->is_selected_for_deletion ||
+                           (tag->signed_blob && tag->signed_blob->is_selected_for_deletion));
 }
 
 /*
  * Queues listings of the signature tags that the manifest could have. A new signature is itself a
  * new manifest, so only repositories with a changed revision link are checked.
  */
-static int queue_signature_scan(struct gc_mark *mark, const struct gc_blob *manifest)
+static int queue_signature_tag_listings(struct gc_mark_state *mark, const struct gc_blob *manifest)
 {
     int r = 0;
 
-    for (const struct gc_link *link = manifest->links; link; link = link->next) {
-        if (link->kind != GC_KEY_REVISION || link->repository->changed_in_scan != mark->scan_number)
+    for (const struct gc_link_file *link = manifest->links; link; link = link->next) {
+        if (link->kind != GC_KEY_REVISION_LINK ||
+            link->repository->last_change_scan_number != mark->scan_number)
             continue;
         for (size_t i = 0; gc_key_signature_suffix(i) && r == 0; i++)
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark,
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark,
                                  "%s" GC_KEY_TAGS_DIR "sha256-%s%s/", link->repository->prefix,
                                  manifest->digest + strlen(GC_KEY_SHA256_PREFIX),
                                  gc_key_signature_suffix(i));
@@ -770,29 +793,29 @@ static int queue_signature_scan(struct gc_mark *mark, const struct gc_blob *mani
     return r;
 }
 
-static int list_selected_tags(struct gc_mark *mark)
+static int list_tags_affected_by_deletion(struct gc_mark_state *mark)
 {
     int r = 0;
 
     for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
         if (tag_may_be_removed(tag))
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%.*s",
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%.*s",
                                  (int)(strlen(tag->current_link.key) - strlen("current/link")),
                                  tag->current_link.key);
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
-        if (blob->is_selected)
-            r = queue_signature_scan(mark, blob);
-    return r < 0 ? r : run_listings(mark);
+        if (blob->is_selected_for_deletion)
+            r = queue_signature_tag_listings(mark, blob);
+    return r < 0 ? r : run_queued_requests(mark);
 }
 
-static int handle_unlisted_link(void *owner, const struct gc_store_request *request,
-                                const char *bytes, size_t length)
+static int handle_link_missing_from_listing(void *owner, const struct gc_store_request *request,
+                                            const char *bytes, size_t length)
 {
-    const struct gc_mark *mark = owner;
-    struct gc_link *link = request->context;
+    const struct gc_mark_state *mark = owner;
+    struct gc_link_file *link = request->context;
 
     (void)length;
-    if (bytes && mark->is_paused)
+    if (bytes && mark->is_registry_paused)
         return err_set(mark->store->err, EBADMSG,
                        "the store's listing is incomplete: it lacks %.200s", link->key);
     if (!bytes)
@@ -800,9 +823,9 @@ static int handle_unlisted_link(void *owner, const struct gc_store_request *requ
     return 0;
 }
 
-static int queue_if_unlisted(const struct gc_mark *mark, struct gc_link *link)
+static int queue_link_read_if_unlisted(const struct gc_mark_state *mark, struct gc_link_file *link)
 {
-    return link->fingerprint != 0 && link->listed_in_scan != mark->scan_number
+    return link->fingerprint != 0 && link->last_seen_scan_number != mark->scan_number
                ? gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key)
                : 0;
 }
@@ -811,89 +834,93 @@ static int queue_if_unlisted(const struct gc_mark *mark, struct gc_link *link)
  * Reads the known links that the last listing omitted. If one still exists, the listing is
  * incomplete and may have omitted a new link too.
  */
-static int check_unlisted_links(struct gc_mark *mark)
+static int check_links_missing_from_listing(struct gc_mark_state *mark)
 {
     int r = 0;
 
     for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        for (struct gc_link *link = blob->links; link && r == 0; link = link->next)
-            r = link->kind == GC_KEY_REVISION ? queue_if_unlisted(mark, link) : 0;
+        for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+            r = link->kind == GC_KEY_REVISION_LINK ? queue_link_read_if_unlisted(mark, link) : 0;
     for (struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
-        r = mark->is_paused && tag_may_be_removed(tag) ? queue_if_unlisted(mark, &tag->current_link)
-                                                       : 0;
-    return r < 0 ? r
-                 : gc_store_run(mark->store, &(struct gc_store_handlers){
-                                                 .owner = mark, .on_read = handle_unlisted_link});
+        r = mark->is_registry_paused && tag_may_be_removed(tag)
+                ? queue_link_read_if_unlisted(mark, &tag->current_link)
+                : 0;
+    return r < 0
+               ? r
+               : gc_store_run_requests(
+                     mark->store, &(struct gc_store_handlers){
+                                      .owner = mark, .on_read = handle_link_missing_from_listing});
 }
 
-static bool has_unresolved_alias(const struct gc_mark *mark)
+static bool has_unresolved_digest_alias(const struct gc_mark_state *mark)
 {
     for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        if (blob->is_referenced && !blob->canonical && !gc_key_is_sha256(blob->digest) &&
+        if (blob->is_referenced && !blob->alias_target && !gc_key_is_sha256(blob->digest) &&
             gc_key_is_supported_digest(blob->digest))
             return true;
     return false;
 }
 
-static int walk_repositories(struct gc_mark *mark)
+static int rescan_repositories(struct gc_mark_state *mark)
 {
-    int r = mark->lists_recursively
-                ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
-                : gc_store_enqueue(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES_DIR);
+    int r =
+        mark->use_recursive_listing
+            ? queue_recursive_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
+            : gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, GC_KEY_REPOSITORIES_DIR);
 
     if (r == 0)
-        r = queue_collision_check(mark->store, GC_KEY_REPOSITORIES_DIR);
+        r = queue_hidden_directory_check(mark->store, GC_KEY_REPOSITORIES_DIR);
     if (r == 0)
-        r = run_listings(mark);
-    if (r == 0 && mark->is_paused)
-        r = list_selected_tags(mark);
+        r = run_queued_requests(mark);
+    if (r == 0 && mark->is_registry_paused)
+        r = list_tags_affected_by_deletion(mark);
     if (r == 0)
-        r = check_root_not_hidden(mark);
+        r = check_root_directory_not_hidden(mark);
     /* Skip this check if an invalid object was found, which would explain missing links. */
-    if (r == 0 && !mark->bad_keys)
-        r = check_unlisted_links(mark);
+    if (r == 0 && !mark->unsafe_objects)
+        r = check_links_missing_from_listing(mark);
     return r < 0 ? r : read_manifests(mark);
 }
 
-int gc_mark_update(struct gc_mark *mark, bool is_paused)
+int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused)
 {
     int r = 0;
 
     mark->scan_number++;
-    mark->is_first_paused_scan = is_paused && !mark->is_paused;
-    mark->is_paused = is_paused;
+    mark->is_first_scan_of_pause = is_registry_paused && !mark->is_registry_paused;
+    mark->is_registry_paused = is_registry_paused;
     mark->newest_link_key = NULL;
-    mark->newest_link_ns = 0;
+    mark->newest_link_written_ns = 0;
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
-        if (!is_paused && blob->is_manifest && blob->is_garbage)
+        if (!is_registry_paused && blob->is_manifest && blob->is_garbage)
             r = queue_repository_listings(mark, blob);
     if (r == 0)
-        r = walk_repositories(mark);
-    if (r < 0 || mark->must_list_aliases || !has_unresolved_alias(mark))
+        r = rescan_repositories(mark);
+    if (r < 0 || mark->must_list_non_sha256_links || !has_unresolved_digest_alias(mark))
         return r;
     /*
      * A manifest references an unknown non-sha256 digest, which may be an alias of a garbage blob.
      * Scan again, including alias links.
      */
-    mark->must_list_aliases = true;
-    return walk_repositories(mark);
+    mark->must_list_non_sha256_links = true;
+    return rescan_repositories(mark);
 }
 
-int gc_mark_recheck_deleted_blobs(struct gc_mark *mark)
+int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark)
 {
     int r = 0;
 
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next) {
         const char *hex = strchr(blob->digest, ':') + 1;
 
-        if (blob->is_deleted && blob->is_needed && !blob->is_stored)
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark,
+        if (blob->is_deleted && blob->must_keep && !blob->has_stored_data)
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark,
                                  GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
     }
-    return r < 0 ? r : run_listings(mark);
+    return r < 0 ? r : run_queued_requests(mark);
 }
 
-void gc_mark_fini(struct gc_mark *mark)
+void gc_mark_fini(struct gc_mark_state *mark)
 {
     tdestroy(mark->blob_tree, free_nothing);
     tdestroy(mark->link_tree, free_nothing);

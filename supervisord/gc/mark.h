@@ -16,58 +16,58 @@
 #include "supervisord/gc/plan.h"
 #include "supervisord/gc/store.h"
 
-enum gc_bad_key_reason {
+enum gc_unsafe_object_reason {
     /*
      * An object whose key equals a directory's path. MinIO may then omit the directory's content
      * from listings.
      */
-    GC_BAD_KEY_HIDES_DIRECTORY,
-    GC_BAD_KEY_NO_DIGEST,    /* A link file that does not contain a valid digest. */
-    GC_BAD_KEY_SPECIAL_FILE, /* A symbolic link or another special file. */
+    GC_UNSAFE_OBJECT_HIDES_DIRECTORY,
+    GC_UNSAFE_OBJECT_INVALID_LINK, /* A link file that does not contain a valid digest. */
+    GC_UNSAFE_OBJECT_SPECIAL_FILE, /* A symbolic link or another special file. */
 };
 
-struct gc_bad_key {
-    struct gc_bad_key *next;
-    enum gc_bad_key_reason reason;
+struct gc_unsafe_object {
+    struct gc_unsafe_object *next;
+    enum gc_unsafe_object_reason reason;
     const char *key;        /* Object key; "" means the root directory docker/registry/v2. */
     const char *version_id; /* S3 version ID; "" if unknown. */
 };
 
 /* State of the mark phase. To initialize it, zero it and set `store`. */
-struct gc_mark {
+struct gc_mark_state {
     struct gc_store *store;
     struct arena *arena;
-    struct gc_graph graph;
+    struct gc_blob_graph graph;
     /* Objects that block garbage collection; may contain duplicates. */
-    struct gc_bad_key *bad_keys;
+    struct gc_unsafe_object *unsafe_objects;
     void *blob_tree, *link_tree, *repository_tree; /* Lookup trees for tsearch(3). */
-    uint64_t blob_count, link_count, manifest_count, bad_key_count;
+    uint64_t blob_count, link_count, manifest_count, unsafe_object_count;
     /* All repositories, and those that contain at least one manifest revision link. */
-    uint64_t repository_count, used_repository_count;
+    uint64_t repository_count, nonempty_repository_count;
     /* Number of S3 object versions and delete markers listed below repositories/. */
-    uint64_t version_count;
+    uint64_t object_version_count;
     uint32_t scan_number; /* Number of gc_mark_update() calls so far; 0 during gc_mark_all(). */
-    bool is_paused;
+    bool is_registry_paused;
     /*
      * This is the first gc_mark_update() call of the current registry pause. Deletion relies on
      * this call; a second call only detects unexpected writers.
      */
-    bool is_first_paused_scan;
+    bool is_first_scan_of_pause;
     /* Rescan with one recursive listing of repositories/, instead of directory by directory. */
-    bool lists_recursively;
+    bool use_recursive_listing;
     /* Rescans must also list links whose path has a digest other than sha256. */
-    bool must_list_aliases;
+    bool must_list_non_sha256_links;
     bool is_root_listing_empty; /* The listing of docker/registry/v2/ was empty. */
     /*
      * Key and write time of the most recently written link that the last rescan found to be new or
      * changed.
      */
     const char *newest_link_key;
-    int64_t newest_link_ns;
+    int64_t newest_link_written_ns;
 };
 
 /* Lists the whole storage, and reads all tags and manifests. Clients may push meanwhile. */
-int gc_mark_all(struct gc_mark *mark);
+int gc_mark_scan_all(struct gc_mark_state *mark);
 
 /*
  * Rescans the storage for manifests that were pushed since the last call, and reads them. Also
@@ -78,17 +78,17 @@ int gc_mark_all(struct gc_mark *mark);
  * manifests to be deleted are then checked. This suffices because the registry rewrites a
  * manifest's revision link whenever it tags the manifest.
  */
-int gc_mark_update(struct gc_mark *mark, bool is_paused);
+int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused);
 
 /*
  * Lists the blobs that this gc run deleted and that a new manifest references, to find out whether
  * a client has uploaded them again.
  */
-int gc_mark_recheck_deleted_blobs(struct gc_mark *mark);
+int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark);
 
 /* Returns the blob with this digest ("ALGORITHM:HEX"), or NULL. */
-struct gc_blob *gc_mark_find_blob(const struct gc_mark *mark, const char *digest);
+struct gc_blob *gc_mark_find_blob(const struct gc_mark_state *mark, const char *digest);
 
-void gc_mark_fini(struct gc_mark *mark);
+void gc_mark_fini(struct gc_mark_state *mark);
 
 #endif

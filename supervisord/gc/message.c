@@ -9,7 +9,7 @@ enum {
     MESSAGE_TYPE_REQUEST,
     MESSAGE_TYPE_REPLY,
     MESSAGE_TYPE_REPORT,
-    MESSAGE_TYPE_OFFENDER
+    MESSAGE_TYPE_STORAGE_PROBLEM
 };
 
 static const struct wire_field job_fields[] = {
@@ -20,54 +20,54 @@ static const struct wire_field job_fields[] = {
     WIRE_INT_FIELD(gc_job, settings.max_requests_per_s),
     WIRE_BOOL_FIELD(gc_job, dry_run),
     WIRE_BOOL_FIELD(gc_job, readonly),
-    WIRE_BOOL_FIELD(gc_job, has_peers),
+    WIRE_BOOL_FIELD(gc_job, has_other_nodes),
     WIRE_BOUNDED_INT_FIELD(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT_FIELD(gc_job, node_name),
-    WIRE_TEXT_FIELD(gc_job, cluster_digest),
+    WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
     WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_RESUME),
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_RESUME_REGISTRY),
     WIRE_BOOL_FIELD(gc_request, readonly),
     WIRE_INT_FIELD(gc_request, pause_id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT_FIELD(gc_request, registry),
     WIRE_TEXT_FIELD(gc_request, bundle_digest),
-    WIRE_TEXT_FIELD(gc_request, cluster_digest),
+    WIRE_TEXT_FIELD(gc_request, node_list_digest),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field reply_fields[] = {WIRE_TEXT_FIELD(gc_reply, refusal_reason),
                                                  WIRE_END_OF_FIELDS};
 
-#define TOTALS_FIELDS(name)                                                                        \
+#define BLOB_TOTALS_WIRE_FIELDS(name)                                                              \
     WIRE_INT_FIELD(gc_report, name.blobs), WIRE_INT_FIELD(gc_report, name.bytes),                  \
         WIRE_INT_FIELD(gc_report, name.manifests)
 
 static const struct wire_field report_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_report, phase, GC_PHASE_COUNT - 1),
-    TOTALS_FIELDS(stored),
-    TOTALS_FIELDS(garbage),
-    TOTALS_FIELDS(deleted),
-    WIRE_INT_FIELD(gc_report, grace_period_blobs),
+    BLOB_TOTALS_WIRE_FIELDS(stored),
+    BLOB_TOTALS_WIRE_FIELDS(garbage),
+    BLOB_TOTALS_WIRE_FIELDS(deleted),
+    WIRE_INT_FIELD(gc_report, blobs_in_grace_period),
     WIRE_INT_FIELD(gc_report, untagged_manifests),
     WIRE_INT_FIELD(gc_report, request_count),
     WIRE_INT_FIELD(gc_report, pause_count),
     WIRE_BOUNDED_INT_FIELD(gc_report, longest_pause_ns, INT64_MAX),
-    WIRE_BOOL_FIELD(gc_report, may_have_deleted),
-    WIRE_BOOL_FIELD(gc_report, is_versioned),
+    WIRE_BOOL_FIELD(gc_report, may_have_deleted_objects),
+    WIRE_BOOL_FIELD(gc_report, is_bucket_versioned),
     WIRE_TEXT_FIELD(gc_report, reason),
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field offender_fields[] = {
-    WIRE_TEXT_FIELD(gc_offender, repository),
-    WIRE_TEXT_FIELD(gc_offender, tag),
-    WIRE_TEXT_FIELD(gc_offender, problem),
-    WIRE_TEXT_FIELD(gc_offender, remedy),
+static const struct wire_field storage_problem_fields[] = {
+    WIRE_TEXT_FIELD(gc_storage_problem, repository),
+    WIRE_TEXT_FIELD(gc_storage_problem, tag),
+    WIRE_TEXT_FIELD(gc_storage_problem, description),
+    WIRE_TEXT_FIELD(gc_storage_problem, remedy),
     WIRE_END_OF_FIELDS,
 };
 
@@ -79,8 +79,9 @@ const struct wire_layout gc_message_reply_layout = {MESSAGE_TYPE_REPLY, 1, sizeo
                                                     reply_fields, "gc answer"};
 const struct wire_layout gc_message_report_layout = {
     MESSAGE_TYPE_REPORT, 1, sizeof(struct gc_report), report_fields, "gc report"};
-const struct wire_layout gc_message_offender_layout = {
-    MESSAGE_TYPE_OFFENDER, 1, sizeof(struct gc_offender), offender_fields, "gc offender"};
+const struct wire_layout gc_message_storage_problem_layout = {
+    MESSAGE_TYPE_STORAGE_PROBLEM, 1, sizeof(struct gc_storage_problem), storage_problem_fields,
+    "gc offender"};
 
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value)
 {

@@ -30,22 +30,22 @@
 struct gc_job {
     struct settings_gc settings;
     bool dry_run, readonly;
-    bool has_peers;             /* Other nodes may run this registry too. */
+    bool has_other_nodes;       /* Other nodes may run this registry too. */
     int64_t restart_timeout_ns; /* Maximum duration of a registry restart. */
     char node_name[GC_MESSAGE_NODE_NAME_BYTES];
-    char cluster_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
+    char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
     bool remove_dangling_tags;
 };
 
 enum gc_request_kind {
-    GC_REQUEST_CHECK, /* Check that the node allows garbage collection to run. */
-    GC_REQUEST_PAUSE, /* Pause the registry. The node replies once no registry process can write. */
+    GC_REQUEST_CHECK_GC_ALLOWED, /* Check that the node allows garbage collection to run. */
+    GC_REQUEST_PAUSE_REGISTRY, /* Pause the registry. The node replies once no registry process can write. */
     /*
      * Confirm that the registry has stayed paused, and keep it paused for `duration_ns`, even
      * across a reboot.
      */
     GC_REQUEST_EXTEND_PAUSE,
-    GC_REQUEST_RESUME,
+    GC_REQUEST_RESUME_REGISTRY,
 };
 
 struct gc_request {
@@ -57,7 +57,7 @@ struct gc_request {
     /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];
     char bundle_digest[DIGEST_TEXT_BYTES];
-    char cluster_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
+    char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
 };
 
 struct gc_reply {
@@ -75,22 +75,23 @@ enum gc_phase {
     GC_PHASE_COUNT,
 };
 
-struct gc_totals {
+struct gc_blob_totals {
     uint64_t blobs, bytes;
     uint64_t manifests; /* How many of the counted blobs are manifests. */
 };
 
 struct gc_report {
     uint8_t phase;
-    struct gc_totals stored, garbage, deleted;
+    struct gc_blob_totals stored, garbage, deleted;
     /* Number of unreferenced blobs that are kept because they are younger than gc.grace. */
-    uint64_t grace_period_blobs;
+    uint64_t blobs_in_grace_period;
     uint64_t untagged_manifests; /* Number of untagged manifests that are kept. */
     uint64_t request_count, pause_count;
     int64_t longest_pause_ns;
-    bool may_have_deleted; /* At least one DELETE request may have been sent to the storage. */
+    bool
+        may_have_deleted_objects; /* At least one DELETE request may have been sent to the storage. */
     /* The S3 bucket has versioning, so it keeps deleted objects as old versions. */
-    bool is_versioned;
+    bool is_bucket_versioned;
     char reason[ERR_TEXT_BYTES]; /* Error message if `phase` is GC_PHASE_FAILED. */
 };
 
@@ -98,15 +99,15 @@ struct gc_report {
  * Describes an object in the storage that blocks garbage collection, or a dangling tag (one without
  * a manifest) that is removed. Any string may be empty.
  */
-struct gc_offender {
+struct gc_storage_problem {
     char repository[256];
     char tag[129];
-    char problem[1280];
+    char description[1280];
     char remedy[1536];
 };
 
 extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
-    gc_message_reply_layout, gc_message_report_layout, gc_message_offender_layout;
+    gc_message_reply_layout, gc_message_report_layout, gc_message_storage_problem_layout;
 
 /* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);

@@ -16,22 +16,22 @@
 struct gc_page_cursor {
     /* S3's continuation token, or the key marker of a version listing. */
     char token[GC_PAGE_TOKEN_BYTES];
-    char version_id[GC_STORE_ID_BYTES];
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
 };
 
-struct gc_page {
+struct gc_listing_page {
     const char *bytes;
     size_t length;
     bool is_version_listing; /* The page is a response to ListObjectVersions. */
 };
 
-typedef int gc_page_callback(void *owner, struct gc_store_entry *entry);
+typedef int gc_page_entry_callback(void *owner, struct gc_store_listing_entry *entry);
 
 /*
  * Calls `callback` for each entry. Returns 0, -EBADMSG or the callback's error. Some entries may
  * have been reported before an error.
  */
-int gc_page_parse(const struct gc_page *page, gc_page_callback *callback, void *owner,
-                  struct gc_page_cursor *ret_next);
+int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *callback, void *owner,
+                  struct gc_page_cursor *ret_next_cursor);
 
 #endif

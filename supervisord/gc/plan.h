@@ -17,39 +17,40 @@ struct gc_repository {
     const char *prefix; /* "repositories/NAME/" */
     uint32_t revision_count;
     /* Number of revision directories that were listed one by one during scan `lookup_scan`. */
-    uint32_t lookup_count;
+    uint32_t single_listing_count;
     /*
      * The last scan that listed single revision directories. Scans are numbered by
      * gc_mark_update().
      */
-    uint32_t lookup_scan;
+    uint32_t last_single_listing_scan;
     /* The last scan that listed all revision links of the repository at once. */
-    uint32_t listed_in_scan;
+    uint32_t last_full_listing_scan;
     /* The last scan that found a new or rewritten revision link in the repository. */
-    uint32_t changed_in_scan;
+    uint32_t last_change_scan_number;
 };
 
 /* A file named "link" in the registry's storage. It contains the digest of a blob. */
-struct gc_link {
+struct gc_link_file {
     const char *key;
     struct gc_repository *repository;
     struct gc_blob *blob; /* The blob that the link belongs to; NULL for a tag's current link. */
-    struct gc_link *next; /* Next link of the same blob. */
+    struct gc_link_file *next; /* Next link of the same blob. */
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
-    uint32_t listed_in_scan; /* The last scan (gc_mark_update() call) that listed this link. */
-    uint8_t kind;            /* An enum gc_key_kind. */
-    bool is_read; /* The link's content has been read since its fingerprint last changed. */
+    uint32_t
+        last_seen_scan_number; /* The last scan (gc_mark_update() call) that listed this link. */
+    uint8_t kind;              /* An enum gc_key_kind. */
+    bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
 };
 
 struct gc_tag_history_entry {
-    struct gc_link *link;
+    struct gc_link_file *link;
     struct gc_tag_history_entry *next;
 };
 
 struct gc_tag {
     /* The tag's current/link file. Must be first, because the link is cast to its tag. */
-    struct gc_link current_link;
+    struct gc_link_file current_link;
     struct gc_tag_history_entry *history;
     /* The tagged manifest; NULL if the link is unread or the tag was removed. */
     struct gc_blob *target;
@@ -57,17 +58,17 @@ struct gc_tag {
      * For a tag named like a signature ("sha256-HEX.sig"), the signed blob sha256:HEX; otherwise
      * NULL.
      */
-    struct gc_blob *subject;
-    struct gc_tag *next, *next_signature, *next_in_batch;
+    struct gc_blob *signed_blob;
+    struct gc_tag *next, *next_signature_tag, *next_in_batch;
     int64_t written_ns;
-    bool is_recent; /* The tag was written during this gc run. */
+    bool is_written_during_gc; /* The tag was written during this gc run. */
     /*
      * The tag points to a signature of `subject`. Unlike a normal tag, it keeps its manifest alive
      * only as long as `subject` is kept. Set by gc_plan_make().
      */
     bool is_signature;
     /* The tag's manifest is missing, and the tag will be removed during the next registry pause. */
-    bool is_selected;
+    bool is_selected_for_deletion;
 };
 
 struct gc_reference {
@@ -79,9 +80,9 @@ struct gc_reference {
 /* The result of reading a blob as a manifest. */
 enum gc_content_state {
     GC_CONTENT_UNREAD,
-    GC_CONTENT_MANIFEST, /* A valid manifest; the blob's `references` list is complete. */
-    GC_CONTENT_ABSENT,
-    GC_CONTENT_DAMAGED,
+    GC_CONTENT_VALID_MANIFEST, /* A valid manifest; the blob's `references` list is complete. */
+    GC_CONTENT_MISSING,
+    GC_CONTENT_DIGEST_MISMATCH,
     GC_CONTENT_NOT_JSON,
     GC_CONTENT_UNKNOWN_FORMAT,
     GC_CONTENT_TOO_LARGE,
@@ -94,13 +95,13 @@ enum gc_content_state {
 struct gc_blob {
     struct gc_blob *next, *next_reachable;
     struct gc_reference *references;
-    struct gc_link *links;
+    struct gc_link_file *links;
     struct gc_tag *signature_tags; /* Signature tags whose `subject` is this blob. */
     /*
      * If this digest is an alias (such as a sha512 digest), the blob under which the data is
      * stored; otherwise NULL.
      */
-    struct gc_blob *canonical;
+    struct gc_blob *alias_target;
     uint64_t size_bytes;
     int64_t written_ns; /* Latest write time of the blob's data and links. */
     /*
@@ -112,31 +113,32 @@ struct gc_blob {
      * deleted only when this is 0.
      */
     uint32_t reference_count;
-    uint8_t content;  /* An enum gc_content_state. */
-    bool is_stored;   /* A listing has shown the blob's data file. */
-    bool is_manifest; /* The blob has a revision link or a tag. */
+    uint8_t content_state; /* An enum gc_content_state. */
+    bool has_stored_data;  /* A listing has shown the blob's data file. */
+    bool is_manifest;      /* The blob has a revision link or a tag. */
     /*
      * Another manifest, such as an image index, lists this blob as a manifest. The blob's content
      * may still be something else.
      */
-    bool is_sub_manifest;
+    bool is_child_manifest;
     bool is_referenced;
-    bool was_tagged;         /* A tag was moved away from this manifest during this gc run. */
-    bool is_recent;          /* A link to this blob was written during this gc run. */
-    bool is_deleted;         /* This gc run has deleted the blob. */
-    bool is_defect_reported; /* A defect of this blob has already been reported. */
-    bool is_visited;         /* Visited flag; used only inside gc_plan_list_reachable(). */
+    bool was_tagged_during_gc; /* A tag was moved away from this manifest during this gc run. */
+    bool is_written_during_gc; /* A link to this blob was written during this gc run. */
+    bool is_deleted;           /* This gc run has deleted the blob. */
+    bool is_defect_reported;   /* A defect of this blob has already been reported. */
+    bool is_visited;           /* Visited flag; used only inside gc_plan_list_reachable(). */
 
     /* The following flags are set by gc_plan_make() and gc_plan_select_deletions(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
-    bool is_needed;
+    bool must_keep;
     bool is_garbage;
-    bool is_selected; /* The manifest was selected for deletion in the next registry pause. */
+    bool
+        is_selected_for_deletion; /* The manifest was selected for deletion in the next registry pause. */
 
     char digest[]; /* "ALGORITHM:HEX". */
 };
 
-struct gc_graph {
+struct gc_blob_graph {
     struct gc_blob *blobs;
     struct gc_tag *tags;
 };
@@ -145,20 +147,20 @@ struct gc_graph {
  * Decides which blobs are garbage at time `now_ns` on the storage's clock, and updates the blob and
  * manifest counts in `report`.
  */
-void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settings, int64_t now_ns,
-                  struct gc_report *report);
+void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                          int64_t now_ns, struct gc_report *report);
 
 /*
  * Returns the blob that the registry serves for this digest: the target of an alias, otherwise
  * `blob` itself.
  */
-struct gc_blob *gc_plan_resolve_alias(struct gc_blob *blob);
+struct gc_blob *gc_plan_resolve_digest_alias(struct gc_blob *blob);
 
 /*
  * Returns a list, linked by `next_reachable`, of `root` and all blobs that it references directly or
  * indirectly. OCI `subject` references are not followed. The list is valid until the next call.
  */
-struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatures);
+struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_signatures);
 
 /*
  * Returns true if the data of the tag's manifest is missing, and was already missing before this gc
@@ -172,15 +174,15 @@ bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
  * pause short, because each selected manifest costs one request to check that it was not tagged
  * again.
  */
-void gc_plan_select_deletions(const struct gc_graph *graph, uint64_t count);
+void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count);
 
 /*
  * Returns true if the blob can be deleted now. A blob is deleted only after everything that
  * references it, so the sweep can safely stop at any point.
  */
-bool gc_plan_may_delete(const struct gc_blob *blob);
+bool gc_plan_may_delete_blob(const struct gc_blob *blob);
 
-void gc_plan_record_deleted(struct gc_blob *blob, struct gc_totals *deleted);
+void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *deleted);
 void gc_plan_record_tag_removed(struct gc_tag *tag);
 
 #endif

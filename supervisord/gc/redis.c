@@ -17,30 +17,31 @@
 /*
  * Reads a Redis reply. For the commands used here it is one line: a status, a number or an error.
  */
-static int read_reply(int fd, const char *command, struct err *err)
+static int read_reply(int fd, const char *redis_command, struct err *err)
 {
     char line[REPLY_LINE_BYTES] = "";
 
-    for (size_t used = 0; !strchr(line, '\n');) {
-        const ssize_t length =
-            used + 1 < sizeof(line) ? recv(fd, line + used, sizeof(line) - 1 - used, 0) : 0;
+    for (size_t used_bytes = 0; !strchr(line, '\n');) {
+        const ssize_t length = used_bytes + 1 < sizeof(line)
+                                   ? recv(fd, line + used_bytes, sizeof(line) - 1 - used_bytes, 0)
+                                   : 0;
 
         if (length <= 0)
-            return err_set(err, EIO, "Redis does not answer %s", command);
-        used += (size_t)length;
+            return err_set(err, EIO, "Redis does not answer %s", redis_command);
+        used_bytes += (size_t)length;
     }
     if (line[0] == '+' || line[0] == ':')
         return 0;
     /* Report only the error code, because the error message may contain the password. */
-    return err_set(err, EIO, "Redis refuses %s: %.*s", command,
+    return err_set(err, EIO, "Redis refuses %s: %.*s", redis_command,
                    (int)strspn(line + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"), line + 1);
 }
 
 /* Sends a Redis command with one or two arguments and reads the reply. `second_arg` may be NULL. */
-static int run_command(int fd, const char *command, const char *first_arg, const char *second_arg,
-                       struct err *err)
+static int run_redis_command(int fd, const char *redis_command, const char *first_arg,
+                             const char *second_arg, struct err *err)
 {
-    const char *const arguments[] = {command, first_arg, second_arg};
+    const char *const arguments[] = {redis_command, first_arg, second_arg};
     const int count = second_arg ? 3 : 2;
     char *request = NULL;
     size_t length = 0;
@@ -54,8 +55,8 @@ static int run_command(int fd, const char *command, const char *first_arg, const
     const bool is_sent =
         fclose(out) == 0 && send(fd, request, length, MSG_NOSIGNAL) == (ssize_t)length;
     free(request);
-    return is_sent ? read_reply(fd, command, err)
-                   : err_set(err, EIO, "Redis does not accept %s", command);
+    return is_sent ? read_reply(fd, redis_command, err)
+                   : err_set(err, EIO, "Redis does not accept %s", redis_command);
 }
 
 /* Returns the connected socket, or a negative errno. */
@@ -69,7 +70,7 @@ static int connect_to_address(const struct addrinfo *address, const struct gc_jo
 
     (void)getnameinfo(address->ai_addr, address->ai_addrlen, host, sizeof(host), NULL, 0,
                       NI_NUMERICHOST);
-    if (job->has_peers && registry_endpoint_is_loopback(host))
+    if (job->has_other_nodes && registry_endpoint_is_loopback(host))
         return err_set(
             err, ENOTSUP,
             "each node has a Redis of its own, and those of the others cannot be cleared");
@@ -80,7 +81,7 @@ static int connect_to_address(const struct addrinfo *address, const struct gc_jo
     return cleanup_take_fd(&fd);
 }
 
-static int open_redis(const char *address, const struct gc_job *job, struct err *err)
+static int connect_to_redis(const char *address, const struct gc_job *job, struct err *err)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct registry_endpoint endpoint = {.port = 0};
@@ -103,19 +104,20 @@ static int evict_digest(int fd, const char *digest, struct err *err)
     char key[GC_KEY_DIGEST_BYTES + 8];
 
     snprintf(key, sizeof(key), "blobs::%s", digest);
-    return run_command(fd, "DEL", key, NULL, err);
+    return run_redis_command(fd, "DEL", key, NULL, err);
 }
 
 static int evict_from_repository(int fd, const struct gc_repository *repository, const char *digest,
                                  struct err *err)
 {
     const char *name = repository->prefix + strlen(GC_KEY_REPOSITORIES_DIR);
-    char set_key[GC_KEY_BYTES + 32], key[sizeof(set_key) + GC_KEY_DIGEST_BYTES + 2];
+    char blob_set_key[GC_KEY_BYTES + 32], key[sizeof(blob_set_key) + GC_KEY_DIGEST_BYTES + 2];
 
-    snprintf(set_key, sizeof(set_key), "repository::%.*s::blobs", (int)strlen(name) - 1, name);
-    snprintf(key, sizeof(key), "%s::%s", set_key, digest);
-    const int r = run_command(fd, "SREM", set_key, digest, err);
-    return r < 0 ? r : run_command(fd, "DEL", key, NULL, err);
+    snprintf(blob_set_key, sizeof(blob_set_key), "repository::%.*s::blobs", (int)strlen(name) - 1,
+             name);
+    snprintf(key, sizeof(key), "%s::%s", blob_set_key, digest);
+    const int r = run_redis_command(fd, "SREM", blob_set_key, digest, err);
+    return r < 0 ? r : run_redis_command(fd, "DEL", key, NULL, err);
 }
 
 /*
@@ -126,8 +128,8 @@ static int evict_blob(int fd, const struct gc_blob *blob, struct err *err)
 {
     int r = evict_digest(fd, blob->digest, err);
 
-    for (const struct gc_link *link = blob->links; link && r == 0; link = link->next) {
-        const struct gc_key key = gc_key_parse(link->key);
+    for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next) {
+        const struct gc_parsed_key key = gc_key_parse(link->key);
 
         r = evict_from_repository(fd, link->repository, blob->digest, err);
         if (r < 0 || strcmp(key.digest, blob->digest) == 0)
@@ -139,8 +141,8 @@ static int evict_blob(int fd, const struct gc_blob *blob, struct err *err)
     return r;
 }
 
-int gc_redis_evict(const struct registry_storage_redis *redis, const struct gc_job *job,
-                   struct gc_blob *const *blobs, size_t count, struct err *err)
+int gc_redis_evict_blobs(const struct registry_storage_redis *redis, const struct gc_job *job,
+                         struct gc_blob *const *blobs, size_t count, struct err *err)
 {
     if (!redis->address[0])
         return 0;
@@ -149,13 +151,13 @@ int gc_redis_evict(const struct registry_storage_redis *redis, const struct gc_j
             err, ENOTSUP,
             "read-only registries would fill their cache in Redis again; collect without --readonly");
     CLEANUP(cleanup_close)
-    int fd = open_redis(redis->address, job, err);
+    int fd = connect_to_redis(redis->address, job, err);
     int r = fd < 0 ? fd : 0;
     if (r == 0 && redis->password[0])
-        r = redis->user[0] ? run_command(fd, "AUTH", redis->user, redis->password, err)
-                           : run_command(fd, "AUTH", redis->password, NULL, err);
+        r = redis->user[0] ? run_redis_command(fd, "AUTH", redis->user, redis->password, err)
+                           : run_redis_command(fd, "AUTH", redis->password, NULL, err);
     if (r == 0)
-        r = run_command(fd, "SELECT", redis->database, NULL, err);
+        r = run_redis_command(fd, "SELECT", redis->database, NULL, err);
     for (size_t i = 0; i < count && r == 0; i++)
         r = evict_blob(fd, blobs[i], err);
     return r;

@@ -17,7 +17,7 @@
  * Removes the blobs from the registry's Redis cache; does nothing if the registry has none.
  * Connects and authenticates even if `count` is 0. Returns 0, or a negative errno with a message.
  */
-int gc_redis_evict(const struct registry_storage_redis *redis, const struct gc_job *job,
-                   struct gc_blob *const *blobs, size_t count, struct err *err);
+int gc_redis_evict_blobs(const struct registry_storage_redis *redis, const struct gc_job *job,
+                         struct gc_blob *const *blobs, size_t count, struct err *err);
 
 #endif

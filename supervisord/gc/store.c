@@ -28,8 +28,8 @@ int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void 
     return 0;
 }
 
-int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_operation verb, void *context,
-                          const char *digest)
+int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operation verb,
+                                  void *context, const char *digest)
 {
     const int algorithm_length = (int)strcspn(digest, ":");
     const char *hex = digest + algorithm_length + 1;
@@ -47,17 +47,17 @@ struct gc_store_request *gc_store_dequeue(struct gc_store *store)
     return request;
 }
 
-static void drop_queue(struct gc_store *store)
+static void discard_queued_requests(struct gc_store *store)
 {
     while (store->queue)
         free(gc_store_dequeue(store));
 }
 
-int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers)
+int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
-    const int r = store->driver->run(store, handlers);
+    const int r = store->driver->run_requests(store, handlers);
 
-    drop_queue(store);
+    discard_queued_requests(store);
     return r;
 }
 
@@ -65,7 +65,7 @@ void gc_store_close(struct gc_store *store)
 {
     if (!store)
         return;
-    drop_queue(store);
+    discard_queued_requests(store);
     store->driver->close(store);
 }
 
@@ -77,15 +77,15 @@ void gc_store_sleep_until(struct monotime until)
         continue;
 }
 
-void gc_store_record_time(struct gc_store *store, int64_t time_ns)
+void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns)
 {
-    if (time_ns > store->time_ns)
-        store->time_ns = time_ns;
+    if (time_ns > store->storage_time_ns)
+        store->storage_time_ns = time_ns;
 }
 
-int gc_store_check_time_limit(const struct gc_store *store)
+int gc_store_check_storage_deadline(const struct gc_store *store)
 {
-    if (store->time_limit_ns == 0 || store->time_ns <= store->time_limit_ns)
+    if (store->storage_deadline_ns == 0 || store->storage_time_ns <= store->storage_deadline_ns)
         return 0;
     return err_set(
         store->err, ESTALE,
@@ -94,13 +94,13 @@ int gc_store_check_time_limit(const struct gc_store *store)
 
 int gc_store_begin_request(struct gc_store *store)
 {
-    if (store->rate_limit > 0) {
+    if (store->max_requests_per_s > 0) {
         gc_store_sleep_until(store->next_request_at);
-        store->next_request_at = monotime_add(monotime_now(), NS_PER_S / store->rate_limit);
+        store->next_request_at = monotime_add(monotime_now(), NS_PER_S / store->max_requests_per_s);
     }
     int r = store->on_progress(store->owner);
     if (r == 0)
-        r = gc_store_check_time_limit(store);
+        r = gc_store_check_storage_deadline(store);
     if (r < 0)
         return r;
     if (monotime_is_deadline_reached(store->deadline, monotime_now()))

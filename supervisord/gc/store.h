@@ -14,13 +14,13 @@
 #include "base/monotime.h"
 #include "supervisord/gc/key.h"
 
-#define GC_STORE_LOCK_KEY          "regha/gc-lock"
-#define GC_STORE_BODY_MAX          ((size_t)64 * 1024 * 1024)
-#define GC_STORE_READ_PREFIX_BYTES 64
-#define GC_STORE_ID_BYTES          128 /* Buffer size for an ETag or an S3 version ID. */
+#define GC_STORE_LOCK_KEY           "regha/gc-lock"
+#define GC_STORE_OBJECT_BYTES_MAX   ((size_t)64 * 1024 * 1024)
+#define GC_STORE_PARTIAL_READ_BYTES 64
+#define GC_STORE_HEADER_VALUE_BYTES 128 /* Buffer size for an ETag or an S3 version ID. */
 
 enum gc_store_operation {
-    GC_STORE_LIST, /* List all current objects below a directory, recursively. */
+    GC_STORE_LIST_RECURSIVE, /* List all current objects below a directory, recursively. */
     /*
      * Like GC_STORE_LIST, but includes old versions and delete markers. Only used if
      * `must_list_versions` is set.
@@ -29,11 +29,11 @@ enum gc_store_operation {
     /*
      * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
      */
-    GC_STORE_LIST_LEVEL,
+    GC_STORE_LIST_ONE_LEVEL,
     /* List the object or delete marker that has exactly this key. Only supported by MinIO. */
-    GC_STORE_LIST_EXACT,
+    GC_STORE_LOOKUP_EXACT_KEY,
     GC_STORE_READ,
-    GC_STORE_READ_PREFIX, /* Read at least the first GC_STORE_READ_PREFIX_BYTES of an object. */
+    GC_STORE_READ_FIRST_BYTES, /* Read at least the first GC_STORE_READ_PREFIX_BYTES of an object. */
     GC_STORE_DELETE,
 };
 
@@ -45,13 +45,13 @@ struct gc_store_request {
 };
 
 /* One entry of a listing. Version listings fill in only `key`, `version_id` and `is_latest_version`. */
-struct gc_store_entry {
+struct gc_store_listing_entry {
     const char *key;
     uint64_t size_bytes;
     int64_t written_ns; /* Last modification, by the storage's clock. */
     /* Together with `written_ns`, identifies one write of the object. */
-    char etag[GC_STORE_ID_BYTES];
-    char version_id[GC_STORE_ID_BYTES];
+    char etag[GC_STORE_HEADER_VALUE_BYTES];
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
     bool is_latest_version;
     bool is_special_file; /* Neither a regular file nor a directory. */
 };
@@ -59,7 +59,7 @@ struct gc_store_entry {
 struct gc_store_handlers {
     void *owner;
     int (*on_entry)(void *owner, const struct gc_store_request *request,
-                    const struct gc_store_entry *entry);
+                    const struct gc_store_listing_entry *entry);
     /* Called with the content of an object. `bytes` is NULL if the object does not exist. */
     int (*on_read)(void *owner, const struct gc_store_request *request, const char *bytes,
                    size_t length);
@@ -75,8 +75,8 @@ struct gc_store_driver {
      * storage.
      */
     int (*detect_properties)(struct gc_store *store);
-    int (*run)(struct gc_store *store, const struct gc_store_handlers *handlers);
-    int (*write)(struct gc_store *store, const char *key, const char *content);
+    int (*run_requests)(struct gc_store *store, const struct gc_store_handlers *handlers);
+    int (*write_object)(struct gc_store *store, const char *key, const char *content);
     /*
      * Acquires the gc lock for `lifetime_ns`, and verifies that the lock would exclude another
      * regha-gc.
@@ -95,17 +95,17 @@ struct gc_store {
     struct err *err;
     struct gc_store_request *queue;
     struct monotime deadline; /* Requests fail with -ETIME after this time. */
-    int64_t time_ns;          /* The storage's clock: the latest timestamp seen in a response. */
+    int64_t storage_time_ns;  /* The storage's clock: the latest timestamp seen in a response. */
     /*
      * Deadline on the storage's clock: requests fail with -ESTALE once `time_ns` is past it. 0
      * means no deadline.
      */
-    int64_t time_limit_ns;
-    uint32_t rate_limit; /* Maximum requests per second; 0 means no limit. */
+    int64_t storage_deadline_ns;
+    uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
     uint64_t request_count;
     /* Delete requests without a final response, which the storage may still execute. */
-    unsigned unanswered_deletes;
+    unsigned unanswered_delete_count;
     /* Called often during long operations; an error aborts the operation. */
     int (*on_progress)(void *owner);
     void *owner;
@@ -131,22 +131,22 @@ __attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *stor
                                                            void *context, const char *format, ...);
 
 /* Queues a request for the data file of the blob with this digest ("ALGORITHM:HEX"). */
-int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_operation verb, void *context,
-                          const char *digest);
+int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operation verb,
+                                  void *context, const char *digest);
 
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
  * NULL if there are only deletions.
  */
-int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers);
+int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
 
 void gc_store_close(struct gc_store *store); /* Closes the storage driver. `store` may be NULL. */
 
 /* Fails if the storage's clock has passed `time_limit_ns`. */
-int gc_store_check_time_limit(const struct gc_store *store);
+int gc_store_check_storage_deadline(const struct gc_store *store);
 
 /* For drivers: advances `time_ns` to the timestamp of a response. */
-void gc_store_record_time(struct gc_store *store, int64_t time_ns);
+void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns);
 
 /* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
 struct gc_store_request *gc_store_dequeue(struct gc_store *store);

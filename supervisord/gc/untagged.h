@@ -13,8 +13,9 @@
 
 #include "supervisord/gc/mark.h"
 
-void gc_untagged_parse(const struct gc_mark *mark, const char *bytes, size_t length);
-int gc_untagged_load(struct gc_mark *mark);
-int gc_untagged_save(const struct gc_mark *mark);
+void gc_untagged_parse_timestamps(const struct gc_mark_state *mark, const char *bytes,
+                                  size_t length);
+int gc_untagged_load_timestamps(struct gc_mark_state *mark);
+int gc_untagged_save_timestamps(const struct gc_mark_state *mark);
 
 #endif

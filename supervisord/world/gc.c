@@ -16,7 +16,7 @@ static void write_count_with_noun(FILE *out, const char *prefix, uint64_t count,
     fprintf(out, "%s%" PRIu64 " %s%s", prefix, count, noun, count == 1 ? "" : "s");
 }
 
-static void write_blob_totals(FILE *out, const char *prefix, const struct gc_totals *totals)
+static void write_blob_totals(FILE *out, const char *prefix, const struct gc_blob_totals *totals)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     double size = (double)totals->bytes;
@@ -30,7 +30,7 @@ static void write_blob_totals(FILE *out, const char *prefix, const struct gc_tot
 
 static void write_result(FILE *out, const struct gc_report *report, bool dry_run)
 {
-    const struct gc_totals *freed = dry_run ? &report->garbage : &report->deleted;
+    const struct gc_blob_totals *freed = dry_run ? &report->garbage : &report->deleted;
 
     write_blob_totals(out, dry_run ? "would free " : "freed ", freed);
     if (freed->manifests > 0)
@@ -40,12 +40,12 @@ static void write_result(FILE *out, const struct gc_report *report, bool dry_run
         write_count_with_noun(out, "; ", report->pause_count, "close");
         fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
     }
-    if (report->grace_period_blobs > 0)
-        write_count_with_noun(out, "; kept for gc.grace: ", report->grace_period_blobs, "blob");
+    if (report->blobs_in_grace_period > 0)
+        write_count_with_noun(out, "; kept for gc.grace: ", report->blobs_in_grace_period, "blob");
     if (report->untagged_manifests > 0)
         write_count_with_noun(out, "; kept without a tag: ", report->untagged_manifests,
                               "manifest");
-    if (report->is_versioned)
+    if (report->is_bucket_versioned)
         fputs("; the bucket is versioned, so the space comes when its old versions expire", out);
 }
 
@@ -63,7 +63,7 @@ static void write_summary(FILE *out, const struct world_gc *gc)
         write_blob_totals(out, "; so far ", &report->deleted);
     } else if (report->phase == GC_PHASE_DONE) {
         write_result(out, report, gc->dry_run);
-    } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted) {
+    } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted_objects) {
         write_blob_totals(out, "ended after freeing at least ", &report->deleted);
         fprintf(out, ": %s", report->reason);
     } else if (report->phase == GC_PHASE_FAILED) {

@@ -19,7 +19,7 @@ static void check_digest(const char *digest)
 
 static void check_key(const char *string)
 {
-    const struct gc_key key = gc_key_parse(string);
+    const struct gc_parsed_key key = gc_key_parse(string);
     char subject[GC_KEY_DIGEST_BYTES];
 
     assert(key.repo_prefix_length <= strlen(string));
@@ -31,13 +31,13 @@ static void check_key(const char *string)
     assert(!strstr(string, "/../"));
     if (key.kind == GC_KEY_DIRECTORY) { /* printed inside a shell command */
         assert(!strpbrk(string, "'\"\\ \n"));
-    } else if (key.kind != GC_KEY_TAG) {
+    } else if (key.kind != GC_KEY_TAG_CURRENT_LINK) {
         check_digest(key.digest);
         assert(strstr(string, strchr(key.digest, ':') + 1));
     }
 }
 
-static int check_entry(void *owner, struct gc_store_entry *entry)
+static int check_entry(void *owner, struct gc_store_listing_entry *entry)
 {
     (void)owner;
     assert(entry->written_ns >= 0 && strlen(entry->version_id) < sizeof(entry->version_id));
@@ -49,7 +49,7 @@ static int check_reference(void *owner, const char *digest, enum gc_reference_ki
 {
     bool *has_references = owner;
 
-    assert(kind != GC_REFERENCE_ALIAS);
+    assert(kind != GC_REFERENCE_DIGEST_ALIAS);
     check_digest(digest);
     *has_references = true;
     return 0;
@@ -61,7 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     char digest[GC_KEY_DIGEST_BYTES], *text = strndup(raw, length);
     struct arena *arena = arena_new();
     struct gc_page_cursor next;
-    struct gc_offender offender;
+    struct gc_storage_problem offender;
     struct gc_request order;
     bool has_references = false;
 
@@ -69,12 +69,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     check_key(text);
     if (gc_key_parse_digest(raw, length, digest))
         check_digest(digest);
-    (void)gc_page_parse(&(struct gc_page){raw, length, false}, check_entry, NULL, &next);
-    (void)gc_page_parse(&(struct gc_page){raw, length, true}, check_entry, NULL, &next);
+    (void)gc_page_parse(&(struct gc_listing_page){raw, length, false}, check_entry, NULL, &next);
+    (void)gc_page_parse(&(struct gc_listing_page){raw, length, true}, check_entry, NULL, &next);
     const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
-    gc_untagged_parse(&(struct gc_mark){.arena = arena}, raw, length);
-    (void)wire_decode(&gc_message_offender_layout, bytes, length, &offender, sizeof(offender));
+    gc_untagged_parse_timestamps(&(struct gc_mark_state){.arena = arena}, raw, length);
+    (void)wire_decode(&gc_message_storage_problem_layout, bytes, length, &offender,
+                      sizeof(offender));
     (void)wire_decode(&gc_message_request_layout, bytes, length, &order, sizeof(order));
     arena_free(arena);
     free(text);

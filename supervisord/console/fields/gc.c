@@ -55,7 +55,7 @@ static const struct field gc_fields[] = {
      .help = "Blobs that the latest collection deleted."},
     {"deleted_bytes", NULL, LAST_GC_RUN_FIELD(NUMBER, deleted.bytes),
      .help = "Size of the blobs that the latest collection deleted."},
-    {"spared_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, grace_period_blobs),
+    {"spared_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, blobs_in_grace_period),
      .help = "Blobs that no manifest names, kept for the grace."},
     {"untagged_manifests", NULL, LAST_GC_RUN_FIELD(NUMBER, untagged_manifests),
      .help = "Manifests that no tag leads to, and that were kept."},

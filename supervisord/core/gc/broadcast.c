@@ -72,7 +72,7 @@ static void send_to_node(struct gc_broadcast *broadcast, struct request_transpor
         .type = REQUEST_TYPE_GARBAGE_COLLECTION,
         .body = bytes,
         .body_bytes = (size_t)length,
-        .deadline = monotime_add(now, request->kind == GC_REQUEST_PAUSE
+        .deadline = monotime_add(now, request->kind == GC_REQUEST_PAUSE_REGISTRY
                                           ? request->duration_ns + LATE_REPLY_GRACE_NS
                                           : GC_MESSAGE_REPLY_TIMEOUT_NS),
         .on_reply = handle_reply,

@@ -102,10 +102,11 @@ static void handle_collector_report(struct gc_coordinator *coordinator,
         log_gc_progress(world, registry, now);
 }
 
-static void record_storage_problem(struct gc_coordinator *coordinator, struct gc_offender *finding)
+static void record_storage_problem(struct gc_coordinator *coordinator,
+                                   struct gc_storage_problem *finding)
 {
     char repository[sizeof(finding->repository)], tag[sizeof(finding->tag)];
-    char problem[sizeof(finding->problem)], remedy[sizeof(finding->remedy)];
+    char problem[sizeof(finding->description)], remedy[sizeof(finding->remedy)];
 
     log_warning(
         "gc found a problem in the storage",
@@ -113,7 +114,7 @@ static void record_storage_problem(struct gc_coordinator *coordinator, struct gc
         coordinator->request_template.registry,
         log_quote(display_sanitize_text(finding->repository), repository, sizeof(repository)),
         log_quote(display_sanitize_text(finding->tag), tag, sizeof(tag)),
-        log_quote(display_sanitize_text(finding->problem), problem, sizeof(problem)),
+        log_quote(display_sanitize_text(finding->description), problem, sizeof(problem)),
         log_quote(display_sanitize_text(finding->remedy), remedy, sizeof(remedy)));
     if (coordinator->storage_problems.count < GC_COORDINATOR_STORAGE_PROBLEMS_MAX)
         coordinator->storage_problems.entries[coordinator->storage_problems.count] = *finding;
@@ -139,7 +140,7 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     request.kind = received_request->kind;
     request.pause_id = received_request->pause_id;
     request.duration_ns = received_request->duration_ns;
-    if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME)
+    if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME_REGISTRY)
         reply_to_collector(coordinator, "it was stopped by gc --stop");
     else
         gc_broadcast_start(&coordinator->broadcast_handle, coordinator->core,
@@ -151,7 +152,7 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
     struct gc_coordinator *coordinator = io->owner;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     struct gc_report report;
-    struct gc_offender finding;
+    struct gc_storage_problem finding;
     struct gc_request request;
     const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
@@ -166,7 +167,7 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
     else if (wire_decode(&gc_message_report_layout, bytes, (size_t)length, &report,
                          sizeof(report)) == 0)
         handle_collector_report(coordinator, &report, now);
-    else if (wire_decode(&gc_message_offender_layout, bytes, (size_t)length, &finding,
+    else if (wire_decode(&gc_message_storage_problem_layout, bytes, (size_t)length, &finding,
                          sizeof(finding)) == 0)
         record_storage_problem(coordinator, &finding);
     else if (!coordinator->broadcast_handle.broadcast &&
@@ -222,13 +223,13 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     coordinator->is_stop_requested = false;
     coordinator->storage_problems.count = 0;
     coordinator->last_message_at = now;
-    job.has_peers = settings->node_count > 1;
+    job.has_other_nodes = settings->node_count > 1;
     job.restart_timeout_ns =
         registry->settings.params.drain_timeout_ns + registry->settings.start_timeout_ns;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self_index == SETTINGS_NO_NODE ? "a node"
                                                       : settings->nodes[settings->self_index].name);
-    memcpy(job.cluster_digest, request.cluster_digest, sizeof(job.cluster_digest));
+    memcpy(job.node_list_digest, request.node_list_digest, sizeof(job.node_list_digest));
     r = launch_collector(coordinator, &job, err);
     if (r < 0)
         return r;

@@ -22,7 +22,7 @@
  */
 struct gc_coordinator_storage_problems {
     uint64_t count;
-    struct gc_offender entries[GC_COORDINATOR_STORAGE_PROBLEMS_MAX];
+    struct gc_storage_problem entries[GC_COORDINATOR_STORAGE_PROBLEMS_MAX];
 };
 
 /*

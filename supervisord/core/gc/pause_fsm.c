@@ -276,19 +276,21 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
                                  struct gc_pause_fsm_requester requester, struct monotime now)
 {
     struct err err = {""};
-    int r =
-        request->kind == GC_REQUEST_RESUME ? 0 : gc_precondition_check(fsm->core, request, &err);
+    int r = request->kind == GC_REQUEST_RESUME_REGISTRY
+                ? 0
+                : gc_precondition_check(fsm->core, request, &err);
 
-    if (r == 0 && request->kind == GC_REQUEST_PAUSE)
+    if (r == 0 && request->kind == GC_REQUEST_PAUSE_REGISTRY)
         r = handle_pause_request(fsm, request, now, &err);
     if (r == 0 && request->kind == GC_REQUEST_EXTEND_PAUSE)
         r = handle_extend_pause_request(fsm, request, now, &err);
-    if (request->kind == GC_REQUEST_RESUME) {
+    if (request->kind == GC_REQUEST_RESUME_REGISTRY) {
         fsm->last_resumed_pause_id = request->pause_id;
         if (is_pause_in_effect(fsm) && request->pause_id == fsm->pause_request.pause_id)
             resume_registry(fsm, "the collector gave the close up", now);
     }
-    if (r < 0 || request->kind == GC_REQUEST_CHECK || request->kind == GC_REQUEST_RESUME)
+    if (r < 0 || request->kind == GC_REQUEST_CHECK_GC_ALLOWED ||
+        request->kind == GC_REQUEST_RESUME_REGISTRY)
         requester.on_reply(requester.owner, requester.call_id, err.text);
     else
         fsm->requester = requester;

@@ -35,7 +35,7 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
            registry->bundle.digest[0] ? registry->bundle.digest
                                       : registry->status.local_config_digest,
            sizeof(request->bundle_digest));
-    compute_node_list_digest(world, request->cluster_digest);
+    compute_node_list_digest(world, request->node_list_digest);
 }
 
 static int check_cluster_is_stable(const struct world *world, struct err *err)
@@ -154,7 +154,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         world->is_waiting_for_node_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
     gc_precondition_fill_request(world, registry, &local_request);
-    if (strcmp(local_request.cluster_digest, request->cluster_digest) != 0)
+    if (strcmp(local_request.node_list_digest, request->node_list_digest) != 0)
         return err_set(err, EAGAIN, "its list of nodes is not the collector's");
     if (!local_request.bundle_digest[0] ||
         strcmp(local_request.bundle_digest, request->bundle_digest) != 0)

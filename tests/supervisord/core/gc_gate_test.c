@@ -119,7 +119,7 @@ static int tear_down(void **state)
  */
 static void pause_and_stop_registry(void)
 {
-    assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
+    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
     advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
     core->syn_hold =
@@ -151,7 +151,7 @@ static const char *send_keep_order(void)
         lvalue = saved;                                                                            \
     } while (0)
 #define EXPECT_PAUSE_REFUSED(lvalue, value, message)                                               \
-    EXPECT_WITH_VALUE(lvalue, value, send_order(GC_REQUEST_PAUSE), message)
+    EXPECT_WITH_VALUE(lvalue, value, send_order(GC_REQUEST_PAUSE_REGISTRY), message)
 
 static void pause_is_refused_if_any_precondition_fails(void **state)
 {
@@ -159,7 +159,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     struct world_registry other = *registry, *both[] = {registry, &other};
 
     (void)state;
-    assert_string_equal(send_order(GC_REQUEST_CHECK), "");
+    assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
     probe->params.type = PROBE_TYPE_MINIO;
     EXPECT_PAUSE_REFUSED(probe->health, PROBE_HEALTH_DOWN, "is down");
     EXPECT_PAUSE_REFUSED(probe->healing_drive_count, 1, "healing");
@@ -178,8 +178,8 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_PORT_IN_USE, "another program");
     world->registries = both;
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
-    send_order(GC_REQUEST_RESUME);
-    assert_string_equal(send_order(GC_REQUEST_PAUSE), "that close is over");
+    send_order(GC_REQUEST_RESUME_REGISTRY);
+    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), "that close is over");
     assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 
@@ -220,7 +220,7 @@ static void second_writer_is_found_through_the_environment(void **state)
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     run_on_bucket("/other.yml", "images", "elsewhere");
     world->registry_count = 2;
-    assert_string_equal(send_order(GC_REQUEST_CHECK), "");
+    assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
     world->registry_count = 1;
 }
 
@@ -237,7 +237,7 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
     EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE), "not stayed closed");
-    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME), "");
+    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME_REGISTRY), "");
     assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
     advance_time(order.duration_ns);
     assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
@@ -250,7 +250,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     (void)state;
     order.readonly = true;
     registry->status.config_read_request_id = UINT32_MAX;
-    assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
+    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
                       PENDING); /* The goal has not been sent to the launcher yet. */
@@ -262,7 +262,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_REQUEST_EXTEND_PAUSE),
                       "not stayed closed");
     assert_string_equal(send_keep_order(), "");
-    send_order(GC_REQUEST_RESUME);
+    send_order(GC_REQUEST_RESUME_REGISTRY);
     assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 

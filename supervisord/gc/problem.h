@@ -5,28 +5,28 @@
  *
  * Descriptions are reduced to printable ASCII, because object keys are untrusted.
  */
-#ifndef SUPERVISORD_GC_OFFENDER_H
-#define SUPERVISORD_GC_OFFENDER_H
+#ifndef SUPERVISORD_GC_PROBLEM_H
+#define SUPERVISORD_GC_PROBLEM_H
 
 #include "supervisord/gc/mark.h"
 
 /*
  * Called for each offending object. Returns 0, or a negative errno with a message in `store->err`.
  */
-typedef int gc_offender_callback(void *owner, const struct gc_offender *offender);
+typedef int gc_problem_callback(void *owner, const struct gc_storage_problem *problem);
 
 /*
  * Reports every object that blocks garbage collection to `callback`. Call it after gc_plan_make().
  * Returns 0 if there is none. Otherwise returns a negative errno, with their number and the first
  * problem in `store->err`.
  */
-int gc_offender_check(const struct gc_mark *mark, bool allow_dangling_tags,
-                      gc_offender_callback *callback, void *owner);
+int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_tags,
+                          gc_problem_callback *callback, void *owner);
 
 /* Fails if a new manifest references a blob that this gc run has deleted. */
-int gc_offender_check_deleted_references(const struct gc_mark *mark);
+int gc_problem_check_deleted_blob_references(const struct gc_mark_state *mark);
 
-void gc_offender_describe_dangling_tag(const struct gc_tag *tag, const char *remedy,
-                                       struct gc_offender *ret_offender);
+void gc_problem_describe_dangling_tag(const struct gc_tag *tag, const char *remedy,
+                                      struct gc_storage_problem *ret_problem);
 
 #endif
