@@ -61,7 +61,7 @@ struct options {
     bool dump_config;
     enum log_level log_level;
     size_t import_count;
-    char *import_paths[IMPORT_SOURCES_MAX];
+    char *import_paths[IMPORT_INPUT_FILES_MAX];
 };
 
 enum long_option {
@@ -80,7 +80,7 @@ static int report_usage_error(const char *message, const char *value)
 
 static int add_import_path(struct options *options, char *file)
 {
-    if (options->import_count == IMPORT_SOURCES_MAX)
+    if (options->import_count == IMPORT_INPUT_FILES_MAX)
         return report_usage_error("too many nodes: ", file);
     options->import_paths[options->import_count++] = file;
     return 0;
@@ -322,7 +322,7 @@ static int print_allowlist(const char *path)
 static int import_keepalived_files(struct options *options)
 {
     char path[PATH_MAX], end_of_options[] = "--";
-    char *arguments[IMPORT_SOURCES_MAX + 3] = {path, end_of_options};
+    char *arguments[IMPORT_INPUT_FILES_MAX + 3] = {path, end_of_options};
     struct err err;
 
     memcpy(arguments + 2, options->import_paths, sizeof(options->import_paths));

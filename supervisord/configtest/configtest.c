@@ -65,7 +65,7 @@ static void write_success_summary(const char *path, const struct settings *setti
  */
 static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *err)
 {
-    struct import_other_daemon other_daemon = {.is_running = false};
+    struct import_other_vrrp_daemon other_daemon = {.is_running = false};
 
     (void)import_other_daemon_poll(&other_daemon);
     if (other_daemon.is_running && !other_daemon.has_vrids)

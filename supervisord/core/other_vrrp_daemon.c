@@ -29,7 +29,7 @@ static const char *format_conflicting_vrids(const struct world *world, char text
 
 void other_vrrp_daemon_poll(struct core *core, struct monotime now)
 {
-    const struct import_other_daemon *const other_daemon = &core->world.other_vrrp_daemon;
+    const struct import_other_vrrp_daemon *const other_daemon = &core->world.other_vrrp_daemon;
     char vrids[VRID_LIST_BYTES];
 
     if (!import_other_daemon_poll(&core->world.other_vrrp_daemon))

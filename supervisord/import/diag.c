@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SUBJECT_CHARS_MAX 72 /* Maximum characters of a line that are shown. */
+#define QUOTED_LINE_CHARS_MAX 72 /* Maximum characters of a line that are shown. */
 
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
-                     struct import_location loc, const char *subject, const char *reason)
+                     struct import_source_location loc, const char *subject, const char *reason)
 {
     struct import_diag *diag = NULL;
 
@@ -62,7 +62,7 @@ static bool is_duplicate(const struct import_diag *a, const struct import_diag *
 }
 
 /* Writes at most `max_chars` characters, replacing control characters with '?'. */
-static void write_shortened(const char *text, size_t max_chars, FILE *out)
+static void write_truncated_text(const char *text, size_t max_chars, FILE *out)
 {
     size_t i = 0;
 
@@ -78,13 +78,13 @@ static void write_diag(const struct import_diag *diag, const char *prefix, FILE 
 {
     fputs(prefix, out);
     if (diag->loc.file != NULL) {
-        write_shortened(diag->loc.file, SIZE_MAX, out);
+        write_truncated_text(diag->loc.file, SIZE_MAX, out);
         fprintf(out, ":%u: ", diag->loc.line);
     }
-    write_shortened(diag->subject, SUBJECT_CHARS_MAX, out);
+    write_truncated_text(diag->subject, QUOTED_LINE_CHARS_MAX, out);
     if (diag->subject != NULL && diag->subject[0] != '\0')
         fputs(": ", out);
-    write_shortened(diag->reason, SIZE_MAX, out);
+    write_truncated_text(diag->reason, SIZE_MAX, out);
     fputc('\n', out);
 }
 

@@ -21,25 +21,25 @@ static inline bool import_diag_streq(const char *a, const char *b)
     return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
 }
 
-struct import_location {
+struct import_source_location {
     const char *file; /* NULL if there is no source line. */
     unsigned line;
 };
 
 enum import_diag_kind {
     /* The setting was dropped, because regha has no equivalent or needs none. */
-    IMPORT_DIAG_LEFT_OUT,
-    IMPORT_DIAG_CHANGED,      /* The setting was converted, but not exactly. */
-    IMPORT_DIAG_NEEDS_REVIEW, /* The operator must complete the setting or make a decision. */
+    IMPORT_DIAG_SETTING_DROPPED,
+    IMPORT_DIAG_SETTING_CHANGED, /* The setting was converted, but not exactly. */
+    IMPORT_DIAG_NEEDS_REVIEW,    /* The operator must complete the setting or make a decision. */
     /* The configuration check (reghad -t) would reject the generated file. */
-    IMPORT_DIAG_BAD_OUTPUT,
-    IMPORT_DIAG_INVALID, /* The line is invalid even for keepalived. */
+    IMPORT_DIAG_INVALID_OUTPUT,
+    IMPORT_DIAG_INVALID_INPUT, /* The line is invalid even for keepalived. */
     IMPORT_DIAG_KIND_COUNT,
 };
 
 struct import_diag {
     enum import_diag_kind kind;
-    struct import_location loc;
+    struct import_source_location loc;
     const char *subject; /* The affected line, shortened. */
     const char *reason;
     size_t sequence_number;
@@ -58,7 +58,7 @@ struct import_diag_list {
  * diagnostic is only counted.
  */
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
-                     struct import_location loc, const char *subject, const char *reason);
+                     struct import_source_location loc, const char *subject, const char *reason);
 
 /* Returns true if a diagnostic with this subject and reason exists at any location. */
 bool import_diag_exists(const struct import_diag_list *diags, const char *subject,

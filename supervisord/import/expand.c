@@ -16,68 +16,70 @@
  * See "Sequence blocks" and "List blocks" in keepalived.conf(5) of version 2.2.7.
  */
 
-#define SEQUENCE_NAMES_MAX  8
-#define SEQUENCE_ITEM_BYTES 64 /* Maximum size of a name or value. */
+#define SEQUENCE_VARIABLES_MAX 8
+#define SEQUENCE_ITEM_BYTES    64 /* Maximum size of a name or value. */
 
 /* One iteration: the names and values to define before `line` is expanded. */
 struct sequence_iteration {
     size_t count;
-    char names[SEQUENCE_NAMES_MAX][SEQUENCE_ITEM_BYTES];
-    char values[SEQUENCE_NAMES_MAX][SEQUENCE_ITEM_BYTES];
+    char names[SEQUENCE_VARIABLES_MAX][SEQUENCE_ITEM_BYTES];
+    char values[SEQUENCE_VARIABLES_MAX][SEQUENCE_ITEM_BYTES];
     const char *line;
     unsigned depth;
 };
 
 struct sequence_callback {
     void *owner;
-    void (*on_step)(void *owner, const struct sequence_iteration *step);
+    void (*on_iteration)(void *owner, const struct sequence_iteration *step);
     const bool *is_aborted; /* Iteration stops when this becomes true. */
     unsigned depth;
 };
 
-#define RANGE_ARGUMENTS_MAX 3
+#define SEQUENCE_RANGE_ARGUMENTS_MAX 3
 /* Limit for the numbers in a ~SEQ() range; larger than any VRID or address component. */
-#define RANGE_VALUE_MAX    0xffffff
-#define INVALID_NAME_CHARS " \t,(){}"
+#define SEQUENCE_RANGE_VALUE_MAX    0xffffff
+#define INVALID_VARIABLE_NAME_CHARS " \t,(){}"
 
 /*
  * Copies the text up to one of `delimiters`, trimming whitespace. Returns NULL if it is empty, too
  * long or unterminated.
  */
 static const char *read_argument(const char *text, const char *delimiters,
-                                 char part[SEQUENCE_ITEM_BYTES])
+                                 char argument[SEQUENCE_ITEM_BYTES])
 {
-    text = import_token_skip_blanks(text);
+    text = import_token_skip_whitespace(text);
     const size_t untrimmed_bytes = strcspn(text, delimiters);
-    size_t part_bytes = untrimmed_bytes;
+    size_t argument_bytes = untrimmed_bytes;
 
-    while (part_bytes > 0 && (text[part_bytes - 1] == ' ' || text[part_bytes - 1] == '\t'))
-        part_bytes--;
-    if (text[untrimmed_bytes] == '\0' || part_bytes == 0 || part_bytes >= SEQUENCE_ITEM_BYTES)
+    while (argument_bytes > 0 &&
+           (text[argument_bytes - 1] == ' ' || text[argument_bytes - 1] == '\t'))
+        argument_bytes--;
+    if (text[untrimmed_bytes] == '\0' || argument_bytes == 0 ||
+        argument_bytes >= SEQUENCE_ITEM_BYTES)
         return NULL;
-    memcpy(part, text, part_bytes);
-    part[part_bytes] = '\0';
+    memcpy(argument, text, argument_bytes);
+    argument[argument_bytes] = '\0';
     return text + untrimmed_bytes;
 }
 
 /* Parses "a" or "{a, b}". Returns NULL on a syntax error. */
-static const char *read_argument_list(const char *text, char parts[][SEQUENCE_ITEM_BYTES],
+static const char *read_argument_list(const char *text, char arguments[][SEQUENCE_ITEM_BYTES],
                                       size_t *ret_count)
 {
     size_t count = 0;
 
-    text = import_token_skip_blanks(text);
+    text = import_token_skip_whitespace(text);
     if (*text != '{') {
         *ret_count = 1;
-        return read_argument(text, ",)", parts[0]);
+        return read_argument(text, ",)", arguments[0]);
     }
     do {
-        if (count == SEQUENCE_NAMES_MAX)
+        if (count == SEQUENCE_VARIABLES_MAX)
             return NULL;
-        text = read_argument(text + 1, ",}", parts[count++]);
+        text = read_argument(text + 1, ",}", arguments[count++]);
     } while (text != NULL && *text == ',');
     *ret_count = count;
-    return text != NULL ? import_token_skip_blanks(text + 1) : NULL;
+    return text != NULL ? import_token_skip_whitespace(text + 1) : NULL;
 }
 
 /* Returns the text after the closing parenthesis, or NULL if there is none. */
@@ -85,30 +87,32 @@ static const char *find_sequence_body(const char *text)
 {
     const char *const end = strchr(text, ')');
 
-    return end != NULL ? import_token_skip_blanks(end + 1) : NULL;
+    return end != NULL ? import_token_skip_whitespace(end + 1) : NULL;
 }
 
-static bool has_valid_names(const struct sequence_iteration *step)
+static bool has_valid_variable_names(const struct sequence_iteration *iteration)
 {
-    for (size_t i = 0; i < step->count; i++)
-        if (strpbrk(step->names[i], INVALID_NAME_CHARS) != NULL)
+    for (size_t i = 0; i < iteration->count; i++)
+        if (strpbrk(iteration->names[i], INVALID_VARIABLE_NAME_CHARS) != NULL)
             return false;
     return true;
 }
 
 static bool expand_list_sequence(const char *text, const struct sequence_callback *callback)
 {
-    struct sequence_iteration step = {.line = find_sequence_body(text), .depth = callback->depth};
-    const char *cursor = read_argument_list(text, step.names, &step.count);
+    struct sequence_iteration iteration = {.line = find_sequence_body(text),
+                                           .depth = callback->depth};
+    const char *cursor = read_argument_list(text, iteration.names, &iteration.count);
     size_t count = 0;
 
-    if (step.line == NULL || cursor == NULL || *cursor != ',' || !has_valid_names(&step))
+    if (iteration.line == NULL || cursor == NULL || *cursor != ',' ||
+        !has_valid_variable_names(&iteration))
         return false;
     while (cursor != NULL && *cursor == ',' && !*callback->is_aborted) {
-        cursor = read_argument_list(cursor + 1, step.values, &count);
-        if (cursor == NULL || count != step.count)
+        cursor = read_argument_list(cursor + 1, iteration.values, &count);
+        if (cursor == NULL || count != iteration.count)
             return false;
-        callback->on_step(callback->owner, &step);
+        callback->on_iteration(callback->owner, &iteration);
     }
     return cursor != NULL;
 }
@@ -119,7 +123,8 @@ static bool read_number(const char *text, int64_t *ret_number)
     const long long number = strtoll(text, &end, 0);
 
     *ret_number = number;
-    return *end == '\0' && number >= -RANGE_VALUE_MAX && number <= RANGE_VALUE_MAX;
+    return *end == '\0' && number >= -SEQUENCE_RANGE_VALUE_MAX &&
+           number <= SEQUENCE_RANGE_VALUE_MAX;
 }
 
 /*
@@ -132,13 +137,13 @@ struct range {
 
 static bool parse_range(const char *cursor, struct range *ret_range)
 {
-    char part[SEQUENCE_ITEM_BYTES];
-    int64_t numbers[RANGE_ARGUMENTS_MAX] = {0};
+    char argument[SEQUENCE_ITEM_BYTES];
+    int64_t numbers[SEQUENCE_RANGE_ARGUMENTS_MAX] = {0};
     size_t count = 0;
 
-    while (*cursor == ',' && count < RANGE_ARGUMENTS_MAX) {
-        cursor = read_argument(cursor + 1, ",)", part);
-        if (cursor == NULL || !read_number(part, &numbers[count++]))
+    while (*cursor == ',' && count < SEQUENCE_RANGE_ARGUMENTS_MAX) {
+        cursor = read_argument(cursor + 1, ",)", argument);
+        if (cursor == NULL || !read_number(argument, &numbers[count++]))
             return false;
     }
     if (*cursor != ')' || count == 0)
@@ -153,21 +158,21 @@ static bool parse_range(const char *cursor, struct range *ret_range)
 static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
                                     const struct sequence_callback *callback)
 {
-    struct sequence_iteration step = {
+    struct sequence_iteration iteration = {
         .count = 1, .line = find_sequence_body(text), .depth = callback->depth};
-    const char *const cursor = read_argument(text, ",)", step.names[0]);
+    const char *const cursor = read_argument(text, ",)", iteration.names[0]);
     struct range range;
 
-    if (step.line == NULL || cursor == NULL || !has_valid_names(&step) ||
+    if (iteration.line == NULL || cursor == NULL || !has_valid_variable_names(&iteration) ||
         !parse_range(cursor, &range))
         return false;
     for (int64_t value = range.from; range.step > 0 ? value <= range.to : value >= range.to;
          value += range.step) {
         if (*callback->is_aborted)
             break;
-        snprintf(step.values[0], SEQUENCE_ITEM_BYTES, is_hexadecimal ? "%" PRIx64 : "%" PRId64,
+        snprintf(iteration.values[0], SEQUENCE_ITEM_BYTES, is_hexadecimal ? "%" PRIx64 : "%" PRId64,
                  value);
-        callback->on_step(callback->owner, &step);
+        callback->on_iteration(callback->owner, &iteration);
     }
     return true;
 }
@@ -187,66 +192,67 @@ static bool iterate_sequence(const char *text, const struct sequence_callback *c
 
 /* Characters that are allowed in the name of a $NAME definition. */
 
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-#define BLANKS          " \t\r\n\v\f"
+#define VARIABLE_NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define WHITESPACE_CHARS    " \t\r\n\v\f"
 
-static void expand_text(struct import_expand *expand, const char *text, unsigned depth);
+static void expand_text(struct import_expander *expander, const char *text, unsigned depth);
 
-static void abort_expansion(struct import_expand *expand, const char *reason)
+static void abort_expansion(struct import_expander *expander, const char *reason)
 {
-    if (!expand->is_aborted)
-        import_diag_add(expand->diags, IMPORT_DIAG_INVALID, expand->loc, "", reason);
-    expand->is_aborted = true;
+    if (!expander->is_aborted)
+        import_diag_add(expander->diags, IMPORT_DIAG_INVALID_INPUT, expander->loc, "", reason);
+    expander->is_aborted = true;
 }
 
 /*
  * Allocates a string of this length plus a NUL. Returns NULL if the total size limit is exceeded.
  */
-static char *allocate_string(struct import_expand *expand, size_t length_bytes)
+static char *allocate_string(struct import_expander *expander, size_t length_bytes)
 {
     char *buffer = NULL;
 
-    expand->allocated_bytes += length_bytes + 1;
-    if (expand->allocated_bytes <= IMPORT_EXPAND_BYTES_MAX)
-        buffer = arena_allocate(expand->arena, 1, length_bytes + 1);
+    expander->allocated_bytes += length_bytes + 1;
+    if (expander->allocated_bytes <= IMPORT_EXPAND_BYTES_MAX)
+        buffer = arena_allocate(expander->arena, 1, length_bytes + 1);
     if (buffer == NULL)
-        abort_expansion(expand, "the definitions make too much text: what follows is not read");
+        abort_expansion(expander, "the definitions make too much text: what follows is not read");
     return buffer;
 }
 
-static char *copy_string(struct import_expand *expand, const char *text, size_t length_bytes)
+static char *copy_string(struct import_expander *expander, const char *text, size_t length_bytes)
 {
-    char *const buffer = allocate_string(expand, length_bytes);
+    char *const buffer = allocate_string(expander, length_bytes);
 
     if (buffer != NULL)
         memcpy(buffer, text, length_bytes);
     return buffer;
 }
 
-static struct import_expand_definition *find_definition(const struct import_expand *expand,
+static struct import_expand_definition *find_definition(const struct import_expander *expander,
                                                         const char *name, size_t name_bytes)
 {
-    struct import_expand_definition *found = expand->definitions;
+    struct import_expand_definition *definition = expander->definitions;
 
-    while (found != NULL &&
-           (strncmp(found->name, name, name_bytes) != 0 || found->name[name_bytes] != '\0'))
-        found = found->next;
-    return found;
+    while (definition != NULL && (strncmp(definition->name, name, name_bytes) != 0 ||
+                                  definition->name[name_bytes] != '\0'))
+        definition = definition->next;
+    return definition;
 }
 
-void import_expand_define(struct import_expand *expand, const char *name, const char *value)
+void import_expand_define_variable(struct import_expander *expander, const char *name,
+                                   const char *value)
 {
-    struct import_expand_definition *entry = find_definition(expand, name, strlen(name));
+    struct import_expand_definition *entry = find_definition(expander, name, strlen(name));
 
     if (entry == NULL) {
-        if (++expand->definition_count <= IMPORT_EXPAND_DEFINITIONS_MAX)
-            entry = arena_allocate(expand->arena, 1, sizeof(*entry));
+        if (++expander->definition_count <= IMPORT_EXPAND_DEFINITIONS_MAX)
+            entry = arena_allocate(expander->arena, 1, sizeof(*entry));
         if (entry == NULL) {
-            abort_expansion(expand, "more than 1000 definitions: what follows is not read");
+            abort_expansion(expander, "more than 1000 definitions: what follows is not read");
             return;
         }
-        *entry = (struct import_expand_definition){.name = name, .next = expand->definitions};
-        expand->definitions = entry;
+        *entry = (struct import_expand_definition){.name = name, .next = expander->definitions};
+        expander->definitions = entry;
     }
     entry->value = value;
 }
@@ -254,22 +260,22 @@ void import_expand_define(struct import_expand *expand, const char *name, const 
 /* Returns the length of NAME if `text` starts with "$NAME=", otherwise 0. */
 static size_t get_definition_name_length(const char *text)
 {
-    const size_t name_bytes = *text == '$' ? strspn(text + 1, NAME_CHARACTERS) : 0;
+    const size_t name_bytes = *text == '$' ? strspn(text + 1, VARIABLE_NAME_CHARS) : 0;
 
     if (name_bytes == 0 || text[1 + name_bytes] != '=' || (text[1] >= '0' && text[1] <= '9'))
         return 0;
     return name_bytes;
 }
 
-bool import_expand_is_definition(const char *line)
+bool import_expand_is_variable_definition(const char *line)
 {
-    line = import_token_skip_blanks(line);
+    line = import_token_skip_whitespace(line);
     while (*line == '@')
-        line = import_token_skip_blanks(line + strcspn(line, BLANKS));
+        line = import_token_skip_whitespace(line + strcspn(line, WHITESPACE_CHARS));
     return get_definition_name_length(line) > 0;
 }
 
-static bool parse_definition(struct import_expand *expand, const char *text)
+static bool parse_definition(struct import_expander *expander, const char *text)
 {
     const size_t name_bytes = get_definition_name_length(text);
 
@@ -277,11 +283,11 @@ static bool parse_definition(struct import_expand *expand, const char *text)
         return false;
     const char *value = text + 1 + name_bytes + 1;
     /* Skip leading whitespace, including the empty first line of a multi-line definition. */
-    value = import_token_skip_blanks(value);
-    const char *const name = copy_string(expand, text + 1, name_bytes);
-    const char *const value_copy = copy_string(expand, value, strlen(value));
+    value = import_token_skip_whitespace(value);
+    const char *const name = copy_string(expander, text + 1, name_bytes);
+    const char *const value_copy = copy_string(expander, value, strlen(value));
     if (name != NULL && value_copy != NULL)
-        import_expand_define(expand, name, value_copy);
+        import_expand_define_variable(expander, name, value_copy);
     return true;
 }
 
@@ -289,144 +295,153 @@ static bool parse_definition(struct import_expand *expand, const char *text)
  * Evaluates "@id" or "@^id". Returns the rest of the line if it applies to this node, otherwise
  * NULL.
  */
-static const char *evaluate_condition(const struct import_expand *expand, const char *text)
+static const char *evaluate_node_conditional(const struct import_expander *expander,
+                                             const char *text)
 {
     const bool is_negated = text[1] == '^';
     const char *id = text + 1 + is_negated;
-    const size_t id_bytes = strcspn(id, BLANKS);
+    const size_t id_bytes = strcspn(id, WHITESPACE_CHARS);
     const bool id_matches =
-        strlen(expand->config_id) == id_bytes && memcmp(expand->config_id, id, id_bytes) == 0;
+        strlen(expander->node_name) == id_bytes && memcmp(expander->node_name, id, id_bytes) == 0;
 
-    return id_matches != is_negated ? import_token_skip_blanks(id + id_bytes) : NULL;
+    return id_matches != is_negated ? import_token_skip_whitespace(id + id_bytes) : NULL;
 }
 
 /* A $NAME or ${NAME} in a line: the position of its '$', its length and its value. */
-struct reference {
+struct variable_ref {
     const char *start;
     size_t length_bytes;
     const char *value;
 };
 
 /* Returns true if the '$' at `start` begins a reference to a defined name. */
-static bool parse_reference(const struct import_expand *expand, const char *start,
-                            struct reference *ret_reference)
+static bool parse_variable_reference(const struct import_expander *expander, const char *start,
+                                     struct variable_ref *ret_variable_ref)
 {
     const bool is_braced = start[1] == '{';
     const char *const name = start + 1 + is_braced;
-    const size_t name_bytes = strspn(name, NAME_CHARACTERS);
+    const size_t name_bytes = strspn(name, VARIABLE_NAME_CHARS);
     const char end = name[name_bytes];
-    const bool is_terminated = is_braced ? end == '}' : end == '\0' || strchr(BLANKS, end) != NULL;
+    const bool is_terminated =
+        is_braced ? end == '}' : end == '\0' || strchr(WHITESPACE_CHARS, end) != NULL;
 
     if (name_bytes == 0 || !is_terminated)
         return false;
-    const struct import_expand_definition *const found = find_definition(expand, name, name_bytes);
-    if (found == NULL)
+    const struct import_expand_definition *const definition =
+        find_definition(expander, name, name_bytes);
+    if (definition == NULL)
         return false;
-    *ret_reference =
-        (struct reference){start, 1 + 2 * (size_t)is_braced + name_bytes, found->value};
+    *ret_variable_ref =
+        (struct variable_ref){start, 1 + 2 * (size_t)is_braced + name_bytes, definition->value};
     return true;
 }
 
-static bool find_reference(const struct import_expand *expand, const char *text,
-                           struct reference *ret_reference)
+static bool find_variable_reference(const struct import_expander *expander, const char *text,
+                                    struct variable_ref *ret_variable_ref)
 {
-    for (const char *dollar = strchr(text, '$'); dollar != NULL; dollar = strchr(dollar + 1, '$'))
-        if (parse_reference(expand, dollar, ret_reference))
+    for (const char *dollar_sign = strchr(text, '$'); dollar_sign != NULL;
+         dollar_sign = strchr(dollar_sign + 1, '$'))
+        if (parse_variable_reference(expander, dollar_sign, ret_variable_ref))
             return true;
     return false;
 }
 
-static char *substitute_reference(struct import_expand *expand, const char *text,
-                                  const struct reference *reference)
+static char *substitute_variable_reference(struct import_expander *expander, const char *text,
+                                           const struct variable_ref *variable_ref)
 {
-    const size_t prefix_bytes = (size_t)(reference->start - text);
-    const size_t value_bytes = strlen(reference->value);
-    const char *const rest = reference->start + reference->length_bytes;
-    char *const expanded = allocate_string(expand, prefix_bytes + value_bytes + strlen(rest));
+    const size_t prefix_bytes = (size_t)(variable_ref->start - text);
+    const size_t value_bytes = strlen(variable_ref->value);
+    const char *const rest = variable_ref->start + variable_ref->length_bytes;
+    char *const expanded_text =
+        allocate_string(expander, prefix_bytes + value_bytes + strlen(rest));
 
-    if (expanded == NULL)
+    if (expanded_text == NULL)
         return NULL;
-    memcpy(expanded, text, prefix_bytes);
-    memcpy(expanded + prefix_bytes, reference->value, value_bytes);
-    memcpy(expanded + prefix_bytes + value_bytes, rest, strlen(rest));
-    return expanded;
+    memcpy(expanded_text, text, prefix_bytes);
+    memcpy(expanded_text + prefix_bytes, variable_ref->value, value_bytes);
+    memcpy(expanded_text + prefix_bytes + value_bytes, rest, strlen(rest));
+    return expanded_text;
 }
 
-static void expand_lines(struct import_expand *expand, char *text, unsigned depth)
+static void expand_lines(struct import_expander *expander, char *text, unsigned depth)
 {
     char *rest = text;
 
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n"))
-        expand_text(expand, line, depth);
+        expand_text(expander, line, depth);
 }
 
-static void expand_iteration(void *owner, const struct sequence_iteration *step)
+static void expand_sequence_iteration(void *owner, const struct sequence_iteration *iteration)
 {
-    struct import_expand *const expand = owner;
+    struct import_expander *const expander = owner;
 
-    for (size_t i = 0; i < step->count; i++) {
-        const char *const name = copy_string(expand, step->names[i], strlen(step->names[i]));
-        const char *const value = copy_string(expand, step->values[i], strlen(step->values[i]));
+    for (size_t i = 0; i < iteration->count; i++) {
+        const char *const name =
+            copy_string(expander, iteration->names[i], strlen(iteration->names[i]));
+        const char *const value =
+            copy_string(expander, iteration->values[i], strlen(iteration->values[i]));
         if (name != NULL && value != NULL)
-            import_expand_define(expand, name, value);
+            import_expand_define_variable(expander, name, value);
     }
-    expand_text(expand, step->line, step->depth);
+    expand_text(expander, iteration->line, iteration->depth);
 }
 
-static void expand_sequence(struct import_expand *expand, const char *text, unsigned depth)
+static void expand_sequence(struct import_expander *expander, const char *text, unsigned depth)
 {
-    const struct sequence_callback callback = {expand, expand_iteration, &expand->is_aborted,
-                                               depth + 1};
+    const struct sequence_callback callback = {expander, expand_sequence_iteration,
+                                               &expander->is_aborted, depth + 1};
 
     if (!iterate_sequence(text, &callback))
-        import_diag_add(expand->diags, IMPORT_DIAG_INVALID, expand->loc, text,
+        import_diag_add(expander->diags, IMPORT_DIAG_INVALID_INPUT, expander->loc, text,
                         "must be ~SEQ(name, from, step, to) or ~LST(name, values), and is not "
                         "carried");
 }
 
-static void emit_expanded_line(struct import_expand *expand, const char *text)
+static void emit_expanded_line(struct import_expander *expander, const char *text)
 {
     if (*text == '\0')
         return;
-    if (++expand->line_count > IMPORT_EXPAND_LINES_MAX)
-        abort_expansion(expand, "more than 20000 lines: what follows is not read");
+    if (++expander->line_count > IMPORT_EXPAND_LINES_MAX)
+        abort_expansion(expander, "more than 20000 lines: what follows is not read");
     else
-        expand->emit_line(expand->owner, expand->loc, text);
+        expander->emit_line(expander->owner, expander->loc, text);
 }
 
 /* Expands a single line repeatedly until no references remain. */
-static void expand_text(struct import_expand *expand, const char *text, unsigned depth)
+static void expand_text(struct import_expander *expander, const char *text, unsigned depth)
 {
-    struct reference reference;
+    struct variable_ref variable_ref;
 
     if (depth > IMPORT_EXPAND_DEPTH_MAX)
-        abort_expansion(expand,
+        abort_expansion(expander,
                         "definitions within definitions, too deep: what follows is not read");
-    while (text != NULL && !expand->is_aborted) {
-        text = import_token_skip_blanks(text);
+    while (text != NULL && !expander->is_aborted) {
+        text = import_token_skip_whitespace(text);
         if (*text == '@') {
-            text = evaluate_condition(expand, text);
+            text = evaluate_node_conditional(expander, text);
         } else if (*text == '~') {
-            expand_sequence(expand, text, depth);
+            expand_sequence(expander, text, depth);
             return;
-        } else if (parse_definition(expand, text)) {
+        } else if (parse_definition(expander, text)) {
             return;
-        } else if (!find_reference(expand, text, &reference)) {
-            emit_expanded_line(expand, text);
+        } else if (!find_variable_reference(expander, text, &variable_ref)) {
+            emit_expanded_line(expander, text);
             return;
         } else {
-            char *const expanded = substitute_reference(expand, text, &reference);
-            if (expanded != NULL && strchr(expanded, '\n') != NULL) {
-                expand_lines(expand, expanded, depth + 1);
+            char *const expanded_text =
+                substitute_variable_reference(expander, text, &variable_ref);
+            if (expanded_text != NULL && strchr(expanded_text, '\n') != NULL) {
+                expand_lines(expander, expanded_text, depth + 1);
                 return;
             }
-            text = expanded;
+            text = expanded_text;
         }
     }
 }
 
-void import_expand_line(struct import_expand *expand, struct import_location loc, const char *line)
+void import_expand_line(struct import_expander *expander, struct import_source_location loc,
+                        const char *line)
 {
-    expand->loc = loc;
-    expand_text(expand, line, 0);
+    expander->loc = loc;
+    expand_text(expander, line, 0);
 }

@@ -25,31 +25,33 @@ struct import_expand_definition {
     struct import_expand_definition *next;
 };
 
-struct import_expand {
+struct import_expander {
     struct arena *arena;
     struct import_diag_list *diags;
     /* Name of this node, which keepalived's "@id" conditionals are compared with. */
-    const char *config_id;
+    const char *node_name;
     void *owner;
-    void (*emit_line)(void *owner, struct import_location loc, const char *line);
+    void (*emit_line)(void *owner, struct import_source_location loc, const char *line);
     struct import_expand_definition *definitions;
     size_t definition_count;
-    struct import_location loc; /* Location of the line being expanded. */
+    struct import_source_location loc; /* Location of the line being expanded. */
     size_t line_count;
     size_t allocated_bytes;
     bool is_aborted; /* A limit was exceeded; no further lines are emitted. */
 };
 
 /* Defines or redefines `name`. Both strings must outlive `expand`. */
-void import_expand_define(struct import_expand *expand, const char *name, const char *value);
+void import_expand_define_variable(struct import_expander *expander, const char *name,
+                                   const char *value);
 
 /* Expands one line, or one multi-line definition that contains newlines. */
-void import_expand_line(struct import_expand *expand, struct import_location loc, const char *line);
+void import_expand_line(struct import_expander *expander, struct import_source_location loc,
+                        const char *line);
 
 /*
  * Returns true if `line` starts a definition, possibly after conditionals. A definition may
  * continue on the next lines.
  */
-bool import_expand_is_definition(const char *line);
+bool import_expand_is_variable_definition(const char *line);
 
 #endif

@@ -19,7 +19,8 @@ static int read_file(void *owner, const char *path, struct file *ret_file, struc
 }
 
 static int find_files(void *owner, const char *pattern,
-                      void (*on_match)(void *match_owner, const char *path), void *match_owner)
+                      void (*on_match)(void *on_match_context, const char *path),
+                      void *on_match_context)
 {
     glob_t found;
 
@@ -28,7 +29,7 @@ static int find_files(void *owner, const char *pattern,
     if (r != 0)
         return r == GLOB_NOSPACE ? -ENOMEM : -ENOENT;
     for (size_t i = 0; i < found.gl_pathc; i++)
-        on_match(match_owner, found.gl_pathv[i]);
+        on_match(on_match_context, found.gl_pathv[i]);
     globfree(&found);
     return 0;
 }
@@ -61,7 +62,7 @@ static bool is_primary_ipv4_candidate(const struct ifaddrs *entry, const char *i
            mask->sin_addr.s_addr != INADDR_BROADCAST;
 }
 
-static int find_address(void *owner, const char *interface, struct address *ret_address)
+static int find_interface_address(void *owner, const char *interface, struct address *ret_address)
 {
     struct ifaddrs *entries;
     int result = -EADDRNOTAVAIL;
@@ -81,13 +82,13 @@ static int find_address(void *owner, const char *interface, struct address *ret_
     return result;
 }
 
-struct import_host import_host_local(void)
+struct import_host_ops import_host_get_local_ops(void)
 {
-    struct import_host host = {
+    struct import_host_ops host = {
         .read_file = read_file,
         .find_files = find_files,
         .find_program = find_program,
-        .find_address = find_address,
+        .find_interface_address = find_interface_address,
     };
 
     if (gethostname(host.name, sizeof(host.name) - 1) < 0)

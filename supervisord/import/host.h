@@ -17,18 +17,19 @@
 #define IMPORT_HOST_PATH_BYTES     256
 
 /* The functions return 0 or a negative errno. */
-struct import_host {
+struct import_host_ops {
     void *owner;
     char name[IMPORT_HOST_NAME_BYTES]; /* Host name up to the first dot. */
     bool has_keepalived_script_user;   /* The user keepalived_script exists. */
     int (*read_file)(void *owner, const char *path, struct file *ret_file, struct err *err);
     /* Calls `on_match` for each file that matches the glob pattern, in sorted order. */
     int (*find_files)(void *owner, const char *pattern,
-                      void (*on_match)(void *match_owner, const char *path), void *match_owner);
+                      void (*on_match)(void *on_match_context, const char *path),
+                      void *on_match_context);
     /* Locates a program. A name that contains a slash is checked as is, without a search. */
     int (*find_program)(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES]);
     /* Finds the interface's first IPv4 address whose prefix length is not 32. */
-    int (*find_address)(void *owner, const char *interface, struct address *ret_address);
+    int (*find_interface_address)(void *owner, const char *interface, struct address *ret_address);
     /*
      * Writes the errors that reghad -t finds in a configuration, one per line. NULL skips the
      * validation.
@@ -37,6 +38,6 @@ struct import_host {
 };
 
 /* Returns the implementation for the real machine. */
-struct import_host import_host_local(void);
+struct import_host_ops import_host_get_local_ops(void);
 
 #endif

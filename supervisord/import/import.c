@@ -14,7 +14,7 @@
 /* Context for printing the imported configuration as a regha.conf. */
 
 struct writer {
-    const struct import_config *config;
+    const struct import_merged_config *config;
     struct arena *arena;
     FILE *out;
 };
@@ -23,17 +23,17 @@ struct writer {
  * The regha.conf name of each virtual router setting. The two "announce" settings are printed by
  * write_announce_settings() instead.
  */
-static const char *const key_names[IMPORT_KEY_COUNT] = {
-    [IMPORT_KEY_INTERFACE] = "interface",
-    [IMPORT_KEY_VERSION] = "version",
-    [IMPORT_KEY_ADVERT_INTERVAL] = "advert_interval",
-    [IMPORT_KEY_PREEMPT] = "preempt",
-    [IMPORT_KEY_PREEMPT_DELAY] = "preempt_delay",
-    [IMPORT_KEY_LINK_DELAY] = "link_delay",
-    [IMPORT_KEY_TRANSPORT] = "transport",
-    [IMPORT_KEY_LEGACY_PASSWORD] = "legacy_password",
-    [IMPORT_KEY_VIRTUAL_MAC] = "virtual_mac",
-    [IMPORT_KEY_GROUP] = "group",
+static const char *const router_setting_names[IMPORT_SETTING_COUNT] = {
+    [IMPORT_SETTING_INTERFACE] = "interface",
+    [IMPORT_SETTING_VRRP_VERSION] = "version",
+    [IMPORT_SETTING_ADVERT_INTERVAL] = "advert_interval",
+    [IMPORT_SETTING_PREEMPT] = "preempt",
+    [IMPORT_SETTING_PREEMPT_DELAY] = "preempt_delay",
+    [IMPORT_SETTING_LINK_UP_DELAY] = "link_delay",
+    [IMPORT_SETTING_TRANSPORT] = "transport",
+    [IMPORT_SETTING_VRRPV2_PASSWORD] = "legacy_password",
+    [IMPORT_SETTING_VIRTUAL_MAC] = "virtual_mac",
+    [IMPORT_SETTING_SYNC_GROUP] = "group",
 };
 
 static void write_list(const struct writer *writer, const struct import_list *list)
@@ -48,15 +48,17 @@ static void write_node(const struct writer *writer, const struct import_cluster_
 {
     FILE *const out = writer->out;
 
-    fprintf(
-        out, "  { name = %s; address = %s;", import_model_quote(writer->arena, node->name),
-        import_model_quote(writer->arena, node->address.text ? node->address.text : "COMPLETE"));
+    fprintf(out, "  { name = %s; address = %s;",
+            import_model_quote_string(writer->arena, node->name),
+            import_model_quote_string(writer->arena,
+                                      node->address.text ? node->address.text : "COMPLETE"));
     for (const struct import_list_item *item = node->addresses.first; item != NULL;
          item = item->next)
         fprintf(out, "%s%s%s", item == node->addresses.first ? " addresses = ( " : ", ",
-                import_model_quote(writer->arena, item->text), item->next ? "" : " );");
-    if (node->link_local.text != NULL)
-        fprintf(out, " link_local = %s;", import_model_quote(writer->arena, node->link_local.text));
+                import_model_quote_string(writer->arena, item->text), item->next ? "" : " );");
+    if (node->link_local_address.text != NULL)
+        fprintf(out, " link_local = %s;",
+                import_model_quote_string(writer->arena, node->link_local_address.text));
     if (node->priority.text != NULL)
         fprintf(out, " priority = %s;", node->priority.text);
     if (node->interface.text != NULL)
@@ -64,38 +66,38 @@ static void write_node(const struct writer *writer, const struct import_cluster_
     fprintf(out, " }%s\n", node->next ? "," : "");
 }
 
-static void write_announce_settings(const struct writer *writer, const struct import_router *router)
+static void write_garp_settings(const struct writer *writer, const struct import_router *router)
 {
-    const struct import_value *const repeat = &router->values[IMPORT_KEY_ANNOUNCE_REPEAT];
-    const struct import_value *const refresh = &router->values[IMPORT_KEY_ANNOUNCE_REFRESH];
+    const struct import_value *const garp_repeat = &router->values[IMPORT_SETTING_GARP_REPEAT];
+    const struct import_value *const garp_refresh = &router->values[IMPORT_SETTING_GARP_REFRESH];
 
-    if (repeat->text == NULL && refresh->text == NULL)
+    if (garp_repeat->text == NULL && garp_refresh->text == NULL)
         return;
     fputs("    announce = {", writer->out);
-    if (repeat->text != NULL)
-        fprintf(writer->out, " repeat = %s;", repeat->text);
-    if (refresh->text != NULL)
-        fprintf(writer->out, " refresh = %s;", refresh->text);
+    if (garp_repeat->text != NULL)
+        fprintf(writer->out, " repeat = %s;", garp_repeat->text);
+    if (garp_refresh->text != NULL)
+        fprintf(writer->out, " refresh = %s;", garp_refresh->text);
     fputs(" };\n", writer->out);
 }
 
 static void write_router(const struct writer *writer, const struct import_router *router)
 {
-    const char *const program = import_notify_path(writer->arena, router);
+    const char *const program = import_notify_get_program_path(writer->arena, router);
     FILE *const out = writer->out;
 
     fprintf(out, "  {\n    name = %s;\n    vrid = %s;\n    addresses = ",
-            import_model_quote(writer->arena, router->name),
+            import_model_quote_string(writer->arena, router->name),
             router->vrid.text ? router->vrid.text : "0");
     write_list(writer, &router->addresses);
-    for (size_t key = 0; key < IMPORT_KEY_ANNOUNCE_REPEAT; key++)
+    for (size_t key = 0; key < IMPORT_SETTING_GARP_REPEAT; key++)
         if (router->values[key].text != NULL)
-            fprintf(out, "    %s = %s;\n", key_names[key], router->values[key].text);
+            fprintf(out, "    %s = %s;\n", router_setting_names[key], router->values[key].text);
     if (router->node_priorities.count > 0) {
         fputs("    priorities = ", out);
         write_list(writer, &router->node_priorities);
     }
-    write_announce_settings(writer, router);
+    write_garp_settings(writer, router);
     if (router->required_probes.count > 0) {
         fputs("    requires = ", out);
         write_list(writer, &router->required_probes);
@@ -108,13 +110,14 @@ static void write_router(const struct writer *writer, const struct import_router
 static void write_probe(const struct writer *writer, const struct import_probe *probe)
 {
     FILE *const out = writer->out;
-    const char *const url = probe->tcp_url != NULL
-                                ? probe->tcp_url
-                                : import_model_format(writer->arena, "exec://%s", probe->program);
+    const char *const url =
+        probe->tcp_url != NULL
+            ? probe->tcp_url
+            : import_model_format_string(writer->arena, "exec://%s", probe->program);
 
     fprintf(out, "  {\n    name = %s;\n    type = \"%s\";\n    url = %s;\n",
-            import_model_quote(writer->arena, probe->name), probe->tcp_url ? "tcp" : "exec",
-            import_model_quote(writer->arena, url ? url : ""));
+            import_model_quote_string(writer->arena, probe->name), probe->tcp_url ? "tcp" : "exec",
+            import_model_quote_string(writer->arena, url ? url : ""));
     if (probe->arguments.count > 0) {
         fputs("    arguments = ", out);
         write_list(writer, &probe->arguments);
@@ -125,9 +128,9 @@ static void write_probe(const struct writer *writer, const struct import_probe *
             (int)probe->fall, probe->next ? "," : "");
 }
 
-static void write_config_lists(const struct writer *writer)
+static void write_nodes_routers_and_probes(const struct writer *writer)
 {
-    const struct import_config *const config = writer->config;
+    const struct import_merged_config *const config = writer->config;
 
     fputs("nodes = (\n", writer->out);
     for (const struct import_cluster_node *node = config->nodes; node != NULL; node = node->next)
@@ -152,7 +155,7 @@ static void write_notify_wrappers(const struct writer *writer)
 {
     for (const struct import_router *router = writer->config->routers; router != NULL;
          router = router->next)
-        import_notify_write_wrapper(router, writer->out);
+        import_notify_write_wrapper_script(router, writer->out);
 }
 
 static const struct {
@@ -160,10 +163,10 @@ static const struct {
     const char *heading;
 } diagnostic_sections[] = {
     {IMPORT_DIAG_NEEDS_REVIEW, "To be completed or decided by hand"},
-    {IMPORT_DIAG_BAD_OUTPUT, "Refused by reghad -t until it is mended"},
-    {IMPORT_DIAG_INVALID, "Not understood"},
-    {IMPORT_DIAG_CHANGED, "Carried in other words"},
-    {IMPORT_DIAG_LEFT_OUT, "Not carried"},
+    {IMPORT_DIAG_INVALID_OUTPUT, "Refused by reghad -t until it is mended"},
+    {IMPORT_DIAG_INVALID_INPUT, "Not understood"},
+    {IMPORT_DIAG_SETTING_CHANGED, "Carried in other words"},
+    {IMPORT_DIAG_SETTING_DROPPED, "Not carried"},
 };
 
 static void write_diagnostic_sections(const struct import_diag_list *diags, const char *prefix,
@@ -181,20 +184,20 @@ static void write_diagnostic_sections(const struct import_diag_list *diags, cons
 }
 
 /* Prints the configuration. The caller appends the diagnostics as comments. */
-static void import_write_config(const struct import_config *config, struct arena *arena,
+static void import_write_config(const struct import_merged_config *config, struct arena *arena,
                                 const char *file_list, FILE *out)
 {
     const struct writer writer = {config, arena, out};
     bool has_password = false;
 
     for (const struct import_router *router = config->routers; router; router = router->next)
-        has_password = has_password || router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL;
+        has_password = has_password || router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text != NULL;
     fprintf(out, "# Made by reghad --import from%s.\n", file_list);
     fputs("# The same file goes to every node. What is to be done by hand is at the end.\n", out);
     if (has_password)
         fputs("# There is a password in it: mode 0640, root and group regha.\n", out);
     fputc('\n', out);
-    write_config_lists(&writer);
+    write_nodes_routers_and_probes(&writer);
     write_notify_wrappers(&writer);
 }
 
@@ -219,7 +222,7 @@ struct input_file {
  * Names the node after the file, without directory and extension. A plain keepalived.conf gets this
  * host's name.
  */
-static void set_node_name_from_path(struct arena *arena, const struct import_host *host,
+static void set_node_name_from_path(struct arena *arena, const struct import_host_ops *host,
                                     struct input_file *input)
 {
     const char *const slash = strrchr(input->path, '/');
@@ -237,7 +240,7 @@ static void set_node_name_from_path(struct arena *arena, const struct import_hos
  * A path may contain '=', so the text before the first '=' counts as a node name only if it has no
  * '/'.
  */
-static bool parse_input_argument(struct arena *arena, const struct import_host *host,
+static bool parse_input_argument(struct arena *arena, const struct import_host_ops *host,
                                  const char *text, struct input_file *ret_input)
 {
     char *const copy = arena_strdup(arena, text);
@@ -261,7 +264,7 @@ static bool parse_input_argument(struct arena *arena, const struct import_host *
     return ret_input->node != NULL;
 }
 
-static bool is_duplicate_name(const struct import_source *sources, size_t i)
+static bool is_duplicate_node_name(const struct import_source_file *sources, size_t i)
 {
     for (size_t j = 0; j < i; j++)
         if (strcmp(sources[j].node_name, sources[i].node_name) == 0)
@@ -273,12 +276,12 @@ static bool is_duplicate_name(const struct import_source *sources, size_t i)
  * Reads one node's keepalived.conf into sources[i]. On failure, prints the reason and returns
  * false.
  */
-static bool read_source(struct import_source *sources, size_t i, const struct input_file *input,
-                        FILE *err)
+static bool read_keepalived_conf(struct import_source_file *sources, size_t i,
+                                 const struct input_file *input, FILE *err)
 {
-    struct import_source *const source = &sources[i];
+    struct import_source_file *const source = &sources[i];
     const struct import_text_params params = {.path = input->path,
-                                              .config_id = input->node,
+                                              .node_name = input->node,
                                               .host = source->host,
                                               .arena = source->arena,
                                               .diags = source->diags};
@@ -289,29 +292,29 @@ static bool read_source(struct import_source *sources, size_t i, const struct in
     source->is_local = input->is_local;
     if (source->node_name == NULL)
         return false;
-    if (is_duplicate_name(sources, i)) {
+    if (is_duplicate_node_name(sources, i)) {
         fprintf(err, "reghad: two nodes are called %s: say --import NAME=FILE\n",
                 source->node_name);
         return false;
     }
-    const struct import_statement *const root = import_text_read(&params, &read_err);
+    const struct import_statement *const root = import_text_parse_file(&params, &read_err);
     if (root == NULL) {
         fprintf(err, "reghad: %s: %s\n", input->path, read_err.text);
         return false;
     }
-    import_translate_all(source, root);
+    import_translate_statements(source, root);
     return true;
 }
 
 /* Returns the input file paths as " a, b, c", with a leading space. */
-static const char *format_file_list(struct arena *arena, const struct input_file *requests,
+static const char *format_file_list(struct arena *arena, const struct input_file *input_files,
                                     size_t count)
 {
     const char *list = "";
 
     for (size_t i = 0; i < count && list != NULL; i++)
-        list =
-            import_model_format(arena, "%s %s%s", list, requests[i].path, i + 1 < count ? "," : "");
+        list = import_model_format_string(arena, "%s %s%s", list, input_files[i].path,
+                                          i + 1 < count ? "," : "");
     return list != NULL ? list : "";
 }
 
@@ -319,8 +322,8 @@ static const char *format_file_list(struct arena *arena, const struct input_file
  * Validates the generated regha.conf like reghad -t and adds each error as a diagnostic.
  * Diagnostics are printed after the configuration, so their line numbers stay correct.
  */
-static void validate_output(const struct import_host *host, const char *text,
-                            struct import_diag_list *diags)
+static void validate_generated_config(const struct import_host_ops *host, const char *text,
+                                      struct import_diag_list *diags)
 {
     char *errors = NULL, *line;
     size_t errors_bytes = 0;
@@ -332,14 +335,14 @@ static void validate_output(const struct import_host *host, const char *text,
     fclose(out);
     for (char *rest = errors; (line = strsep(&rest, "\n")) != NULL;)
         if (*line != '\0')
-            import_diag_add(diags, IMPORT_DIAG_BAD_OUTPUT, (struct import_location){NULL, 0}, "",
-                            line);
+            import_diag_add(diags, IMPORT_DIAG_INVALID_OUTPUT,
+                            (struct import_source_location){NULL, 0}, "", line);
     free(errors);
 }
 
-static int write_config_and_diagnostics(const struct import_config *config,
+static int write_config_and_diagnostics(const struct import_merged_config *config,
                                         struct import_diag_list *diags,
-                                        const struct import_host *host, const char *file_list,
+                                        const struct import_host_ops *host, const char *file_list,
                                         FILE *streams[2])
 {
     char *text = NULL;
@@ -351,50 +354,50 @@ static int write_config_and_diagnostics(const struct import_config *config,
     import_write_config(config, diags->arena, file_list, out);
     if (fclose(out) != 0)
         return IMPORT_EXIT_FAILED;
-    validate_output(host, text, diags);
+    validate_generated_config(host, text, diags);
     fputs(text, streams[0]);
     free(text);
     import_write_diags(diags, true, streams[0]);
     import_write_diags(diags, false, streams[1]);
     const size_t unresolved_count = diags->count_by_kind[IMPORT_DIAG_NEEDS_REVIEW] +
-                                    diags->count_by_kind[IMPORT_DIAG_BAD_OUTPUT] +
-                                    diags->count_by_kind[IMPORT_DIAG_INVALID];
+                                    diags->count_by_kind[IMPORT_DIAG_INVALID_OUTPUT] +
+                                    diags->count_by_kind[IMPORT_DIAG_INVALID_INPUT];
     return unresolved_count > 0 ? IMPORT_EXIT_INCOMPLETE : IMPORT_EXIT_OK;
 }
 
-static int run_import(struct arena *arena, const struct import_host *host, const char *const *args,
-                      size_t count, FILE *streams[2])
+static int run_import(struct arena *arena, const struct import_host_ops *host,
+                      const char *const *args, size_t count, FILE *streams[2])
 {
     struct import_diag_list diags = {.arena = arena};
-    struct import_source *const sources = arena_allocate(arena, count, sizeof(*sources));
-    struct input_file *const requests = arena_allocate(arena, count, sizeof(*requests));
-    struct import_config config;
+    struct import_source_file *const sources = arena_allocate(arena, count, sizeof(*sources));
+    struct input_file *const input_files = arena_allocate(arena, count, sizeof(*input_files));
+    struct import_merged_config config;
 
-    if (sources == NULL || requests == NULL)
+    if (sources == NULL || input_files == NULL)
         return IMPORT_EXIT_FAILED;
     for (size_t i = 0; i < count; i++) {
-        sources[i] = (struct import_source){.arena = arena, .diags = &diags, .host = host};
-        if (!parse_input_argument(arena, host, args[i], &requests[i]) ||
-            !read_source(sources, i, &requests[i], streams[1]))
+        sources[i] = (struct import_source_file){.arena = arena, .diags = &diags, .host = host};
+        if (!parse_input_argument(arena, host, args[i], &input_files[i]) ||
+            !read_keepalived_conf(sources, i, &input_files[i], streams[1]))
             return IMPORT_EXIT_FAILED;
     }
-    import_merge_all(sources, count, &config);
-    import_notify_check_wrappers(&config, host, &diags);
+    import_merge_node_configs(sources, count, &config);
+    import_notify_report_missing_wrappers(&config, host, &diags);
     return write_config_and_diagnostics(&config, &diags, host,
-                                        format_file_list(arena, requests, count), streams);
+                                        format_file_list(arena, input_files, count), streams);
 }
 
-int import_run(const struct import_host *host, const char *const *requests, size_t count,
+int import_run(const struct import_host_ops *host, const char *const *file_args, size_t count,
                FILE *streams[2])
 {
     struct arena *const arena = arena_new();
 
-    if (arena == NULL || count == 0 || count > IMPORT_SOURCES_MAX) {
-        fprintf(streams[1], "reghad: --import takes 1 to %d files\n", IMPORT_SOURCES_MAX);
+    if (arena == NULL || count == 0 || count > IMPORT_INPUT_FILES_MAX) {
+        fprintf(streams[1], "reghad: --import takes 1 to %d files\n", IMPORT_INPUT_FILES_MAX);
         arena_free(arena);
         return IMPORT_EXIT_FAILED;
     }
-    const int status = run_import(arena, host, requests, count, streams);
+    const int status = run_import(arena, host, file_args, count, streams);
     arena_free(arena);
     return status;
 }

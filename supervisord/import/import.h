@@ -14,7 +14,7 @@
 
 #include "supervisord/import/host.h"
 
-#define IMPORT_SOURCES_MAX 32 /* Maximum number of files, one per node. */
+#define IMPORT_INPUT_FILES_MAX 32 /* Maximum number of files, one per node. */
 
 #define IMPORT_EXIT_OK         0
 #define IMPORT_EXIT_INCOMPLETE 1  /* Output was printed but needs manual completion or review. */
@@ -24,7 +24,7 @@
  * `requests` has one FILE, NAME=FILE or NAME@ADDRESS=FILE per node. The configuration goes to
  * streams[0], and the diagnostics also go to streams[1]. Returns the exit status.
  */
-int import_run(const struct import_host *host, const char *const *requests, size_t count,
+int import_run(const struct import_host_ops *host, const char *const *file_args, size_t count,
                FILE *streams[2]);
 
 #endif

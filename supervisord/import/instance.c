@@ -11,30 +11,32 @@
  * Options that may follow an address in virtual_ipaddress, each with its number of values and the
  * reason why it is not converted.
  */
-static const struct option {
+static const struct address_option {
     const char *name;
     size_t value_count;
     enum import_diag_kind kind;
     const char *reason;
 } address_options[] = {
-    {"brd", 1, IMPORT_DIAG_LEFT_OUT, "brd: a virtual address needs no broadcast address"},
-    {"broadcast", 1, IMPORT_DIAG_LEFT_OUT, "brd: a virtual address needs no broadcast address"},
-    {"label", 1, IMPORT_DIAG_LEFT_OUT,
+    {"brd", 1, IMPORT_DIAG_SETTING_DROPPED, "brd: a virtual address needs no broadcast address"},
+    {"broadcast", 1, IMPORT_DIAG_SETTING_DROPPED,
+     "brd: a virtual address needs no broadcast address"},
+    {"label", 1, IMPORT_DIAG_SETTING_DROPPED,
      "label: there are none, \"reghactl show vips\" names the addresses"},
-    {"scope", 1, IMPORT_DIAG_LEFT_OUT, "scope: always global"},
+    {"scope", 1, IMPORT_DIAG_SETTING_DROPPED, "scope: always global"},
     {"peer", 1, IMPORT_DIAG_NEEDS_REVIEW, "peer: no point-to-point addresses"},
-    {"home", 0, IMPORT_DIAG_LEFT_OUT, "home: not set"},
-    {"-nodad", 0, IMPORT_DIAG_LEFT_OUT, "-nodad: virtual addresses never wait for DAD"},
-    {"mngtmpaddr", 0, IMPORT_DIAG_LEFT_OUT, "mngtmpaddr: not set"},
-    {"noprefixroute", 0, IMPORT_DIAG_LEFT_OUT, "noprefixroute: /32 and /128 make no route"},
-    {"autojoin", 0, IMPORT_DIAG_LEFT_OUT, "autojoin: not set"},
-    {"no_track", 0, IMPORT_DIAG_LEFT_OUT, "no_track: an address that is taken away is put back"},
-    {"preferred_lft", 1, IMPORT_DIAG_LEFT_OUT, "preferred_lft: set by itself"},
-    {"use_vmac", 0, IMPORT_DIAG_LEFT_OUT, "use_vmac: see virtual_mac"},
-    {"track_group", 1, IMPORT_DIAG_LEFT_OUT, "track_group: no such groups"},
+    {"home", 0, IMPORT_DIAG_SETTING_DROPPED, "home: not set"},
+    {"-nodad", 0, IMPORT_DIAG_SETTING_DROPPED, "-nodad: virtual addresses never wait for DAD"},
+    {"mngtmpaddr", 0, IMPORT_DIAG_SETTING_DROPPED, "mngtmpaddr: not set"},
+    {"noprefixroute", 0, IMPORT_DIAG_SETTING_DROPPED, "noprefixroute: /32 and /128 make no route"},
+    {"autojoin", 0, IMPORT_DIAG_SETTING_DROPPED, "autojoin: not set"},
+    {"no_track", 0, IMPORT_DIAG_SETTING_DROPPED,
+     "no_track: an address that is taken away is put back"},
+    {"preferred_lft", 1, IMPORT_DIAG_SETTING_DROPPED, "preferred_lft: set by itself"},
+    {"use_vmac", 0, IMPORT_DIAG_SETTING_DROPPED, "use_vmac: see virtual_mac"},
+    {"track_group", 1, IMPORT_DIAG_SETTING_DROPPED, "track_group: no such groups"},
 };
 
-static const struct option *find_address_option(const char *token)
+static const struct address_option *find_address_option(const char *token)
 {
     for (size_t i = 0; i < ARRAY_SIZE(address_options); i++)
         if (strcmp(address_options[i].name, token) == 0)
@@ -43,60 +45,64 @@ static const struct option *find_address_option(const char *token)
 }
 
 /* regha keeps all addresses of a virtual router on a single interface. */
-static void check_address_interface(struct import_source *source,
+static void check_address_interface(struct import_source_file *source,
                                     const struct import_statement *line,
                                     const struct import_router *router, const char *interface)
 {
-    const char *const quoted_interface = import_model_quote(source->arena, interface);
-    const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
+    const char *const quoted_interface = import_model_quote_string(source->arena, interface);
+    const char *const router_interface = router->values[IMPORT_SETTING_INTERFACE].text;
 
     if (router_interface == NULL || strcmp(router_interface, quoted_interface) != 0)
-        import_rule_report(
+        import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, line,
             "dev: addresses are on the interface of the adverts; on another one they "
             "need a virtual router of their own, in the same group");
 }
 
-static void check_address_options(struct import_source *source, const struct import_statement *line,
-                                  size_t i, const struct import_router *router)
+static void check_address_options(struct import_source_file *source,
+                                  const struct import_statement *line, size_t i,
+                                  const struct import_router *router)
 {
     while (i < line->token_count) {
         const char *const token = line->tokens[i++];
-        const struct option *const option = find_address_option(token);
-        if (option != NULL) {
-            import_rule_report(source, option->kind, line, option->reason);
-            i += option->value_count;
+        const struct address_option *const address_option = find_address_option(token);
+        if (address_option != NULL) {
+            import_rule_add_diag(source, address_option->kind, line, address_option->reason);
+            i += address_option->value_count;
         } else if (strcmp(token, "dev") == 0 && i < line->token_count) {
             check_address_interface(source, line, router, line->tokens[i++]);
         } else {
-            import_rule_report(source, IMPORT_DIAG_LEFT_OUT, line, "what follows the address");
+            import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, line,
+                                 "what follows the address");
             return;
         }
     }
 }
 
 /* keepalived accepts an address with an invalid prefix length and treats it as a host address. */
-static bool read_address(struct import_source *source, const struct import_statement *line,
+static bool read_address(struct import_source_file *source, const struct import_statement *line,
                          struct address *ret_address)
 {
     const char *const token = line->tokens[0];
     const char *const host =
-        import_model_format(source->arena, "%.*s", (int)strcspn(token, "/"), token);
+        import_model_format_string(source->arena, "%.*s", (int)strcspn(token, "/"), token);
 
     if (address_parse(token, ret_address) == 0)
         return true;
     if (host == NULL || address_parse(host, ret_address) < 0) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, line, "is no address, and is left out");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, line,
+                             "is no address, and is left out");
         return false;
     }
-    import_rule_report(source, IMPORT_DIAG_CHANGED, line,
-                       "without its prefix, which is a number up to 32, or 128 of IPv6: keepalived "
-                       "does without it, too");
+    import_rule_add_diag(
+        source, IMPORT_DIAG_SETTING_CHANGED, line,
+        "without its prefix, which is a number up to 32, or 128 of IPv6: keepalived "
+        "does without it, too");
     return true;
 }
 
-static void handle_address_line(struct import_source *source, const struct import_statement *line,
-                                struct import_router *router)
+static void handle_address_line(struct import_source_file *source,
+                                const struct import_statement *line, struct import_router *router)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
@@ -108,23 +114,24 @@ static void handle_address_line(struct import_source *source, const struct impor
     if (!is_excluded && router->family == 0)
         router->family = address.family;
     if (!is_excluded && router->family != address.family) {
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, line,
-                           "left out, as by keepalived: an instance has the family of its first "
-                           "address; add it to the addresses once no keepalived is left");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, line,
+                             "left out, as by keepalived: an instance has the family of its first "
+                             "address; add it to the addresses once no keepalived is left");
         return;
     }
     struct import_list *const list = is_excluded ? &router->excluded_addresses : &router->addresses;
     router->has_ipv6 = router->has_ipv6 || (!is_excluded && address.family == AF_INET6);
     const char *const address_text = address_format(&address, text);
-    if (!import_model_append(source->arena, list, import_model_quote(source->arena, address_text),
-                             line->loc))
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, line,
-                           "is there already: keepalived names it twice, and drops adverts that do "
-                           "not; take it out of every keepalived.conf before you migrate");
+    if (!import_model_list_append(
+            source->arena, list, import_model_quote_string(source->arena, address_text), line->loc))
+        import_rule_add_diag(
+            source, IMPORT_DIAG_NEEDS_REVIEW, line,
+            "is there already: keepalived names it twice, and drops adverts that do "
+            "not; take it out of every keepalived.conf before you migrate");
     check_address_options(source, line, 1, router);
 }
 
-static void handle_virtual_addresses(struct import_source *source,
+static void handle_virtual_addresses(struct import_source_file *source,
                                      const struct import_statement *statement, void *target)
 {
     for (const struct import_statement *line = statement->first_child; line != NULL;
@@ -134,17 +141,17 @@ static void handle_virtual_addresses(struct import_source *source,
 
 /* Limits and defaults for the settings of a vrrp_instance block. */
 
-#define PASSWORD_LENGTH_MAX  8 /* The VRRPv2 limit; see RFC 2338 section 5.3.10. */
-#define GARP_REPEAT_MAX      20
-#define INTERVAL_MIN_US      10000
-#define INTERVAL_MAX_US      255000000
-#define PREEMPT_DELAY_MAX_US 1000000000
-#define VRID_MAX             255
-#define ROUTERS_MAX          255
-#define PRIORITY_OWNER       255
-#define PRIORITY_DEFAULT     100
+#define PASSWORD_LENGTH_MAX    8 /* The VRRPv2 limit; see RFC 2338 section 5.3.10. */
+#define GARP_REPEAT_MAX        20
+#define ADVERT_INTERVAL_MIN_US 10000
+#define ADVERT_INTERVAL_MAX_US 255000000
+#define PREEMPT_DELAY_MAX_US   1000000000
+#define VRID_MAX               255
+#define ROUTERS_MAX            255
+#define PRIORITY_ADDRESS_OWNER 255
+#define PRIORITY_DEFAULT       100
 
-static void handle_vrid(struct import_source *source, const struct import_statement *statement,
+static void handle_vrid(struct import_source_file *source, const struct import_statement *statement,
                         void *target)
 {
     struct import_router *const router = target;
@@ -153,7 +160,7 @@ static void handle_vrid(struct import_source *source, const struct import_statem
     if (!import_rule_parse_number(source, statement, &vrid))
         return;
     if (vrid < 1 || vrid > VRID_MAX)
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement, "must be 1 to 255");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement, "must be 1 to 255");
     else
         import_model_set_value(&router->vrid, import_model_format_number(source->arena, vrid),
                                statement->loc);
@@ -163,8 +170,8 @@ static void handle_vrid(struct import_source *source, const struct import_statem
  * Imports the priority, clamped to 9..254. regha reserves lower values for unhealthy nodes, and
  * VRRP reserves 255 for the address owner.
  */
-static void handle_priority(struct import_source *source, const struct import_statement *statement,
-                            void *target)
+static void handle_priority(struct import_source_file *source,
+                            const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t priority;
@@ -173,29 +180,29 @@ static void handle_priority(struct import_source *source, const struct import_st
     if (!import_rule_parse_number(source, statement, &priority))
         priority = PRIORITY_DEFAULT;
     router->original_priority = priority;
-    router->is_address_owner = priority == PRIORITY_OWNER;
+    router->is_address_owner = priority == PRIORITY_ADDRESS_OWNER;
     if (router->is_address_owner) {
-        import_rule_report(
-            source, IMPORT_DIAG_CHANGED, statement,
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
             "254: 255 says that the node owns the addresses and takes them whenever it starts; "
             "write 255 if it does");
         priority = VRRP_PRIORITY_MAX;
     }
-    if (priority < 1 || priority > PRIORITY_OWNER) {
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "100: it must be 1 to 255, and keepalived takes its default instead");
+    if (priority < 1 || priority > PRIORITY_ADDRESS_OWNER) {
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "100: it must be 1 to 255, and keepalived takes its default instead");
         router->original_priority = priority = PRIORITY_DEFAULT;
     }
     if (priority < VRRP_PRIORITY_MIN) {
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "9: lower ones say that a node is degraded");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "9: lower ones say that a node is degraded");
         priority = VRRP_PRIORITY_MIN;
     }
     import_model_set_value(&router->priority, import_model_format_number(source->arena, priority),
                            statement->loc);
 }
 
-static void handle_advert_interval(struct import_source *source,
+static void handle_advert_interval(struct import_source_file *source,
                                    const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
@@ -203,129 +210,131 @@ static void handle_advert_interval(struct import_source *source,
 
     if (!import_rule_parse_seconds(source, statement, &interval_us))
         return;
-    if (interval_us < INTERVAL_MIN_US || interval_us > INTERVAL_MAX_US) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
-                           "it must be 0.01 to 255 seconds, and keepalived ignores it");
+    if (interval_us < ADVERT_INTERVAL_MIN_US || interval_us > ADVERT_INTERVAL_MAX_US) {
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
+                             "it must be 0.01 to 255 seconds, and keepalived ignores it");
         return;
     }
-    router->interval_us = interval_us;
-    router->values[IMPORT_KEY_ADVERT_INTERVAL].loc = statement->loc;
+    router->advert_interval_us = interval_us;
+    router->values[IMPORT_SETTING_ADVERT_INTERVAL].loc = statement->loc;
 }
 
-static void handle_nopreempt(struct import_source *source, const struct import_statement *statement,
-                             void *target)
+static void handle_nopreempt(struct import_source_file *source,
+                             const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     (void)source;
-    import_model_set_value(&router->values[IMPORT_KEY_PREEMPT], "false", statement->loc);
+    import_model_set_value(&router->values[IMPORT_SETTING_PREEMPT], "false", statement->loc);
 }
 
-static void handle_preempt(struct import_source *source, const struct import_statement *statement,
-                           void *target)
+static void handle_preempt(struct import_source_file *source,
+                           const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     (void)source;
     (void)statement;
-    router->values[IMPORT_KEY_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
+    router->values[IMPORT_SETTING_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
 }
 
-static void handle_preempt_delay(struct import_source *source,
+static void handle_preempt_delay(struct import_source_file *source,
                                  const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t delay_us;
 
-    if (import_token_parse_seconds(import_tree_token(statement, 1) ? statement->tokens[1] : "",
+    if (import_token_parse_seconds(import_tree_get_token(statement, 1) ? statement->tokens[1] : "",
                                    &delay_us) &&
         delay_us > PREEMPT_DELAY_MAX_US)
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
-                           "keepalived ignores more than 1000 seconds");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
+                             "keepalived ignores more than 1000 seconds");
     else
-        import_rule_read_delay(source, statement, &router->values[IMPORT_KEY_PREEMPT_DELAY]);
+        import_rule_read_nonzero_duration(source, statement,
+                                          &router->values[IMPORT_SETTING_PREEMPT_DELAY]);
 }
 
 /* In keepalived, a later "state BACKUP" does not override MASTER, but any other value does. */
-static void handle_state(struct import_source *source, const struct import_statement *statement,
-                         void *target)
+static void handle_initial_state(struct import_source_file *source,
+                                 const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     (void)source;
-    router->has_state = true;
-    router->is_state_master =
-        token != NULL &&
-        (strcmp(token, "MASTER") == 0 || (router->is_state_master && strcmp(token, "BACKUP") == 0));
+    router->has_initial_state = true;
+    router->is_initial_state_master =
+        token != NULL && (strcmp(token, "MASTER") == 0 ||
+                          (router->is_initial_state_master && strcmp(token, "BACKUP") == 0));
 }
 
-static void handle_strict_mode(struct import_source *source,
+static void handle_strict_mode(struct import_source_file *source,
                                const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     (void)source;
-    router->has_strict_mode = true;
-    router->is_strict = import_token_is_on(import_tree_token(statement, 1));
+    router->has_strict_mode_setting = true;
+    router->is_strict_mode = import_token_is_true_value(import_tree_get_token(statement, 1));
 }
 
-static void handle_password(struct import_source *source, const struct import_statement *statement,
-                            void *target)
+static void handle_password(struct import_source_file *source,
+                            const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     if (token == NULL)
         return;
     if (strlen(token) > PASSWORD_LENGTH_MAX)
-        import_rule_report_redacted(source, IMPORT_DIAG_CHANGED, statement,
-                                    "cut to the 8 characters that were ever sent");
+        import_rule_add_redacted_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                                      "cut to the 8 characters that were ever sent");
     import_model_set_value(
-        &router->values[IMPORT_KEY_LEGACY_PASSWORD],
-        import_model_quote(source->arena, import_model_format(source->arena, "%.8s", token)),
+        &router->values[IMPORT_SETTING_VRRPV2_PASSWORD],
+        import_model_quote_string(source->arena,
+                                  import_model_format_string(source->arena, "%.8s", token)),
         statement->loc);
 }
 
-static void handle_auth_type(struct import_source *source, const struct import_statement *statement,
-                             void *target)
+static void handle_auth_type(struct import_source_file *source,
+                             const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     if (token == NULL)
         return;
     if (router->auth_type == NULL || strcmp(token, "PASS") == 0 || strcmp(token, "AH") == 0)
         router->auth_type = token;
     if (strcmp(token, "AH") == 0)
-        import_rule_report(
+        import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, statement,
             "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
             "change every keepalived.conf to PASS or to none before you migrate, else "
             "two nodes are Active");
     else if (strcmp(token, "PASS") != 0)
-        import_rule_report(
-            source, IMPORT_DIAG_LEFT_OUT, statement,
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, statement,
             "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
 }
 
-static void handle_authentication(struct import_source *source,
+static void handle_authentication(struct import_source_file *source,
                                   const struct import_statement *statement, void *target)
 {
-    static const struct import_rule rules[] = {
-        {"auth_type", .handle = handle_auth_type},
-        {"auth_pass", .handle = handle_password},
+    static const struct import_keyword_rule rules[] = {
+        {"auth_type", .handler = handle_auth_type},
+        {"auth_pass", .handler = handle_password},
         {.keyword = NULL},
     };
 
-    import_rule_apply_all(rules, source, statement, target);
+    import_rule_apply_to_block(rules, source, statement, target);
 }
 
 /*
  * Checks auth_type and auth_pass together, because they may be in different authentication blocks.
  * Diagnostics point to the last such block.
  */
-static void check_authentication(struct import_source *source,
+static void check_authentication(struct import_source_file *source,
                                  const struct import_statement *instance,
                                  struct import_router *router)
 {
@@ -336,15 +345,15 @@ static void check_authentication(struct import_source *source,
          line = line->next)
         if (strcmp(line->tokens[0], "authentication") == 0)
             statement = line;
-    if (type == NULL && router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL)
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
-                           "its password: without an auth_type keepalived sends none");
+    if (type == NULL && router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text != NULL)
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
+                             "its password: without an auth_type keepalived sends none");
     if (type == NULL || strcmp(type, "PASS") != 0)
-        router->values[IMPORT_KEY_LEGACY_PASSWORD].text = NULL;
-    if (router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL && !source->is_strict)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "legacy_password, in clear as it was: it travels in clear, too, and "
-                           "protects from nothing; leave it out once no keepalived is left");
+        router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text = NULL;
+    if (router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text != NULL && !source->is_strict_mode)
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "legacy_password, in clear as it was: it travels in clear, too, and "
+                             "protects from nothing; leave it out once no keepalived is left");
 }
 
 /*
@@ -352,51 +361,52 @@ static void check_authentication(struct import_source *source,
  * a vrrp_instance, even a peer's, sets the instance's address family. If keepalived would ignore
  * the address, adds a diagnostic and returns NULL.
  */
-static const char *parse_host_address(struct import_source *source,
-                                      const struct import_statement *statement, size_t i,
-                                      struct import_router *router)
+static const char *parse_unicast_address(struct import_source_file *source,
+                                         const struct import_statement *statement, size_t i,
+                                         struct import_router *router)
 {
-    const char *const token = import_tree_token(statement, i);
+    const char *const token = import_tree_get_token(statement, i);
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
 
     if (token == NULL || address_parse(token, &address) < 0) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
-                           "is no address, and is left out");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                             "is no address, and is left out");
         return NULL;
     }
     if (router->family == 0)
         router->family = address.family;
     if (router->family != address.family) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
-                           "left out, as by keepalived: it is not of the family of the instance's "
-                           "first address");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_INVALID_INPUT, statement,
+            "left out, as by keepalived: it is not of the family of the instance's "
+            "first address");
         return NULL;
     }
     return arena_strdup(source->arena, address_format_host(&address, text));
 }
 
-static void handle_unicast_peers(struct import_source *source,
+static void handle_unicast_peers(struct import_source_file *source,
                                  const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     for (const struct import_statement *peer = statement->first_child; peer != NULL;
          peer = peer->next) {
-        const char *const host = parse_host_address(source, peer, 0, router);
+        const char *const host = parse_unicast_address(source, peer, 0, router);
         if (host == NULL)
             continue;
-        import_model_append(source->arena, &router->unicast_peers, host, peer->loc);
+        import_model_list_append(source->arena, &router->unicast_peers, host, peer->loc);
         if (peer->token_count > 1)
-            import_rule_report(source, IMPORT_DIAG_LEFT_OUT, peer,
-                               "what follows the address: packets must have TTL 255");
+            import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, peer,
+                                 "what follows the address: packets must have TTL 255");
     }
     if (router->unicast_peers.count > 0)
-        import_model_set_value(&router->values[IMPORT_KEY_TRANSPORT], "\"unicast\"",
+        import_model_set_value(&router->values[IMPORT_SETTING_TRANSPORT], "\"unicast\"",
                                statement->loc);
 }
 
-static void handle_unicast_ttl(struct import_source *source,
+static void handle_unicast_ttl(struct import_source_file *source,
                                const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
@@ -405,27 +415,27 @@ static void handle_unicast_ttl(struct import_source *source,
     (void)import_rule_parse_number(source, statement, &router->unicast_ttl);
 }
 
-static void handle_source_address(struct import_source *source,
+static void handle_source_address(struct import_source_file *source,
                                   const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
     import_model_set_value(&router->source_address,
-                           parse_host_address(source, statement, 1, router), statement->loc);
+                           parse_unicast_address(source, statement, 1, router), statement->loc);
 }
 
-static void handle_virtual_mac(struct import_source *source,
+static void handle_virtual_mac(struct import_source_file *source,
                                const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
-    import_model_set_value(&router->values[IMPORT_KEY_VIRTUAL_MAC], "true", statement->loc);
+    import_model_set_value(&router->values[IMPORT_SETTING_VIRTUAL_MAC], "true", statement->loc);
     if (statement->token_count > 1)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "virtual_mac: the interface and its MAC have fixed names");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "virtual_mac: the interface and its MAC have fixed names");
 }
 
-static void handle_garp_repeat(struct import_source *source,
+static void handle_garp_repeat(struct import_source_file *source,
                                const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
@@ -434,53 +444,58 @@ static void handle_garp_repeat(struct import_source *source,
     if (!import_rule_parse_number(source, statement, &repeat))
         return;
     if (repeat < 1 || repeat > GARP_REPEAT_MAX)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement, "must be 1 to 20");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement, "must be 1 to 20");
     repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
-    import_model_set_value(&router->values[IMPORT_KEY_ANNOUNCE_REPEAT],
+    import_model_set_value(&router->values[IMPORT_SETTING_GARP_REPEAT],
                            import_model_format_number(source->arena, repeat), statement->loc);
 }
 
-static const struct import_rule instance_rules[] = {
-    {"state", .handle = handle_state, .reason = "nothing to set: the greatest priority decides"},
-    {"interface", .read = import_rule_read_text, .key = IMPORT_KEY_INTERFACE},
-    {"virtual_router_id", .handle = handle_vrid},
-    {"priority", .handle = handle_priority},
-    {"advert_int", .handle = handle_advert_interval},
-    {"version", .read = import_rule_read_version, .key = IMPORT_KEY_VERSION},
-    {"nopreempt", .handle = handle_nopreempt},
-    {"preempt", .handle = handle_preempt},
-    {"preempt_delay", .handle = handle_preempt_delay},
-    {"authentication", .handle = handle_authentication, .requires_block = true},
-    {"auth_hmac*", .handle = import_rule_handle_hmac, .may_have_block = true},
-    {"virtual_ipaddress virtual_ipaddress_excluded", .handle = handle_virtual_addresses,
+static const struct import_keyword_rule instance_rules[] = {
+    {"state", .handler = handle_initial_state,
+     .reason = "nothing to set: the greatest priority decides"},
+    {"interface", .parse_value = import_rule_read_text, .setting = IMPORT_SETTING_INTERFACE},
+    {"virtual_router_id", .handler = handle_vrid},
+    {"priority", .handler = handle_priority},
+    {"advert_int", .handler = handle_advert_interval},
+    {"version", .parse_value = import_rule_read_vrrp_version,
+     .setting = IMPORT_SETTING_VRRP_VERSION},
+    {"nopreempt", .handler = handle_nopreempt},
+    {"preempt", .handler = handle_preempt},
+    {"preempt_delay", .handler = handle_preempt_delay},
+    {"authentication", .handler = handle_authentication, .requires_block = true},
+    {"auth_hmac*", .handler = import_rule_handle_auth_hmac, .may_have_block = true},
+    {"virtual_ipaddress virtual_ipaddress_excluded", .handler = handle_virtual_addresses,
      .requires_block = true},
-    {"no_virtual_ipaddress", .kind = IMPORT_DIAG_NEEDS_REVIEW,
+    {"no_virtual_ipaddress", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "a virtual router has one address at least"},
-    {"unicast_peer", .handle = handle_unicast_peers, .requires_block = true},
-    {"unicast_src_ip", .handle = handle_source_address},
-    {"unicast_ttl", .handle = handle_unicast_ttl},
-    {"mcast_src_ip", .handle = handle_source_address},
-    {"mcast_dst_ip", .handle = import_rule_handle_multicast_group},
-    {"track_interface", .handle = import_track_interfaces, .requires_block = true},
-    {"track_script track_process", .handle = import_track_scripts, .requires_block = true},
-    {"track_file", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
+    {"unicast_peer", .handler = handle_unicast_peers, .requires_block = true},
+    {"unicast_src_ip", .handler = handle_source_address},
+    {"unicast_ttl", .handler = handle_unicast_ttl},
+    {"mcast_src_ip", .handler = handle_source_address},
+    {"mcast_dst_ip", .handler = import_rule_handle_multicast_group},
+    {"track_interface", .handler = import_track_handle_track_interface, .requires_block = true},
+    {"track_script track_process", .handler = import_track_handle_track_script,
+     .requires_block = true},
+    {"track_file", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason =
          "no number in a file changes a priority: a probe of type file looks at a file's age, one "
          "of type exec at anything"},
-    {"track_bfd", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
+    {"track_bfd", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "no BFD: a short advert_interval finds a silent node as fast"},
     {"track_src_ip", .reason = "always: without its address a node is no candidate"},
-    {"dont_track_primary", .kind = IMPORT_DIAG_CHANGED,
+    {"dont_track_primary", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "the interface is always watched: a node without a link is no candidate"},
-    {"use_vmac", .handle = handle_virtual_mac},
+    {"use_vmac", .handler = handle_virtual_mac},
     {"use_vmac_addr", .reason = "with virtual_mac all addresses are on the virtual MAC"},
     {"vmac_xmit_base", .reason = "adverts choose their way by themselves"},
-    {"use_ipvlan", .kind = IMPORT_DIAG_NEEDS_REVIEW,
+    {"use_ipvlan", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "no ipvlan: virtual_mac is the nearest"},
-    {"garp_master_repeat", .handle = handle_garp_repeat},
-    {"garp_master_refresh", .read = import_rule_read_duration, .key = IMPORT_KEY_ANNOUNCE_REFRESH},
+    {"garp_master_repeat", .handler = handle_garp_repeat},
+    {"garp_master_refresh", .parse_value = import_rule_read_duration,
+     .setting = IMPORT_SETTING_GARP_REFRESH},
     {"garp_*", .reason = "announcements are repeated and paced by themselves"},
-    {"notify notify_master notify_backup notify_fault notify_stop", .handle = import_notify_handle},
+    {"notify notify_master notify_backup notify_fault notify_stop",
+     .handler = import_notify_handle_statement},
     {"notify_priority_changes", .reason = "show history and the metrics tell them"},
     {"notify_*", .reason = "no such event: the journal and the metrics tell it"},
     {"smtp_alert", .reason = "no mail is sent: alert rules for Prometheus are shipped"},
@@ -488,20 +503,20 @@ static const struct import_rule instance_rules[] = {
     {"lower_prio_no_advert",
      .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
     {"higher_prio_send_advert", .reason = "always, so that the winner announces last"},
-    {"strict_mode", .handle = handle_strict_mode,
+    {"strict_mode", .handler = handle_strict_mode,
      .reason = "RFC 9568 is kept, and addresses are always answered for"},
     {"accept", .reason = "always"},
-    {"no_accept", .kind = IMPORT_DIAG_NEEDS_REVIEW,
+    {"no_accept", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "addresses are always answered for: filter in the firewall what is to be refused"},
-    {"down_timer_adverts", .kind = IMPORT_DIAG_NEEDS_REVIEW,
+    {"down_timer_adverts", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason =
          "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
-    {"virtual_routes", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
+    {"virtual_routes", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "no routes are moved: set them from an on_transition program"},
-    {"virtual_rules", .kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
+    {"virtual_rules", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "no rules are moved: set them from an on_transition program"},
     {"promote_secondaries", .reason = "addresses of /32 and /128 never take others away"},
-    {"lvs_sync_daemon_interface", .kind = IMPORT_DIAG_NEEDS_REVIEW,
+    {"lvs_sync_daemon_interface", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "no LVS: leave it to keepalived"},
     {"native_ipv6", .reason = "the addresses say it"},
     {"debug", .reason = "reghad --log-level"},
@@ -510,7 +525,7 @@ static const struct import_rule instance_rules[] = {
     {.keyword = NULL},
 };
 
-static bool is_name_taken(const struct import_source *source, const char *name)
+static bool is_router_name_taken(const struct import_source_file *source, const char *name)
 {
     const struct import_router *router = source->routers;
 
@@ -520,79 +535,80 @@ static bool is_name_taken(const struct import_source *source, const char *name)
 }
 
 /* Returns regha's default name for a router, which is based on its VRID. */
-static const char *format_default_name(const struct import_source *source,
-                                       const struct import_statement *statement)
+static const char *format_default_router_name(const struct import_source_file *source,
+                                              const struct import_statement *statement)
 {
     for (const struct import_statement *line = statement->first_child; line != NULL;
          line = line->next)
         if (strcmp(line->tokens[0], "virtual_router_id") == 0 && line->token_count > 1)
             return import_model_sanitize_name(
-                source->arena, import_model_format(source->arena, "vr%s", line->tokens[1]));
+                source->arena, import_model_format_string(source->arena, "vr%s", line->tokens[1]));
     return "vr";
 }
 
-static const char *choose_name(struct import_source *source,
-                               const struct import_statement *statement)
+static const char *choose_router_name(struct import_source_file *source,
+                                      const struct import_statement *statement)
 {
     const char *const original_name = statement->tokens[1];
     const char *const name = import_model_is_usable_name(original_name)
                                  ? import_model_sanitize_name(source->arena, original_name)
-                                 : format_default_name(source, statement);
+                                 : format_default_router_name(source, statement);
 
     if (name != NULL && strcmp(name, original_name) != 0)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "a name has 31 letters, digits, '.', '_' and '-' at most");
-    if (name != NULL && is_name_taken(source, name))
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                           "another one has this name");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "a name has 31 letters, digits, '.', '_' and '-' at most");
+    if (name != NULL && is_router_name_taken(source, name))
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                             "another one has this name");
     return name;
 }
 
 /*
  * keepalived ignores an instance that does not have exactly one name, or whose name is a duplicate.
  */
-static bool is_accepted_by_keepalived(struct import_source *source,
-                                      const struct import_statement *statement)
+static bool is_instance_accepted_by_keepalived(struct import_source_file *source,
+                                               const struct import_statement *statement)
 {
-    const struct import_router *other = source->routers;
+    const struct import_router *other_router = source->routers;
 
     if (statement->token_count != 2) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
-                           "left out, as by keepalived: an instance has a name of one word");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                             "left out, as by keepalived: an instance has a name of one word");
         return false;
     }
-    while (other != NULL && strcmp(other->original_name, statement->tokens[1]) != 0)
-        other = other->next;
-    if (other != NULL)
-        import_rule_report(
-            source, IMPORT_DIAG_INVALID, statement,
+    while (other_router != NULL && strcmp(other_router->original_name, statement->tokens[1]) != 0)
+        other_router = other_router->next;
+    if (other_router != NULL)
+        import_rule_add_diag(
+            source, IMPORT_DIAG_INVALID_INPUT, statement,
             "left out, as by keepalived: there is an instance of this name before it");
-    return other == NULL;
+    return other_router == NULL;
 }
 
-void import_instance_handle_block(struct import_source *source,
+void import_instance_handle_block(struct import_source_file *source,
                                   const struct import_statement *statement, void *target)
 {
     struct import_router *const router = arena_allocate(source->arena, 1, sizeof(*router));
     size_t count = 0;
 
     (void)target;
-    if (!is_accepted_by_keepalived(source, statement))
+    if (!is_instance_accepted_by_keepalived(source, statement))
         return;
-    for (const struct import_router *other = source->routers; other != NULL; other = other->next)
+    for (const struct import_router *other_router = source->routers; other_router != NULL;
+         other_router = other_router->next)
         count++;
     if (router == NULL || count == ROUTERS_MAX) {
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                           "more than 255 instances: left out");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                             "more than 255 instances: left out");
         return;
     }
-    router->name = choose_name(source, statement);
+    router->name = choose_router_name(source, statement);
     router->original_name = statement->tokens[1];
     router->loc = statement->loc;
     if (router->name == NULL)
         return;
-    import_rule_apply_all(instance_rules, source, statement, router);
+    import_rule_apply_to_block(instance_rules, source, statement, router);
     check_authentication(source, statement, router);
-    import_resolve_instance(source, router, statement);
+    import_resolve_instance_settings(source, router, statement);
     import_model_add_router(&source->routers, router);
 }

@@ -34,8 +34,8 @@ static void validate_config(void *owner, const char *text, FILE *out)
         fprintf(out, "%s\n", err.text);
         return;
     }
-    const struct settings_host_ops host_queries = host_get_callbacks(host);
-    settings_validate_text(text, &host_queries, out);
+    const struct settings_host_ops host_ops = host_get_callbacks(host);
+    settings_validate_text(text, &host_ops, out);
     host_free(host);
 }
 
@@ -44,8 +44,8 @@ int main(int argc, char **argv)
     static const struct option long_options[] = {
         {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
     const int option = getopt_long(argc, argv, "+hV", long_options, NULL);
-    struct import_host host = import_host_local();
-    const char *requests[IMPORT_SOURCES_MAX];
+    struct import_host_ops host = import_host_get_local_ops();
+    const char *file_args[IMPORT_INPUT_FILES_MAX];
     FILE *streams[2] = {stdout, stderr};
     size_t count = 0;
 
@@ -55,9 +55,9 @@ int main(int argc, char **argv)
         return option == '?' ? EXIT_USAGE : EXIT_SUCCESS;
     }
     for (; optind < argc; optind++, count++)
-        if (count < IMPORT_SOURCES_MAX)
-            requests[count] = argv[optind];
+        if (count < IMPORT_INPUT_FILES_MAX)
+            file_args[count] = argv[optind];
     host.validate_config = validate_config;
-    const int status = import_run(&host, requests, count, streams);
+    const int status = import_run(&host, file_args, count, streams);
     return fflush(stdout) == 0 ? status : EXIT_FAILURE;
 }

@@ -9,8 +9,8 @@
 
 /* Appends a node to the merged configuration. Returns NULL if out of memory. */
 
-static struct import_cluster_node *add_node(struct import_config *config, struct arena *arena,
-                                            const char *name)
+static struct import_cluster_node *add_node(struct import_merged_config *config,
+                                            struct arena *arena, const char *name)
 {
     struct import_cluster_node *const node = arena_allocate(arena, 1, sizeof(*node));
     struct import_cluster_node **tail = &config->nodes;
@@ -28,18 +28,19 @@ static struct import_cluster_node *add_node(struct import_config *config, struct
  * Returns the IPv4 address of the virtual router's interface if the keepalived.conf belongs to this
  * machine, otherwise NULL.
  */
-static const char *find_local_address(const struct import_source *source,
+static const char *find_local_address(const struct import_source_file *source,
                                       const struct import_router *router)
 {
-    const char *const quoted = router->values[IMPORT_KEY_INTERFACE].text;
+    const char *const quoted_interface = router->values[IMPORT_SETTING_INTERFACE].text;
     char interface[IMPORT_HOST_NAME_BYTES], text[ADDRESS_TEXT_BYTES];
     struct address address;
 
-    if (!source->is_local || quoted == NULL || strlen(quoted) - 2 >= sizeof(interface))
+    if (!source->is_local || quoted_interface == NULL ||
+        strlen(quoted_interface) - 2 >= sizeof(interface))
         return NULL;
-    memcpy(interface, quoted + 1, strlen(quoted) - 2);
-    interface[strlen(quoted) - 2] = '\0';
-    if (source->host->find_address(source->host->owner, interface, &address) < 0)
+    memcpy(interface, quoted_interface + 1, strlen(quoted_interface) - 2);
+    interface[strlen(quoted_interface) - 2] = '\0';
+    if (source->host->find_interface_address(source->host->owner, interface, &address) < 0)
         return NULL;
     return arena_strdup(source->arena, address_format_host(&address, text));
 }
@@ -52,25 +53,27 @@ static bool is_link_local(const char *text)
 }
 
 /* The first address becomes the node's main address, unless the command line gave one. */
-static void add_node_address(const struct import_source *source, struct import_cluster_node *node,
-                             struct import_value address)
+static void add_node_address(const struct import_source_file *source,
+                             struct import_cluster_node *node, struct import_value address)
 {
     if (address.text == NULL ||
         (node->address.text != NULL && strcmp(node->address.text, address.text) == 0))
         return;
     if (is_link_local(address.text))
-        node->link_local = node->link_local.text ? node->link_local : address;
+        node->link_local_address =
+            node->link_local_address.text ? node->link_local_address : address;
     else if (node->address.text == NULL)
         node->address = address;
     else
-        import_model_append(source->arena, &node->addresses, address.text, address.loc);
+        import_model_list_append(source->arena, &node->addresses, address.text, address.loc);
 }
 
 /*
  * Adds the node that `source` describes. A machine may send from one address in each of its
  * networks; all of them identify the same node.
  */
-static void add_source_node(struct import_config *config, const struct import_source *source)
+static void add_node_for_source_file(struct import_merged_config *config,
+                                     const struct import_source_file *source)
 {
     struct import_cluster_node *const node = add_node(config, source->arena, source->node_name);
 
@@ -88,17 +91,18 @@ static void add_source_node(struct import_config *config, const struct import_so
                 (struct import_value){find_local_address(source, router), router->loc});
 }
 
-static bool is_known_node_address(const struct import_config *config, const char *address)
+static bool is_known_node_address(const struct import_merged_config *config, const char *address)
 {
     for (const struct import_cluster_node *node = config->nodes; node != NULL; node = node->next)
         if ((node->address.text != NULL && strcmp(node->address.text, address) == 0) ||
-            (node->link_local.text != NULL && strcmp(node->link_local.text, address) == 0) ||
+            (node->link_local_address.text != NULL &&
+             strcmp(node->link_local_address.text, address) == 0) ||
             import_model_list_contains(&node->addresses, address))
             return true;
     return false;
 }
 
-static bool has_unicast_peer(const struct import_source *source, const char *address)
+static bool has_unicast_peer(const struct import_source_file *source, const char *address)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
         if (import_model_list_contains(&router->unicast_peers, address))
@@ -111,18 +115,18 @@ static bool has_unicast_peer(const struct import_source *source, const char *add
  * is missing from this node's list, and belongs to no known node. The result is empty unless there
  * is exactly one candidate.
  */
-static struct import_value infer_node_address(const struct import_config *config,
-                                              const struct import_source *sources, size_t count,
-                                              size_t own_index)
+static struct import_value infer_node_address(const struct import_merged_config *config,
+                                              const struct import_source_file *sources,
+                                              size_t count, size_t node_index)
 {
     struct import_value found = {0};
 
     for (size_t i = 0; i < count; i++)
-        for (const struct import_router *router = sources[i].routers; i != own_index && router;
+        for (const struct import_router *router = sources[i].routers; i != node_index && router;
              router = router->next)
             for (const struct import_list_item *peer = router->unicast_peers.first; peer;
                  peer = peer->next) {
-                if (has_unicast_peer(&sources[own_index], peer->text) ||
+                if (has_unicast_peer(&sources[node_index], peer->text) ||
                     is_known_node_address(config, peer->text) ||
                     (found.text != NULL && strcmp(found.text, peer->text) == 0))
                     continue;
@@ -137,8 +141,8 @@ static struct import_value infer_node_address(const struct import_config *config
  * Fills in missing node addresses from the unicast_peer lists of the other nodes. Adds a diagnostic
  * if an address cannot be inferred.
  */
-static void infer_missing_node_addresses(struct import_config *config,
-                                         const struct import_source *sources, size_t count)
+static void infer_missing_node_addresses(struct import_merged_config *config,
+                                         const struct import_source_file *sources, size_t count)
 {
     struct import_cluster_node *node = config->nodes;
 
@@ -152,10 +156,11 @@ static void infer_missing_node_addresses(struct import_config *config,
     }
 }
 
-static void add_unicast_peer_node(struct import_config *config, const struct import_source *source,
+static void add_unicast_peer_node(struct import_merged_config *config,
+                                  const struct import_source_file *source,
                                   const struct import_list_item *peer)
 {
-    const char *const name = import_model_format(source->arena, "node-%s", peer->text);
+    const char *const name = import_model_format_string(source->arena, "node-%s", peer->text);
     struct import_cluster_node *const node = add_node(
         config, source->arena, name ? import_model_sanitize_name(source->arena, name) : NULL);
 
@@ -171,7 +176,7 @@ static void add_unicast_peer_node(struct import_config *config, const struct imp
  * Warns about a unicast peer that only some instances list. The peer may be a second address of a
  * known node.
  */
-static void warn_if_peer_not_in_all_instances(const struct import_source *source,
+static void warn_if_peer_not_in_all_instances(const struct import_source_file *source,
                                               const struct import_router *router,
                                               const struct import_list_item *peer)
 {
@@ -188,7 +193,8 @@ static void warn_if_peer_not_in_all_instances(const struct import_source *source
 }
 
 /* Adds nodes that appear only as unicast peers, for which only an address is known. */
-static void add_unicast_peer_nodes(struct import_config *config, const struct import_source *source)
+static void add_unicast_peer_nodes(struct import_merged_config *config,
+                                   const struct import_source_file *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
         for (const struct import_list_item *peer = router->unicast_peers.first; peer;
@@ -201,12 +207,12 @@ static void add_unicast_peer_nodes(struct import_config *config, const struct im
 
 /* Buffer size for the text of a diagnostic. */
 
-#define REASON_BYTES 512
+#define DIAG_REASON_BYTES 512
 
-struct merge {
+struct merge_state {
     struct arena *arena;
     struct import_diag_list *diags;
-    struct import_config *config;
+    struct import_merged_config *config;
     /*
      * The interfaces cannot be set per node, because some node would need different interfaces for
      * different virtual routers.
@@ -214,49 +220,52 @@ struct merge {
     bool has_interface_conflict;
 };
 
-static const char *const keepalived_keywords[IMPORT_KEY_COUNT] = {
-    [IMPORT_KEY_INTERFACE] = "interface",
-    [IMPORT_KEY_VERSION] = "version",
-    [IMPORT_KEY_ADVERT_INTERVAL] = "advert_int",
-    [IMPORT_KEY_PREEMPT] = "nopreempt",
-    [IMPORT_KEY_PREEMPT_DELAY] = "preempt_delay",
-    [IMPORT_KEY_LINK_DELAY] = "vrrp_startup_delay",
-    [IMPORT_KEY_TRANSPORT] = "unicast_peer",
-    [IMPORT_KEY_LEGACY_PASSWORD] = "auth_pass",
-    [IMPORT_KEY_VIRTUAL_MAC] = "use_vmac",
-    [IMPORT_KEY_GROUP] = "vrrp_sync_group",
-    [IMPORT_KEY_ANNOUNCE_REPEAT] = "garp_master_repeat",
-    [IMPORT_KEY_ANNOUNCE_REFRESH] = "garp_master_refresh",
+static const char *const keepalived_keywords[IMPORT_SETTING_COUNT] = {
+    [IMPORT_SETTING_INTERFACE] = "interface",
+    [IMPORT_SETTING_VRRP_VERSION] = "version",
+    [IMPORT_SETTING_ADVERT_INTERVAL] = "advert_int",
+    [IMPORT_SETTING_PREEMPT] = "nopreempt",
+    [IMPORT_SETTING_PREEMPT_DELAY] = "preempt_delay",
+    [IMPORT_SETTING_LINK_UP_DELAY] = "vrrp_startup_delay",
+    [IMPORT_SETTING_TRANSPORT] = "unicast_peer",
+    [IMPORT_SETTING_VRRPV2_PASSWORD] = "auth_pass",
+    [IMPORT_SETTING_VIRTUAL_MAC] = "use_vmac",
+    [IMPORT_SETTING_SYNC_GROUP] = "vrrp_sync_group",
+    [IMPORT_SETTING_GARP_REPEAT] = "garp_master_repeat",
+    [IMPORT_SETTING_GARP_REFRESH] = "garp_master_refresh",
 };
 
 /*
  * Reports that two keepalived.conf files disagree about `keyword`. The diagnostic points to the
  * line in the second file, and omits the values because they may be secret.
  */
-static void report_difference(struct merge *merge, const char *keyword,
-                              struct import_location first, struct import_location other,
-                              bool is_left_out)
+static void report_difference_between_nodes(struct merge_state *merge_state, const char *keyword,
+                                            struct import_source_location first,
+                                            struct import_source_location other,
+                                            bool is_setting_dropped)
 {
-    char reason[REASON_BYTES];
+    char reason[DIAG_REASON_BYTES];
 
     snprintf(reason, sizeof(reason),
-             is_left_out ? "is not in %s:%u, and must be the same on every node: left out"
-                         : "differs from %s:%u, and must be the same on every node: that one's is "
-                           "taken",
+             is_setting_dropped
+                 ? "is not in %s:%u, and must be the same on every node: left out"
+                 : "differs from %s:%u, and must be the same on every node: that one's is "
+                   "taken",
              first.file ? first.file : "", first.line);
-    import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, other, keyword, reason);
+    import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, other, keyword, reason);
 }
 
 /* Adds a diagnostic if two nodes have different values for `keyword`. */
-static void report_if_value_differs(struct merge *merge, const char *keyword,
+static void report_if_value_differs(struct merge_state *merge_state, const char *keyword,
                                     struct import_value first, struct import_value other)
 {
     if (!import_diag_streq(first.text, other.text))
-        report_difference(merge, keyword, first.loc, other.loc, first.text == NULL);
+        report_difference_between_nodes(merge_state, keyword, first.loc, other.loc,
+                                        first.text == NULL);
 }
 
-static struct import_value get_value_with_location(const struct import_router *router,
-                                                   const struct import_value *value)
+static struct import_value get_value_with_fallback_location(const struct import_router *router,
+                                                            const struct import_value *value)
 {
     return (struct import_value){value->text, value->loc.file ? value->loc : router->loc};
 }
@@ -265,32 +274,34 @@ static struct import_value get_value_with_location(const struct import_router *r
  * Reports each setting in which two nodes' copies of a virtual router differ. The first node's
  * values are used. The interface may differ.
  */
-static void report_setting_differences(struct merge *merge, const struct import_router *first,
+static void report_setting_differences(struct merge_state *merge_state,
+                                       const struct import_router *first,
                                        const struct import_router *other)
 {
-    for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
-        if (key != IMPORT_KEY_INTERFACE)
-            report_if_value_differs(merge, keepalived_keywords[key],
-                                    get_value_with_location(first, &first->values[key]),
-                                    get_value_with_location(other, &other->values[key]));
-    for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
-        report_if_value_differs(merge, import_notify_keyword((enum import_notify_state)state),
-                                get_value_with_location(first, &first->notify_scripts[state]),
-                                get_value_with_location(other, &other->notify_scripts[state]));
+    for (size_t key = 0; key < IMPORT_SETTING_COUNT; key++)
+        if (key != IMPORT_SETTING_INTERFACE)
+            report_if_value_differs(merge_state, keepalived_keywords[key],
+                                    get_value_with_fallback_location(first, &first->values[key]),
+                                    get_value_with_fallback_location(other, &other->values[key]));
+    for (size_t state = 0; state < IMPORT_NOTIFY_STATE_COUNT; state++)
+        report_if_value_differs(
+            merge_state, import_notify_get_keyword((enum import_notify_state)state),
+            get_value_with_fallback_location(first, &first->notify_scripts[state]),
+            get_value_with_fallback_location(other, &other->notify_scripts[state]));
 }
 
-static void report_list_differences(struct merge *merge, const char *keyword,
+static void report_list_differences(struct merge_state *merge_state, const char *keyword,
                                     const struct import_list *first,
                                     const struct import_list *other)
 {
     for (const struct import_list_item *item = other->first; item != NULL; item = item->next)
         if (!import_model_list_contains(first, item->text))
-            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
+            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
                             "is not in the first node's list, and must be the same on every node: "
                             "left out");
     for (const struct import_list_item *item = first->first; item != NULL; item = item->next)
         if (!import_model_list_contains(other, item->text))
-            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
+            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
                             "is not in another node's list, and must be the same on every node: "
                             "taken");
 }
@@ -300,8 +311,8 @@ static bool is_same_vrid(const struct import_router *a, const struct import_rout
     return import_diag_streq(a->vrid.text, b->vrid.text) && a->has_ipv6 == b->has_ipv6;
 }
 
-static size_t count_same_vrid(const struct import_router *routers,
-                              const struct import_router *reference)
+static size_t count_routers_with_same_vrid(const struct import_router *routers,
+                                           const struct import_router *reference)
 {
     size_t count = 0;
 
@@ -320,8 +331,8 @@ static bool has_common_address(const struct import_router *a, const struct impor
 
 static bool is_same_interface(const struct import_router *a, const struct import_router *b)
 {
-    return import_diag_streq(a->values[IMPORT_KEY_INTERFACE].text,
-                             b->values[IMPORT_KEY_INTERFACE].text);
+    return import_diag_streq(a->values[IMPORT_SETTING_INTERFACE].text,
+                             b->values[IMPORT_SETTING_INTERFACE].text);
 }
 
 /*
@@ -330,19 +341,21 @@ static bool is_same_interface(const struct import_router *a, const struct import
  * one with a common address, then one on the same interface. The VRID alone suffices only if it is
  * unambiguous.
  */
-static struct import_router *find_router(const struct merge *merge,
-                                         const struct import_source *source,
-                                         const struct import_router *router)
+static struct import_router *find_matching_merged_router(const struct merge_state *merge_state,
+                                                         const struct import_source_file *source,
+                                                         const struct import_router *router)
 {
-    static bool (*const matchers[])(const struct import_router *, const struct import_router *) = {
+    static bool (*const match_functions[])(const struct import_router *,
+                                           const struct import_router *) = {
         has_common_address, is_same_interface, is_same_vrid};
-    const bool is_unambiguous = count_same_vrid(merge->config->routers, router) +
-                                    count_same_vrid(source->routers, router) ==
-                                2;
+    const bool is_vrid_unambiguous =
+        count_routers_with_same_vrid(merge_state->config->routers, router) +
+            count_routers_with_same_vrid(source->routers, router) ==
+        2;
 
-    for (size_t i = 0; i < (is_unambiguous ? 3 : 2); i++)
-        for (struct import_router *found = merge->config->routers; found; found = found->next)
-            if (is_same_vrid(found, router) && matchers[i](found, router))
+    for (size_t i = 0; i < (is_vrid_unambiguous ? 3 : 2); i++)
+        for (struct import_router *found = merge_state->config->routers; found; found = found->next)
+            if (is_same_vrid(found, router) && match_functions[i](found, router))
                 return found;
     return NULL;
 }
@@ -354,32 +367,35 @@ static struct import_router *find_router(const struct merge *merge,
 static void mark_if_interface_differs(struct import_router *first,
                                       const struct import_router *other)
 {
-    if (!import_diag_streq(first->values[IMPORT_KEY_INTERFACE].text,
-                           other->values[IMPORT_KEY_INTERFACE].text))
-        first->values[IMPORT_KEY_INTERFACE].loc.file = NULL;
+    if (!import_diag_streq(first->values[IMPORT_SETTING_INTERFACE].text,
+                           other->values[IMPORT_SETTING_INTERFACE].text))
+        first->values[IMPORT_SETTING_INTERFACE].loc.file = NULL;
 }
 
 /*
  * Merges `router` into the cluster configuration and returns the merged virtual router. `source` is
  * NULL for the first node's file.
  */
-static struct import_router *merge_router(struct merge *merge, struct import_router *router,
-                                          const struct import_source *source)
+static struct import_router *merge_router(struct merge_state *merge_state,
+                                          struct import_router *router,
+                                          const struct import_source_file *source)
 {
-    struct import_router *const first = source ? find_router(merge, source, router) : NULL;
+    struct import_router *const first =
+        source ? find_matching_merged_router(merge_state, source, router) : NULL;
 
     if (first == NULL) {
         if (source)
-            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
+            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
                             router->original_name,
                             "is not in the first node's file: regha runs it on every node");
-        import_model_add_router(&merge->config->routers, router);
+        import_model_add_router(&merge_state->config->routers, router);
         return router;
     }
-    report_setting_differences(merge, first, router);
+    report_setting_differences(merge_state, first, router);
     mark_if_interface_differs(first, router);
-    report_list_differences(merge, "virtual_ipaddress", &first->addresses, &router->addresses);
-    report_list_differences(merge, "track_script", &first->required_probes,
+    report_list_differences(merge_state, "virtual_ipaddress", &first->addresses,
+                            &router->addresses);
+    report_list_differences(merge_state, "track_script", &first->required_probes,
                             &router->required_probes);
     return first;
 }
@@ -397,16 +413,17 @@ static bool is_same_probe(const struct import_probe *a, const struct import_prob
            a->rise == b->rise && a->fall == b->fall;
 }
 
-static void merge_probe(struct merge *merge, struct import_probe *probe)
+static void merge_probe(struct merge_state *merge_state, struct import_probe *probe)
 {
-    struct import_probe *first = merge->config->probes;
+    struct import_probe *first = merge_state->config->probes;
 
     while (first != NULL && !import_diag_streq(first->name, probe->name))
         first = first->next;
     if (first == NULL) {
-        import_model_add_probe(&merge->config->probes, probe);
+        import_model_add_probe(&merge_state->config->probes, probe);
     } else if (!is_same_probe(first, probe)) {
-        report_difference(merge, probe->original_name, first->loc, probe->loc, false);
+        report_difference_between_nodes(merge_state, probe->original_name, first->loc, probe->loc,
+                                        false);
     }
 }
 
@@ -414,49 +431,53 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
  * Returns the first virtual router of `router`'s sync group, or `router` if it has no group. In
  * regha, a group elects one Active node for all its routers, using the first router's priority.
  */
-static const struct import_router *find_first_router_in_group(const struct import_source *source,
-                                                              const struct import_router *router)
+static const struct import_router *
+find_first_router_in_group(const struct import_source_file *source,
+                           const struct import_router *router)
 {
-    const char *const group = router->values[IMPORT_KEY_GROUP].text;
+    const char *const group = router->values[IMPORT_SETTING_SYNC_GROUP].text;
     const struct import_router *first_router = source->routers;
 
     while (group != NULL && first_router != router &&
-           !import_diag_streq(first_router->values[IMPORT_KEY_GROUP].text, group))
+           !import_diag_streq(first_router->values[IMPORT_SETTING_SYNC_GROUP].text, group))
         first_router = first_router->next;
     return group != NULL ? first_router : router;
 }
 
 /* Adds per-router priority overrides where they differ from the node's default priority. */
-static void assign_priorities(struct merge *merge, const struct import_source *source,
-                              const struct import_cluster_node *node)
+static void assign_node_priorities(struct merge_state *merge_state,
+                                   const struct import_source_file *source,
+                                   const struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
         const char *const priority = find_first_router_in_group(source, router)->priority.text;
 
         if (!import_diag_streq(router->priority.text, priority))
-            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, router->priority.loc,
+            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->priority.loc,
                             router->original_name,
                             "its priority differs from that of its group's first instance, and a "
                             "group has one election: that one is taken");
         if (router->merged_router != NULL && !import_diag_streq(priority, node->priority.text))
-            import_model_append(merge->arena, &router->merged_router->node_priorities,
-                                import_model_format(merge->arena, "{ node = %s; priority = %s; }",
-                                                    import_model_quote(merge->arena, node->name),
-                                                    priority),
-                                router->priority.loc);
+            import_model_list_append(merge_state->arena, &router->merged_router->node_priorities,
+                                     import_model_format_string(
+                                         merge_state->arena, "{ node = %s; priority = %s; }",
+                                         import_model_quote_string(merge_state->arena, node->name),
+                                         priority),
+                                     router->priority.loc);
     }
 }
 
 /* Warns if clamping the priorities to 9..254 has given two nodes the same priority. */
-static void warn_if_priorities_collide(struct merge *merge, const struct import_source *first,
-                                       const struct import_source *other)
+static void warn_if_priorities_collide(struct merge_state *merge_state,
+                                       const struct import_source_file *first,
+                                       const struct import_source_file *other)
 {
     for (const struct import_router *a = first->routers; a != NULL; a = a->next)
         for (const struct import_router *b = other->routers; b != NULL; b = b->next)
             if (a->merged_router == b->merged_router &&
                 a->original_priority != b->original_priority &&
                 import_diag_streq(a->priority.text, b->priority.text))
-                import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, b->priority.loc,
+                import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, b->priority.loc,
                                 b->original_name,
                                 "two nodes have one priority now, which keepalived told apart: "
                                 "give them others in the old order, 9 to 254");
@@ -466,36 +487,38 @@ static void warn_if_priorities_collide(struct merge *merge, const struct import_
  * If a virtual router's interface name differs between nodes, stores this node's name for it in the
  * node's own settings.
  */
-static void assign_node_interface(struct merge *merge, const struct import_source *source,
+static void assign_node_interface(struct merge_state *merge_state,
+                                  const struct import_source_file *source,
                                   struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router != NULL;
          router = router->next) {
         const struct import_router *const first = router->merged_router;
-        const struct import_value *const node_interface = &router->values[IMPORT_KEY_INTERFACE];
+        const struct import_value *const node_interface = &router->values[IMPORT_SETTING_INTERFACE];
         if (first == NULL || node_interface->text == NULL ||
-            first->values[IMPORT_KEY_INTERFACE].loc.file != NULL)
+            first->values[IMPORT_SETTING_INTERFACE].loc.file != NULL)
             continue;
         if (node->interface.text == NULL)
             node->interface = *node_interface;
         else if (!import_diag_streq(node->interface.text, node_interface->text))
-            import_diag_add(merge->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
+            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
                             router->original_name,
                             "its interface differs from node to node, and so does that of another "
                             "one, for which a node has one key: each is put where the network of "
                             "its first address is");
-        merge->has_interface_conflict |=
+        merge_state->has_interface_conflict |=
             !import_diag_streq(node->interface.text, node_interface->text);
     }
 }
 
-static void clear_unused_interface_settings(const struct merge *merge)
+static void clear_unused_interface_settings(const struct merge_state *merge_state)
 {
-    for (struct import_cluster_node *node = merge->config->nodes;
-         merge->has_interface_conflict && node; node = node->next)
+    for (struct import_cluster_node *node = merge_state->config->nodes;
+         merge_state->has_interface_conflict && node; node = node->next)
         node->interface.text = NULL;
-    for (struct import_router *router = merge->config->routers; router; router = router->next) {
-        struct import_value *const value = &router->values[IMPORT_KEY_INTERFACE];
+    for (struct import_router *router = merge_state->config->routers; router;
+         router = router->next) {
+        struct import_value *const value = &router->values[IMPORT_SETTING_INTERFACE];
         if (value->loc.file == NULL)
             value->text = NULL;
     }
@@ -516,27 +539,30 @@ static bool has_same_settings(const struct import_router *a, const struct import
                    has_same_items(&a->required_probes, &b->required_probes) &&
                    a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES_MAX;
 
-    for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
+    for (size_t key = 0; key < IMPORT_SETTING_COUNT; key++)
         is_same &= import_diag_streq(a->values[key].text, b->values[key].text);
-    for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
+    for (size_t state = 0; state < IMPORT_NOTIFY_STATE_COUNT; state++)
         is_same &= import_diag_streq(a->notify_scripts[state].text, b->notify_scripts[state].text);
     return is_same;
 }
 
 /* Joins an IPv4 and an IPv6 instance with the same VRID and settings into one virtual router. */
-static void merge_ipv4_and_ipv6_routers(struct merge *merge, struct import_router *router,
+static void merge_ipv4_and_ipv6_routers(struct merge_state *merge_state,
+                                        struct import_router *router,
                                         const struct import_router *other)
 {
     for (const struct import_list_item *item = other->addresses.first; item; item = item->next)
-        import_model_append(merge->arena, &router->addresses, item->text, item->loc);
-    import_diag_add(merge->diags, IMPORT_DIAG_CHANGED, other->loc, other->original_name,
+        import_model_list_append(merge_state->arena, &router->addresses, item->text, item->loc);
+    import_diag_add(merge_state->diags, IMPORT_DIAG_SETTING_CHANGED, other->loc,
+                    other->original_name,
                     "has the VRID of another instance, of the other family: one virtual router "
                     "has both");
 }
 
-static void join_dual_stack_routers(struct merge *merge)
+static void join_dual_stack_routers(struct merge_state *merge_state)
 {
-    for (struct import_router *router = merge->config->routers; router; router = router->next) {
+    for (struct import_router *router = merge_state->config->routers; router;
+         router = router->next) {
         struct import_router **link = &router->next;
         while (*link != NULL) {
             struct import_router *const other = *link;
@@ -548,19 +574,20 @@ static void join_dual_stack_routers(struct merge *merge)
                 link = &other->next;
                 continue;
             }
-            merge_ipv4_and_ipv6_routers(merge, router, other);
+            merge_ipv4_and_ipv6_routers(merge_state, router, other);
             *link = other->next;
         }
     }
 }
 
-void import_merge_all(struct import_source *sources, size_t count, struct import_config *ret_config)
+void import_merge_node_configs(struct import_source_file *sources, size_t count,
+                               struct import_merged_config *ret_config)
 {
-    struct merge merge = {sources->arena, sources->diags, ret_config, false};
+    struct merge_state merge_state = {sources->arena, sources->diags, ret_config, false};
 
-    *ret_config = (struct import_config){NULL, NULL, NULL};
+    *ret_config = (struct import_merged_config){NULL, NULL, NULL};
     for (size_t i = 0; i < count; i++)
-        add_source_node(ret_config, &sources[i]);
+        add_node_for_source_file(ret_config, &sources[i]);
     infer_missing_node_addresses(ret_config, sources, count);
     for (size_t i = 0; i < count; i++)
         add_unicast_peer_nodes(ret_config, &sources[i]);
@@ -572,29 +599,29 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
         struct import_router *next;
         for (struct import_router *router = sources[i].routers; router; router = next) {
             next = router->next;
-            struct import_router *const copy = arena_allocate(merge.arena, 1, sizeof(*copy));
+            struct import_router *const copy = arena_allocate(merge_state.arena, 1, sizeof(*copy));
             if (copy == NULL)
                 return;
             *copy = *router;
             copy->next = NULL;
-            router->merged_router = merge_router(&merge, copy, i == 0 ? NULL : &sources[i]);
+            router->merged_router = merge_router(&merge_state, copy, i == 0 ? NULL : &sources[i]);
         }
         for (struct import_probe *probe = sources[i].probes; probe; probe = probe->next) {
-            struct import_probe *const copy = arena_allocate(merge.arena, 1, sizeof(*copy));
+            struct import_probe *const copy = arena_allocate(merge_state.arena, 1, sizeof(*copy));
             if (copy == NULL)
                 return;
             *copy = *probe;
             copy->next = NULL;
-            merge_probe(&merge, copy);
+            merge_probe(&merge_state, copy);
         }
     }
     struct import_cluster_node *node = ret_config->nodes;
     for (size_t i = 0; i < count && node != NULL; i++, node = node->next) {
-        assign_node_interface(&merge, &sources[i], node);
-        assign_priorities(&merge, &sources[i], node);
+        assign_node_interface(&merge_state, &sources[i], node);
+        assign_node_priorities(&merge_state, &sources[i], node);
         for (size_t j = 0; j < i; j++)
-            warn_if_priorities_collide(&merge, &sources[j], &sources[i]);
+            warn_if_priorities_collide(&merge_state, &sources[j], &sources[i]);
     }
-    join_dual_stack_routers(&merge);
-    clear_unused_interface_settings(&merge);
+    join_dual_stack_routers(&merge_state);
+    clear_unused_interface_settings(&merge_state);
 }

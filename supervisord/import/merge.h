@@ -14,7 +14,7 @@
  * Merges the nodes, virtual routers and probes of all `sources` into `ret_config`. All sources must
  * use the same arena, diagnostics list and host.
  */
-void import_merge_all(struct import_source *sources, size_t count,
-                      struct import_config *ret_config);
+void import_merge_node_configs(struct import_source_file *sources, size_t count,
+                               struct import_merged_config *ret_config);
 
 #endif

@@ -10,11 +10,11 @@
 #include "base/duration.h"
 #include "base/monotime.h"
 
-#define NAME_LENGTH_MAX  31
-#define NANOS_PER_US     1000
-#define HEX_ESCAPE_BYTES 5 /* Size of an escape sequence such as \x1f, including the NUL. */
+#define NAME_LENGTH_MAX    31
+#define NANOSECONDS_PER_US 1000
+#define HEX_ESCAPE_BYTES   5 /* Size of an escape sequence such as \x1f, including the NUL. */
 
-const char *import_model_format(struct arena *arena, const char *format, ...)
+const char *import_model_format_string(struct arena *arena, const char *format, ...)
 {
     char *text = NULL;
     va_list arguments;
@@ -31,10 +31,10 @@ const char *import_model_format(struct arena *arena, const char *format, ...)
 
 const char *import_model_format_number(struct arena *arena, int64_t number)
 {
-    return import_model_format(arena, "%" PRId64, number);
+    return import_model_format_string(arena, "%" PRId64, number);
 }
 
-const char *import_model_quote(struct arena *arena, const char *text)
+const char *import_model_quote_string(struct arena *arena, const char *text)
 {
     /* In the worst case every byte becomes an escape such as \x00. */
     char *const quoted = arena_allocate(arena, 1, (HEX_ESCAPE_BYTES - 1) * strlen(text) + 4);
@@ -59,9 +59,9 @@ const char *import_model_quote(struct arena *arena, const char *text)
 
 const char *import_model_format_duration(struct arena *arena, int64_t duration_us)
 {
-    const struct duration duration = duration_from_ns(duration_us * NANOS_PER_US);
+    const struct duration duration = duration_from_ns(duration_us * NANOSECONDS_PER_US);
 
-    return import_model_format(arena, "\"%" PRId64 "%s\"", duration.count, duration.unit);
+    return import_model_format_string(arena, "\"%" PRId64 "%s\"", duration.count, duration.unit);
 }
 
 static bool is_valid_name_char(char byte)
@@ -100,8 +100,8 @@ bool import_model_list_contains(const struct import_list *list, const char *text
     return false;
 }
 
-bool import_model_append(struct arena *arena, struct import_list *list, const char *text,
-                         struct import_location loc)
+bool import_model_list_append(struct arena *arena, struct import_list *list, const char *text,
+                              struct import_source_location loc)
 {
     if (text == NULL || list->count == IMPORT_LIST_ITEMS_MAX ||
         import_model_list_contains(list, text))

@@ -19,30 +19,30 @@
 #define IMPORT_LIST_ITEMS_MAX 1000
 
 /* The virtual router settings that have a single value, in the order in which they are printed. */
-enum import_router_key {
-    IMPORT_KEY_INTERFACE,
-    IMPORT_KEY_VERSION,
-    IMPORT_KEY_ADVERT_INTERVAL,
-    IMPORT_KEY_PREEMPT,
-    IMPORT_KEY_PREEMPT_DELAY,
-    IMPORT_KEY_LINK_DELAY,
-    IMPORT_KEY_TRANSPORT,
-    IMPORT_KEY_LEGACY_PASSWORD,
-    IMPORT_KEY_VIRTUAL_MAC,
-    IMPORT_KEY_GROUP,
-    IMPORT_KEY_ANNOUNCE_REPEAT,
-    IMPORT_KEY_ANNOUNCE_REFRESH,
-    IMPORT_KEY_COUNT,
+enum import_router_setting {
+    IMPORT_SETTING_INTERFACE,
+    IMPORT_SETTING_VRRP_VERSION,
+    IMPORT_SETTING_ADVERT_INTERVAL,
+    IMPORT_SETTING_PREEMPT,
+    IMPORT_SETTING_PREEMPT_DELAY,
+    IMPORT_SETTING_LINK_UP_DELAY,
+    IMPORT_SETTING_TRANSPORT,
+    IMPORT_SETTING_VRRPV2_PASSWORD,
+    IMPORT_SETTING_VIRTUAL_MAC,
+    IMPORT_SETTING_SYNC_GROUP,
+    IMPORT_SETTING_GARP_REPEAT,
+    IMPORT_SETTING_GARP_REFRESH,
+    IMPORT_SETTING_COUNT,
 };
 
 struct import_value {
     const char *text; /* NULL if not set. */
-    struct import_location loc;
+    struct import_source_location loc;
 };
 
 struct import_list_item {
     const char *text;
-    struct import_location loc;
+    struct import_source_location loc;
     struct import_list_item *next;
 };
 
@@ -56,47 +56,48 @@ struct import_list {
  * comes last.
  */
 enum import_notify_state {
-    IMPORT_STATE_MASTER,
-    IMPORT_STATE_BACKUP,
-    IMPORT_STATE_FAULT,
-    IMPORT_STATE_STOP,
-    IMPORT_STATE_ANY,
-    IMPORT_STATE_COUNT,
+    IMPORT_NOTIFY_STATE_MASTER,
+    IMPORT_NOTIFY_STATE_BACKUP,
+    IMPORT_NOTIFY_STATE_FAULT,
+    IMPORT_NOTIFY_STATE_STOP,
+    IMPORT_NOTIFY_STATE_ANY,
+    IMPORT_NOTIFY_STATE_COUNT,
 };
 
 struct import_router {
     const char *name;          /* Name sanitized for regha. */
     const char *original_name; /* Name as written in keepalived.conf. */
-    struct import_location loc;
+    struct import_source_location loc;
     struct import_value vrid;
     struct import_value priority;
     struct import_value source_address; /* The node's own source address. */
-    struct import_value values[IMPORT_KEY_COUNT];
+    struct import_value values[IMPORT_SETTING_COUNT];
     struct import_list unicast_peers;
     struct import_list addresses;
     struct import_list
-        excluded_addresses; /* virtual_ipaddress_excluded: addresses not listed in adverts. */
-    int64_t interval_us;    /* Advert interval. */
-    int64_t unicast_ttl;    /* TTL of unicast adverts; 0 if not set. */
+        excluded_addresses;     /* virtual_ipaddress_excluded: addresses not listed in adverts. */
+    int64_t advert_interval_us; /* Advert interval. */
+    int64_t unicast_ttl;        /* TTL of unicast adverts; 0 if not set. */
     /* Names of the probes that must pass for this router, from its track_* blocks. */
     struct import_list required_probes;
-    struct import_value notify_scripts[IMPORT_STATE_COUNT];
+    struct import_value notify_scripts[IMPORT_NOTIFY_STATE_COUNT];
     /* User that ran each notify script; NULL means keepalived's global script_user. */
-    const char *script_user[IMPORT_STATE_COUNT];
+    const char *script_user[IMPORT_NOTIFY_STATE_COUNT];
     uint8_t family;        /* Family of the first address; 0 if there is none yet. */
     const char *auth_type; /* The effective auth_type; NULL if not set. */
     bool has_ipv6;
     /* Whether the instance has a "state" line, and whether its value is MASTER. */
-    bool has_state, is_state_master;
+    bool has_initial_state, is_initial_state_master;
     bool is_address_owner;     /* The priority is 255. */
     int64_t original_priority; /* The priority in keepalived, before clamping. */
-    bool has_group_weights; /* The router's vrrp_sync_group has sync_group_tracking_weight set. */
+    bool
+        has_sync_group_tracking_weight; /* The router's vrrp_sync_group has sync_group_tracking_weight set. */
     struct import_list weighted_scripts; /* Tracked scripts that have a weight. */
     /*
      * The value of the instance's strict_mode, and whether it is set. It overrides the global
      * vrrp_strict.
      */
-    bool is_strict, has_strict_mode;
+    bool is_strict_mode, has_strict_mode_setting;
     /* Per-node priority overrides for this virtual router. */
     struct import_list node_priorities;
     struct import_router *merged_router; /* The corresponding router in the merged configuration. */
@@ -106,7 +107,7 @@ struct import_router {
 struct import_probe {
     const char *name;
     const char *original_name;
-    struct import_location loc;
+    struct import_source_location loc;
     const char *program; /* Program that the probe runs; NULL if the input names none. */
     const char *tcp_url; /* "tcp://host:port" if the script only checks a connection. */
     const char *script;  /* The vrrp_script command if the probe executes it, otherwise NULL. */
@@ -123,18 +124,18 @@ struct import_probe {
 };
 
 /* The parsed content of one node's keepalived.conf. */
-struct import_source {
+struct import_source_file {
     const char *node_name; /* Name of the node. */
     const char *address;   /* Address given on the command line, or NULL. */
     struct arena *arena;
     struct import_diag_list *diags;
-    const struct import_host *host;
+    const struct import_host_ops *host;
     bool is_local;           /* This keepalived.conf belongs to the local machine. */
-    bool is_strict;          /* vrrp_strict is set. */
+    bool is_strict_mode;     /* vrrp_strict is set. */
     const char *script_user; /* keepalived's global script_user; NULL if not set. */
     /* Location of enable_script_security; `file` is NULL if absent. */
-    struct import_location script_security_loc;
-    struct import_router globals; /* Defaults from global_defs; only `values` is used. */
+    struct import_source_location script_security_loc;
+    struct import_router global_defaults; /* Defaults from global_defs; only `values` is used. */
     struct import_router *routers;
     struct import_probe *probes;
 };
@@ -143,27 +144,27 @@ struct import_cluster_node {
     const char *name;
     struct import_value address;
     struct import_list addresses; /* Additional addresses in other networks. */
-    struct import_value link_local;
+    struct import_value link_local_address;
     struct import_value priority;
     struct import_value interface;
     struct import_cluster_node *next;
 };
 
-struct import_config {
+struct import_merged_config {
     struct import_cluster_node *nodes;
     struct import_router *routers;
     struct import_probe *probes;
 };
 
 /* Formats a string in the arena. Returns NULL if out of memory. */
-__attribute__((format(printf, 2, 3))) const char *import_model_format(struct arena *arena,
-                                                                      const char *format, ...);
+__attribute__((format(printf, 2, 3))) const char *
+import_model_format_string(struct arena *arena, const char *format, ...);
 
 /* Formats an integer. */
 const char *import_model_format_number(struct arena *arena, int64_t number);
 
 /* Quotes and escapes `text` for regha.conf. */
-const char *import_model_quote(struct arena *arena, const char *text);
+const char *import_model_quote_string(struct arena *arena, const char *text);
 
 /* Formats a duration with its unit and quotes, such as "100ms". */
 const char *import_model_format_duration(struct arena *arena, int64_t duration_us);
@@ -176,15 +177,15 @@ bool import_model_is_usable_name(const char *text);
 
 /* Sets `value`, unless `text` is NULL because of a missing token or a failed allocation. */
 static inline void import_model_set_value(struct import_value *value, const char *text,
-                                          struct import_location loc)
+                                          struct import_source_location loc)
 {
     if (text != NULL)
         *value = (struct import_value){text, loc};
 }
 
 /* Appends `text`. Returns false if it is a duplicate or the list is full. */
-bool import_model_append(struct arena *arena, struct import_list *list, const char *text,
-                         struct import_location loc);
+bool import_model_list_append(struct arena *arena, struct import_list *list, const char *text,
+                              struct import_source_location loc);
 bool import_model_list_contains(const struct import_list *list, const char *text);
 
 /*

@@ -8,21 +8,21 @@
 #include "supervisord/import/rule.h"
 #include "supervisord/import/token.h"
 
-#define WRAPPER_PATH_FORMAT "/etc/regha/notify-%s" /* %s is the name of the instance. */
+#define WRAPPER_SCRIPT_PATH_FORMAT "/etc/regha/notify-%s" /* %s is the name of the instance. */
 
 static const struct {
     const char *keyword;
     /* Shell pattern for the state name, which a notify script receives as $3. */
     const char *pattern;
-} notify_states[IMPORT_STATE_COUNT] = {
-    [IMPORT_STATE_MASTER] = {"notify_master", "MASTER"},
-    [IMPORT_STATE_BACKUP] = {"notify_backup", "BACKUP"},
-    [IMPORT_STATE_FAULT] = {"notify_fault", "FAULT"},
-    [IMPORT_STATE_STOP] = {"notify_stop", "STOP"},
-    [IMPORT_STATE_ANY] = {"notify", "*"},
+} notify_states[IMPORT_NOTIFY_STATE_COUNT] = {
+    [IMPORT_NOTIFY_STATE_MASTER] = {"notify_master", "MASTER"},
+    [IMPORT_NOTIFY_STATE_BACKUP] = {"notify_backup", "BACKUP"},
+    [IMPORT_NOTIFY_STATE_FAULT] = {"notify_fault", "FAULT"},
+    [IMPORT_NOTIFY_STATE_STOP] = {"notify_stop", "STOP"},
+    [IMPORT_NOTIFY_STATE_ANY] = {"notify", "*"},
 };
 
-const char *import_notify_keyword(enum import_notify_state state)
+const char *import_notify_get_keyword(enum import_notify_state state)
 {
     return notify_states[state].keyword;
 }
@@ -31,7 +31,7 @@ static size_t find_state_by_keyword(const char *keyword)
 {
     size_t i = 0;
 
-    while (i < IMPORT_STATE_COUNT && strcmp(notify_states[i].keyword, keyword) != 0)
+    while (i < IMPORT_NOTIFY_STATE_COUNT && strcmp(notify_states[i].keyword, keyword) != 0)
         i++;
     return i;
 }
@@ -48,7 +48,7 @@ static bool is_printable(const char *text)
  * Detects "notify_master /x.sh MASTER", where keepalived reads the state as a user name that does
  * not exist.
  */
-static bool is_state_name(const char *token)
+static bool is_vrrp_state_name(const char *token)
 {
     static const char *const names[] = {"master", "backup", "fault", "stop"};
     size_t i = 0;
@@ -58,98 +58,103 @@ static bool is_state_name(const char *token)
     return token != NULL && i < ARRAY_SIZE(names);
 }
 
-void import_notify_handle(struct import_source *source, const struct import_statement *statement,
-                          void *target)
+void import_notify_handle_statement(struct import_source_file *source,
+                                    const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     const size_t state = find_state_by_keyword(statement->tokens[0]);
-    const char *const command = import_tree_token(statement, 1);
+    const char *const command = import_tree_get_token(statement, 1);
 
-    if (command == NULL || command[0] == '\0' || state == IMPORT_STATE_COUNT ||
+    if (command == NULL || command[0] == '\0' || state == IMPORT_NOTIFY_STATE_COUNT ||
         !is_printable(command)) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement, "names no script");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement, "names no script");
         return;
     }
     if (import_token_has_curly_quote(command)) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement, IMPORT_TOKEN_CURLY_QUOTES_TEXT);
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                             IMPORT_TOKEN_CURLY_QUOTES_WARNING);
         return;
     }
-    if (is_state_name(import_tree_token(statement, 2))) {
-        import_rule_report(
-            source, IMPORT_DIAG_INVALID, statement,
+    if (is_vrrp_state_name(import_tree_get_token(statement, 2))) {
+        import_rule_add_diag(
+            source, IMPORT_DIAG_INVALID_INPUT, statement,
             "left out, as by keepalived: its second word is a user, and there is none "
             "of this name; a command with arguments stands in quotes");
         return;
     }
     if (router->notify_scripts[state].text != NULL) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
-                           "keepalived ignores it: the first line of the kind counts");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
+                             "keepalived ignores it: the first line of the kind counts");
         return;
     }
     router->notify_scripts[state] = (struct import_value){command, statement->loc};
-    router->script_user[state] = import_tree_token(statement, 2);
+    router->script_user[state] = import_tree_get_token(statement, 2);
     if (statement->token_count > 2)
-        import_rule_report(
-            source, IMPORT_DIAG_CHANGED, statement,
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
             "its user: all programs run as hook_user, regha-hook if nothing is said; "
             "where there is no such user keepalived ignores the line");
 }
 
-static const char *get_plain_notify_path(const struct import_router *router)
+static const char *get_generic_notify_script_path(const struct import_router *router)
 {
-    const char *const script = router->notify_scripts[IMPORT_STATE_ANY].text;
+    const char *const script = router->notify_scripts[IMPORT_NOTIFY_STATE_ANY].text;
 
     return script != NULL && script[0] == '/' && strpbrk(script, " \t'\"\\$;|&<>") == NULL ? script
                                                                                            : NULL;
 }
 
 /* Returns true if the router needs a generated wrapper script. */
-static bool needs_wrapper(const struct import_router *router)
+static bool needs_wrapper_script(const struct import_router *router)
 {
-    for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
+    for (size_t i = 0; i < IMPORT_NOTIFY_STATE_ANY; i++)
         if (router->notify_scripts[i].text != NULL)
             return true;
-    return router->notify_scripts[IMPORT_STATE_ANY].text != NULL &&
-           get_plain_notify_path(router) == NULL;
+    return router->notify_scripts[IMPORT_NOTIFY_STATE_ANY].text != NULL &&
+           get_generic_notify_script_path(router) == NULL;
 }
 
-const char *import_notify_path(struct arena *arena, const struct import_router *router)
+const char *import_notify_get_program_path(struct arena *arena, const struct import_router *router)
 {
-    if (needs_wrapper(router))
-        return import_model_format(arena, "\"" WRAPPER_PATH_FORMAT "\"", router->name);
-    const char *const plain_path = get_plain_notify_path(router);
-    return plain_path != NULL ? import_model_quote(arena, plain_path) : NULL;
+    if (needs_wrapper_script(router))
+        return import_model_format_string(arena, "\"" WRAPPER_SCRIPT_PATH_FORMAT "\"",
+                                          router->name);
+    const char *const generic_script_path = get_generic_notify_script_path(router);
+    return generic_script_path != NULL ? import_model_quote_string(arena, generic_script_path)
+                                       : NULL;
 }
 
-void import_notify_check_wrappers(const struct import_config *config,
-                                  const struct import_host *host, struct import_diag_list *diags)
+void import_notify_report_missing_wrappers(const struct import_merged_config *config,
+                                           const struct import_host_ops *host,
+                                           struct import_diag_list *diags)
 {
     char found[IMPORT_HOST_PATH_BYTES];
 
     for (const struct import_router *router = config->routers; router; router = router->next) {
         const char *const path =
-            import_model_format(diags->arena, WRAPPER_PATH_FORMAT, router->name);
-        if (needs_wrapper(router) && path != NULL &&
+            import_model_format_string(diags->arena, WRAPPER_SCRIPT_PATH_FORMAT, router->name);
+        if (needs_wrapper_script(router) && path != NULL &&
             host->find_program(host->owner, path, found) < 0)
             import_diag_add(diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc, path,
                             "is not there: save it on every node as it is printed, mode 0755");
     }
 }
 
-void import_notify_write_wrapper(const struct import_router *router, FILE *out)
+void import_notify_write_wrapper_script(const struct import_router *router, FILE *out)
 {
-    if (!needs_wrapper(router))
+    if (!needs_wrapper_script(router))
         return;
     fprintf(out,
-            "\n# To be saved as " WRAPPER_PATH_FORMAT ", mode 0755; it is told each change:\n#\n",
+            "\n# To be saved as " WRAPPER_SCRIPT_PATH_FORMAT
+            ", mode 0755; it is told each change:\n#\n",
             router->name);
     fputs("#     #!/bin/sh\n#     # Arguments: INSTANCE name state priority.\n#     case $3 in\n",
           out);
-    for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
+    for (size_t i = 0; i < IMPORT_NOTIFY_STATE_ANY; i++)
         if (router->notify_scripts[i].text != NULL)
             fprintf(out, "#     %s) %s ;;\n", notify_states[i].pattern,
                     router->notify_scripts[i].text);
     fputs("#     esac\n", out);
-    if (router->notify_scripts[IMPORT_STATE_ANY].text != NULL)
-        fprintf(out, "#     %s \"$@\"\n", router->notify_scripts[IMPORT_STATE_ANY].text);
+    if (router->notify_scripts[IMPORT_NOTIFY_STATE_ANY].text != NULL)
+        fprintf(out, "#     %s \"$@\"\n", router->notify_scripts[IMPORT_NOTIFY_STATE_ANY].text);
 }

@@ -12,20 +12,21 @@
 #include "supervisord/import/tree.h"
 
 /* Returns the keepalived.conf keyword for the script of `state`. */
-const char *import_notify_keyword(enum import_notify_state state);
+const char *import_notify_get_keyword(enum import_notify_state state);
 
 /* Handles one notify statement; `target` is the virtual router. */
-void import_notify_handle(struct import_source *source, const struct import_statement *statement,
-                          void *target);
+void import_notify_handle_statement(struct import_source_file *source,
+                                    const struct import_statement *statement, void *target);
 
 /* Returns the quoted path of the router's on_transition program, or NULL if it has none. */
-const char *import_notify_path(struct arena *arena, const struct import_router *router);
+const char *import_notify_get_program_path(struct arena *arena, const struct import_router *router);
 
 /* Adds a diagnostic for each generated wrapper script that is not installed yet. */
-void import_notify_check_wrappers(const struct import_config *config,
-                                  const struct import_host *host, struct import_diag_list *diags);
+void import_notify_report_missing_wrappers(const struct import_merged_config *config,
+                                           const struct import_host_ops *host,
+                                           struct import_diag_list *diags);
 
 /* Prints the router's generated wrapper script as a comment, if the router needs one. */
-void import_notify_write_wrapper(const struct import_router *router, FILE *out);
+void import_notify_write_wrapper_script(const struct import_router *router, FILE *out);
 
 #endif

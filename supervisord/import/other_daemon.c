@@ -26,7 +26,7 @@ static const char *const raw_socket_tables[] = {"/proc/self/net/raw", "/proc/sel
  * The row format is "sl local:protocol remote:port st tx:rx tr:when retransmits uid ..."; see
  * proc(5).
  */
-bool import_other_daemon_is_foreign_socket(const char *row, unsigned protocol, unsigned uid)
+bool import_other_daemon_is_other_user_socket(const char *row, unsigned protocol, unsigned uid)
 {
     unsigned socket_uid, socket_protocol;
 
@@ -42,18 +42,19 @@ static bool has_other_vrrp_socket(unsigned uid)
     bool found = false;
 
     for (size_t i = 0; i < ARRAY_SIZE(raw_socket_tables) && !found; i++) {
-        FILE *const in = fopen(raw_socket_tables[i], "re");
-        for (unsigned row = 0;
-             in && row < SOCKET_TABLE_ROWS_MAX && !found && fgets(line, sizeof(line), in); row++)
-            found = import_other_daemon_is_foreign_socket(line, PROTOCOL_VRRP, uid);
-        if (in)
-            fclose(in);
+        FILE *const table_file = fopen(raw_socket_tables[i], "re");
+        for (unsigned row = 0; table_file && row < SOCKET_TABLE_ROWS_MAX && !found &&
+                               fgets(line, sizeof(line), table_file);
+             row++)
+            found = import_other_daemon_is_other_user_socket(line, PROTOCOL_VRRP, uid);
+        if (table_file)
+            fclose(table_file);
     }
     return found;
 }
 
 /* Returns the uid of regha-vrrp, or NO_UID if that user does not exist. */
-static unsigned lookup_vrrp_uid(void)
+static unsigned lookup_regha_vrrp_uid(void)
 {
     const struct passwd *const entry = getpwnam(PROCESS_VRRP_DAEMON_USER);
 
@@ -79,10 +80,11 @@ static bool has_ipv6_address(const struct import_statement *line)
     return false;
 }
 
-static void parse_statement(const struct import_statement *statement, struct import_vrid *vrid)
+static void parse_instance_statement(const struct import_statement *statement,
+                                     struct import_vrid_entry *vrid)
 {
     const char *const keyword = statement->tokens[0], *const token =
-                                                          import_tree_token(statement, 1);
+                                                          import_tree_get_token(statement, 1);
     int64_t number;
 
     if (strcmp(keyword, "virtual_ipaddress") == 0) {
@@ -119,28 +121,28 @@ static bool is_vrrp_instance(const struct import_statement *statement)
  * keepalived also reads the content of unknown blocks, so vrrp_instance blocks are searched at any
  * depth.
  */
-int import_other_daemon_read_vrids(const struct import_host *host, const char *path,
+int import_other_daemon_read_vrids(const struct import_host_ops *host, const char *path,
                                    struct import_vrid_list *ret_vrids, struct err *err)
 {
     struct arena *const arena = arena_new();
     /* The diagnostics are discarded, because keepalived reports its own errors. */
     struct import_diag_list diags = {.arena = arena};
     const struct import_text_params params = {
-        .path = path, .config_id = host->name, .host = host, .arena = arena, .diags = &diags};
+        .path = path, .node_name = host->name, .host = host, .arena = arena, .diags = &diags};
 
     if (arena == NULL)
         return err_set(err, ENOMEM, "no memory");
-    const struct import_statement *const root = import_text_read(&params, err);
+    const struct import_statement *const root = import_text_parse_file(&params, err);
     ret_vrids->count = 0;
     for (const struct import_statement *statement = root;
          statement != NULL && ret_vrids->count < IMPORT_VRIDS_MAX;
          statement = find_next_statement(statement, root)) {
-        struct import_vrid vrid = {.family = AF_INET};
+        struct import_vrid_entry vrid = {.family = AF_INET};
         if (!is_vrrp_instance(statement))
             continue;
         for (const struct import_statement *line = statement->first_child;
              line != NULL && !is_vrrp_instance(line); line = find_next_statement(line, statement))
-            parse_statement(line, &vrid);
+            parse_instance_statement(line, &vrid);
         if (vrid.vrid != 0)
             ret_vrids->list[ret_vrids->count++] = vrid;
     }
@@ -148,36 +150,37 @@ int import_other_daemon_read_vrids(const struct import_host *host, const char *p
     return root != NULL ? 0 : -EACCES;
 }
 
-static bool reload_vrids(struct import_other_daemon *daemon_state)
+static bool reload_vrids(struct import_other_vrrp_daemon *daemon_state)
 {
     const int64_t current_mtime_ns = get_config_mtime_ns();
-    const struct import_host host = import_host_local();
+    const struct import_host_ops host = import_host_get_local_ops();
     struct err err;
 
     if (daemon_state->is_running && daemon_state->has_vrids &&
-        daemon_state->config_read_mtime_ns == current_mtime_ns)
+        daemon_state->last_config_mtime_ns == current_mtime_ns)
         return false;
     const bool had_vrids = daemon_state->has_vrids;
     daemon_state->has_vrids =
         current_mtime_ns != 0 && import_other_daemon_read_vrids(&host, IMPORT_KEEPALIVED_CONF,
                                                                 &daemon_state->vrids, &err) == 0;
-    daemon_state->config_read_mtime_ns = current_mtime_ns;
+    daemon_state->last_config_mtime_ns = current_mtime_ns;
     return daemon_state->has_vrids || had_vrids;
 }
 
-bool import_other_daemon_poll(struct import_other_daemon *daemon_state)
+bool import_other_daemon_poll(struct import_other_vrrp_daemon *daemon_state)
 {
     const bool was_running = daemon_state->is_running;
 
-    if (!daemon_state->has_vrrp_uid)
-        daemon_state->vrrp_uid =
-            lookup_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
-    daemon_state->has_vrrp_uid = true;
+    if (!daemon_state->has_looked_up_uid)
+        daemon_state->regha_vrrp_uid =
+            lookup_regha_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
+    daemon_state->has_looked_up_uid = true;
     /*
      * If the regha-vrrp user does not exist, regha-vrrp's sockets cannot be distinguished from
      * another daemon's.
      */
-    if (daemon_state->vrrp_uid == NO_UID || !has_other_vrrp_socket(daemon_state->vrrp_uid)) {
+    if (daemon_state->regha_vrrp_uid == NO_UID ||
+        !has_other_vrrp_socket(daemon_state->regha_vrrp_uid)) {
         daemon_state->is_running = daemon_state->has_vrids = false;
         return was_running;
     }
@@ -186,13 +189,13 @@ bool import_other_daemon_poll(struct import_other_daemon *daemon_state)
     return has_changed || !was_running;
 }
 
-bool import_other_daemon_uses_vrid(const struct import_other_daemon *daemon_state,
+bool import_other_daemon_uses_vrid(const struct import_other_vrrp_daemon *daemon_state,
                                    const struct vrrp_params *params)
 {
     if (!daemon_state->is_running || !daemon_state->has_vrids)
         return false;
     for (size_t i = 0; i < daemon_state->vrids.count; i++) {
-        const struct import_vrid *const entry = &daemon_state->vrids.list[i];
+        const struct import_vrid_entry *const entry = &daemon_state->vrids.list[i];
         if (entry->vrid == params->vrid &&
             router_family_count_addresses(params, entry->family) > 0 &&
             (entry->interface[0] == '\0' || params->interface[0] == '\0' ||

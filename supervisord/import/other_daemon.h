@@ -19,44 +19,44 @@
 /* The VRIDs that a keepalived.conf configures, and their interfaces. */
 struct import_vrid_list {
     size_t count;
-    struct import_vrid {
+    struct import_vrid_entry {
         uint8_t vrid;
         uint8_t family;
         char interface[IFNAMSIZ]; /* "" if not set. */
     } list[IMPORT_VRIDS_MAX];
 };
 
-struct import_other_daemon {
+struct import_other_vrrp_daemon {
     /*
      * Whether `vrrp_uid` has been looked up. It is the uid of the regha-vrrp user, or -1 if that
      * user does not exist.
      */
-    bool has_vrrp_uid;
-    unsigned vrrp_uid;
+    bool has_looked_up_uid;
+    unsigned regha_vrrp_uid;
     bool is_running; /* Another VRRP daemon is running. */
     bool has_vrids;  /* `vrids` is valid. */
     /* Mtime of keepalived.conf when it was last read; 0 if it was never read. */
-    int64_t config_read_mtime_ns;
+    int64_t last_config_mtime_ns;
     struct import_vrid_list vrids;
 };
 
 /* Returns true if a row of /proc/net/raw is a socket for `protocol` whose owner is not `uid`. */
-bool import_other_daemon_is_foreign_socket(const char *row, unsigned protocol, unsigned uid);
+bool import_other_daemon_is_other_user_socket(const char *row, unsigned protocol, unsigned uid);
 
 /*
  * Reads the VRIDs from a keepalived.conf. Returns 0, or a negative errno with a message in `err`.
  */
-int import_other_daemon_read_vrids(const struct import_host *host, const char *path,
+int import_other_daemon_read_vrids(const struct import_host_ops *host, const char *path,
                                    struct import_vrid_list *ret_vrids, struct err *err);
 
 /*
  * Checks again whether another VRRP daemon is running and which VRIDs it uses. Returns true if
  * anything changed.
  */
-bool import_other_daemon_poll(struct import_other_daemon *daemon_state);
+bool import_other_daemon_poll(struct import_other_vrrp_daemon *daemon_state);
 
 /* Returns true if the other daemon uses the VRID of `params` with the same family and interface. */
-bool import_other_daemon_uses_vrid(const struct import_other_daemon *daemon_state,
+bool import_other_daemon_uses_vrid(const struct import_other_vrrp_daemon *daemon_state,
                                    const struct vrrp_params *params);
 
 #endif

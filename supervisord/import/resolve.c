@@ -5,69 +5,77 @@
 
 #include "vrrp/params.h"
 
-#define US_PER_CS        10000
-#define US_PER_S         1000000
-#define PRIORITY_OWNER   255
-#define PRIORITY_DEFAULT 100
-#define REQUIRED_TTL     255
+#define US_PER_CENTISECOND     10000
+#define US_PER_S               1000000
+#define PRIORITY_ADDRESS_OWNER 255
+#define PRIORITY_DEFAULT       100
+#define REQUIRED_TTL           255
 
 /*
  * Sets the priority of an instance that has none. "state MASTER" implies the owner priority 255,
  * which is imported as 254; otherwise it is 100.
  */
-static void apply_default_priority(struct import_source *source, struct import_router *router,
+static void apply_default_priority(struct import_source_file *source, struct import_router *router,
                                    const struct import_statement *instance)
 {
     if (router->priority.text != NULL)
         return;
-    router->is_address_owner = router->is_state_master;
-    router->original_priority = router->is_state_master ? PRIORITY_OWNER : PRIORITY_DEFAULT;
-    router->priority = (struct import_value){router->is_state_master ? "254" : "100", router->loc};
-    if (router->is_state_master)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, instance,
-                           "priority 254: without one keepalived gives \"state MASTER\" 255, which "
-                           "says that the node owns the addresses; write 255 if it does");
+    router->is_address_owner = router->is_initial_state_master;
+    router->original_priority =
+        router->is_initial_state_master ? PRIORITY_ADDRESS_OWNER : PRIORITY_DEFAULT;
+    router->priority =
+        (struct import_value){router->is_initial_state_master ? "254" : "100", router->loc};
+    if (router->is_initial_state_master)
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, instance,
+            "priority 254: without one keepalived gives \"state MASTER\" 255, which "
+            "says that the node owns the addresses; write 255 if it does");
 }
 
 /* Fills in missing values from global_defs, or else from keepalived's defaults. */
-static void apply_defaults(struct import_source *source, struct import_router *router,
+static void apply_defaults(struct import_source_file *source, struct import_router *router,
                            const struct import_statement *instance)
 {
-    const struct import_value *const globals = source->globals.values;
+    const struct import_value *const globals = source->global_defaults.values;
     struct import_value *const values = router->values;
 
-    if (values[IMPORT_KEY_VERSION].text == NULL && router->has_ipv6)
-        values[IMPORT_KEY_VERSION] = (struct import_value){
-            "3", globals[IMPORT_KEY_VERSION].text ? globals[IMPORT_KEY_VERSION].loc : router->loc};
-    for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
+    if (values[IMPORT_SETTING_VRRP_VERSION].text == NULL && router->has_ipv6)
+        values[IMPORT_SETTING_VRRP_VERSION] =
+            (struct import_value){"3", globals[IMPORT_SETTING_VRRP_VERSION].text
+                                           ? globals[IMPORT_SETTING_VRRP_VERSION].loc
+                                           : router->loc};
+    for (size_t key = 0; key < IMPORT_SETTING_COUNT; key++)
         if (values[key].text == NULL && globals[key].text != NULL)
             values[key] = globals[key];
-    if (values[IMPORT_KEY_VERSION].text == NULL)
-        values[IMPORT_KEY_VERSION] = (struct import_value){"2", router->loc};
-    if (values[IMPORT_KEY_PREEMPT].text == NULL)
-        values[IMPORT_KEY_PREEMPT] = (struct import_value){"true", router->loc};
+    if (values[IMPORT_SETTING_VRRP_VERSION].text == NULL)
+        values[IMPORT_SETTING_VRRP_VERSION] = (struct import_value){"2", router->loc};
+    if (values[IMPORT_SETTING_PREEMPT].text == NULL)
+        values[IMPORT_SETTING_PREEMPT] = (struct import_value){"true", router->loc};
     apply_default_priority(source, router, instance);
 }
 
 /* Rounds the advert interval: VRRPv2 uses seconds and VRRPv3 centiseconds. */
-static void round_advert_interval(struct import_source *source, struct import_router *router,
+static void round_advert_interval(struct import_source_file *source, struct import_router *router,
                                   const struct import_statement *instance)
 {
-    struct import_value *const value = &router->values[IMPORT_KEY_ADVERT_INTERVAL];
-    const bool uses_whole_seconds = strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0;
-    const int64_t step_us = uses_whole_seconds ? US_PER_S : US_PER_CS;
-    const int64_t configured_us = router->interval_us > 0 ? router->interval_us : US_PER_S;
-    int64_t interval_us = (configured_us + step_us / 2) / step_us * step_us;
+    struct import_value *const value = &router->values[IMPORT_SETTING_ADVERT_INTERVAL];
+    const bool uses_whole_seconds =
+        strcmp(router->values[IMPORT_SETTING_VRRP_VERSION].text, "2") == 0;
+    const int64_t resolution_us = uses_whole_seconds ? US_PER_S : US_PER_CENTISECOND;
+    const int64_t configured_interval_us =
+        router->advert_interval_us > 0 ? router->advert_interval_us : US_PER_S;
+    int64_t interval_us =
+        (configured_interval_us + resolution_us / 2) / resolution_us * resolution_us;
 
     if (interval_us == 0)
-        interval_us = step_us;
-    if (interval_us != configured_us)
-        import_diag_add(source->diags, IMPORT_DIAG_CHANGED, value->loc, "advert_int",
+        interval_us = resolution_us;
+    if (interval_us != configured_interval_us)
+        import_diag_add(source->diags, IMPORT_DIAG_SETTING_CHANGED, value->loc, "advert_int",
                         uses_whole_seconds ? "a whole second, which is what version 2 counts"
                                            : "a multiple of 10ms");
     if (interval_us * 1000 > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-                           "advert_int must be at most 40s");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+                             "advert_int must be at most 40s");
     if (value->loc.file == NULL)
         value->loc = router->loc;
     value->text = import_model_format_duration(source->arena, interval_us);
@@ -77,7 +85,7 @@ static void round_advert_interval(struct import_source *source, struct import_ro
  * Reports each virtual_ipaddress_excluded address as not imported. regha would list the address in
  * its adverts, and a keepalived peer drops adverts whose address list differs from its own.
  */
-static void report_excluded_addresses(struct import_source *source,
+static void report_excluded_addresses(struct import_source_file *source,
                                       const struct import_router *router)
 {
     for (const struct import_list_item *item = router->excluded_addresses.first; item;
@@ -97,118 +105,124 @@ static void report_excluded_addresses(struct import_source *source,
  * RFC 9568 section 7.1 requires receivers to check for TTL 255. keepalived sends unicast adverts
  * with TTL 255 over IPv4, but with the host's default hop limit over IPv6.
  */
-static void check_unicast_ttl(struct import_source *source, const struct import_router *router,
+static void check_unicast_ttl(struct import_source_file *source, const struct import_router *router,
                               const struct import_statement *instance)
 {
     if (router->unicast_peers.count == 0 || router->unicast_ttl == REQUIRED_TTL)
         return;
     if (router->unicast_ttl == 0 && router->has_ipv6)
-        import_rule_report(
+        import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, instance,
             "unicast over IPv6 leaves with the hop limit of the host, mostly 64, and "
             "regha drops it, so two nodes are Active: write unicast_ttl 255 in every "
             "keepalived.conf before you migrate");
     if (router->unicast_ttl != 0)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-                           "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
-                           "Active: change it in every keepalived.conf before you migrate");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+            "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
+            "Active: change it in every keepalived.conf before you migrate");
 }
 
 /* keepalived ignores nopreempt and preempt_delay if they conflict with other settings. */
-static void check_preempt(struct import_source *source, struct import_router *router,
-                          const struct import_statement *instance, bool is_strict)
+static void check_preempt_conflicts(struct import_source_file *source, struct import_router *router,
+                                    const struct import_statement *instance, bool is_strict)
 {
-    const bool begins_as_master =
-        router->has_state && !is_strict ? router->is_state_master : router->is_address_owner;
-    struct import_value *const preempt = &router->values[IMPORT_KEY_PREEMPT];
-    struct import_value *const delay = &router->values[IMPORT_KEY_PREEMPT_DELAY];
+    const bool starts_as_master = router->has_initial_state && !is_strict
+                                      ? router->is_initial_state_master
+                                      : router->is_address_owner;
+    struct import_value *const preempt = &router->values[IMPORT_SETTING_PREEMPT];
+    struct import_value *const preempt_delay = &router->values[IMPORT_SETTING_PREEMPT_DELAY];
 
-    if ((begins_as_master || router->is_address_owner) &&
+    if ((starts_as_master || router->is_address_owner) &&
         import_diag_streq(preempt->text, "false")) {
-        import_rule_report(
-            source, IMPORT_DIAG_CHANGED, instance,
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, instance,
             "preempt = true: with \"state MASTER\" or priority 255 keepalived ignores "
             "nopreempt");
         preempt->text = "true";
     }
-    if (delay->text == NULL ||
-        !(begins_as_master || is_strict || import_diag_streq(preempt->text, "false")))
+    if (preempt_delay->text == NULL ||
+        !(starts_as_master || is_strict || import_diag_streq(preempt->text, "false")))
         return;
     import_diag_add(
-        source->diags, IMPORT_DIAG_LEFT_OUT, delay->loc, "preempt_delay",
+        source->diags, IMPORT_DIAG_SETTING_DROPPED, preempt_delay->loc, "preempt_delay",
         "keepalived ignores it with \"state MASTER\", with nopreempt and in strict mode");
-    *delay = (struct import_value){0};
+    *preempt_delay = (struct import_value){0};
 }
 
 /*
  * Checks the settings of a vrrp_instance for conflicts and omissions. For example, keepalived
  * ignores a password with VRRPv3.
  */
-static void check_instance(struct import_source *source, struct import_router *router,
-                           const struct import_statement *instance)
+static void check_instance_settings(struct import_source_file *source, struct import_router *router,
+                                    const struct import_statement *instance)
 {
-    struct import_value *const password = &router->values[IMPORT_KEY_LEGACY_PASSWORD];
-    const bool is_strict = router->has_strict_mode ? router->is_strict : source->is_strict;
+    struct import_value *const password = &router->values[IMPORT_SETTING_VRRPV2_PASSWORD];
+    const bool is_strict =
+        router->has_strict_mode_setting ? router->is_strict_mode : source->is_strict_mode;
 
     if (password->text != NULL && is_strict) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, instance,
-                           "its password: in strict mode keepalived 2 sends none; one that still "
-                           "does is seen in \"reghactl show errors\" as authentication");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, instance,
+                             "its password: in strict mode keepalived 2 sends none; one that still "
+                             "does is seen in \"reghactl show errors\" as authentication");
         password->text = NULL;
     }
-    check_preempt(source, router, instance, is_strict);
+    check_preempt_conflicts(source, router, instance, is_strict);
     if (router->required_probes.count > 0 &&
-        router->notify_scripts[IMPORT_STATE_FAULT].text != NULL)
-        import_rule_report(
-            source, IMPORT_DIAG_CHANGED, instance,
+        router->notify_scripts[IMPORT_NOTIFY_STATE_FAULT].text != NULL)
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, instance,
             "notify_fault is told when the link is lost; a node whose check fails is "
             "a Backup, and notify_backup is told");
     round_advert_interval(source, router, instance);
     report_excluded_addresses(source, router);
     check_unicast_ttl(source, router, instance);
-    if (password->text != NULL && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") != 0) {
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, instance,
-                           "its authentication: version 3 has none, keepalived did not send it");
+    if (password->text != NULL &&
+        strcmp(router->values[IMPORT_SETTING_VRRP_VERSION].text, "2") != 0) {
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, instance,
+                             "its authentication: version 3 has none, keepalived did not send it");
         password->text = NULL;
     }
-    if (router->values[IMPORT_KEY_INTERFACE].text == NULL && router->unicast_peers.count == 0)
-        import_rule_report(
+    if (router->values[IMPORT_SETTING_INTERFACE].text == NULL && router->unicast_peers.count == 0)
+        import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, instance,
             "names no interface, and keepalived does not start with it: see that this "
             "is the file in use, with the node's name as in its @ lines, and name the "
             "interface; else it is the one whose network has the first address");
     if (router->vrid.text == NULL)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no virtual_router_id");
-    if (router->has_ipv6 && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-                           "version 2 has no IPv6: say version 3");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+                             "has no virtual_router_id");
+    if (router->has_ipv6 && strcmp(router->values[IMPORT_SETTING_VRRP_VERSION].text, "2") == 0)
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+                             "version 2 has no IPv6: say version 3");
     if (router->addresses.count == 0)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no address");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no address");
     if (router->addresses.count > VRRP_PARAMS_ADDRESSES_MAX)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-                           "has more than 20 addresses: make two virtual routers of it, once no "
-                           "keepalived is left");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+                             "has more than 20 addresses: make two virtual routers of it, once no "
+                             "keepalived is left");
 }
 
-void import_resolve_instance(struct import_source *source, struct import_router *router,
-                             const struct import_statement *instance)
+void import_resolve_instance_settings(struct import_source_file *source,
+                                      struct import_router *router,
+                                      const struct import_statement *instance)
 {
     apply_defaults(source, router, instance);
-    check_instance(source, router, instance);
+    check_instance_settings(source, router, instance);
 }
 
 /*
  * keepalived ignores tracked scripts with a weight at priority 255 and in sync groups. They are
  * still imported as required probes, because the operator evidently meant them to take effect.
  */
-void import_resolve_ignored_weights(struct import_source *source)
+void import_resolve_report_ignored_weights(struct import_source_file *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
-        const bool group_ignores_weights =
-            router->values[IMPORT_KEY_GROUP].text != NULL && !router->has_group_weights;
+        const bool group_ignores_weights = router->values[IMPORT_SETTING_SYNC_GROUP].text != NULL &&
+                                           !router->has_sync_group_tracking_weight;
         for (const struct import_list_item *item = router->weighted_scripts.first;
              item != NULL && (router->is_address_owner || group_ignores_weights); item = item->next)
-            import_diag_add(source->diags, IMPORT_DIAG_CHANGED, item->loc, item->text,
+            import_diag_add(source->diags, IMPORT_DIAG_SETTING_CHANGED, item->loc, item->text,
                             "required: keepalived ignores a script with a weight where the "
                             "priority is 255 and in a vrrp_sync_group");
     }

@@ -14,13 +14,14 @@
  * Applies keepalived's defaults to the virtual router that was converted from the vrrp_instance
  * block `instance`. Adds diagnostics where the result differs from keepalived.conf.
  */
-void import_resolve_instance(struct import_source *source, struct import_router *router,
-                             const struct import_statement *instance);
+void import_resolve_instance_settings(struct import_source_file *source,
+                                      struct import_router *router,
+                                      const struct import_statement *instance);
 
 /*
  * Adds diagnostics for weighted scripts that keepalived ignores. Call this after the sync groups
  * are parsed.
  */
-void import_resolve_ignored_weights(struct import_source *source);
+void import_resolve_report_ignored_weights(struct import_source_file *source);
 
 #endif

@@ -8,8 +8,8 @@
 
 #define QUOTED_TEXT_BYTES 128
 
-void import_rule_report(struct import_source *source, enum import_diag_kind kind,
-                        const struct import_statement *statement, const char *reason)
+void import_rule_add_diag(struct import_source_file *source, enum import_diag_kind kind,
+                          const struct import_statement *statement, const char *reason)
 {
     char tokens[QUOTED_TEXT_BYTES], subject[QUOTED_TEXT_BYTES + 32];
 
@@ -21,13 +21,14 @@ void import_rule_report(struct import_source *source, enum import_diag_kind kind
     import_diag_add(source->diags, kind, statement->loc, subject, reason);
 }
 
-void import_rule_report_redacted(struct import_source *source, enum import_diag_kind kind,
-                                 const struct import_statement *statement, const char *reason)
+void import_rule_add_redacted_diag(struct import_source_file *source, enum import_diag_kind kind,
+                                   const struct import_statement *statement, const char *reason)
 {
-    import_diag_add(source->diags, kind, statement->loc, import_tree_token(statement, 0), reason);
+    import_diag_add(source->diags, kind, statement->loc, import_tree_get_token(statement, 0),
+                    reason);
 }
 
-static bool rule_matches(const struct import_rule *rule, const char *keyword)
+static bool rule_matches(const struct import_keyword_rule *rule, const char *keyword)
 {
     const char *pattern = rule->keyword;
 
@@ -65,12 +66,13 @@ static bool is_nested_block(const struct import_statement *statement)
     return statement->is_block && statement->parent->parent != NULL;
 }
 
-static void report_unknown_keyword(struct import_source *source,
+static void report_unknown_keyword(struct import_source_file *source,
                                    const struct import_statement *statement)
 {
     const bool is_ascii = is_printable_ascii(statement->tokens[0]);
-    const enum import_diag_kind kind =
-        is_ascii && !is_nested_block(statement) ? IMPORT_DIAG_LEFT_OUT : IMPORT_DIAG_INVALID;
+    const enum import_diag_kind kind = is_ascii && !is_nested_block(statement)
+                                           ? IMPORT_DIAG_SETTING_DROPPED
+                                           : IMPORT_DIAG_INVALID_INPUT;
     const char *reason = "has no counterpart";
 
     if (!is_ascii)
@@ -83,13 +85,13 @@ static void report_unknown_keyword(struct import_source *source,
     if (may_contain_password(statement))
         import_diag_add(source->diags, kind, statement->loc, "authentication", reason);
     else
-        import_rule_report(source, kind, statement, reason);
+        import_rule_add_diag(source, kind, statement, reason);
 }
 
-void import_rule_apply(const struct import_rule *rules, struct import_source *source,
+void import_rule_apply(const struct import_keyword_rule *rules, struct import_source_file *source,
                        const struct import_statement *statement, void *target)
 {
-    const struct import_rule *rule = rules;
+    const struct import_keyword_rule *rule = rules;
 
     while (rule->keyword != NULL && !rule_matches(rule, statement->tokens[0]))
         rule++;
@@ -102,51 +104,54 @@ void import_rule_apply(const struct import_rule *rules, struct import_source *so
     if (has_unexpected_block)
         report_unknown_keyword(source, statement);
     if (rule->requires_block && !statement->is_block)
-        import_rule_report(
-            source, IMPORT_DIAG_INVALID, statement,
+        import_rule_add_diag(
+            source, IMPORT_DIAG_INVALID_INPUT, statement,
             "has no \"{ ... }\": keepalived takes what follows for it, and may not start");
-    if (rule->handle != NULL)
-        rule->handle(source, statement, target);
-    if (rule->read != NULL)
-        rule->read(source, statement, &((struct import_router *)target)->values[rule->key]);
+    if (rule->handler != NULL)
+        rule->handler(source, statement, target);
+    if (rule->parse_value != NULL)
+        rule->parse_value(source, statement,
+                          &((struct import_router *)target)->values[rule->setting]);
     if (rule->reason != NULL && !has_unexpected_block)
-        import_rule_report(source, rule->kind, statement, rule->reason);
+        import_rule_add_diag(source, rule->diag_kind, statement, rule->reason);
 }
 
-void import_rule_apply_all(const struct import_rule *rules, struct import_source *source,
-                           const struct import_statement *block, void *target)
+void import_rule_apply_to_block(const struct import_keyword_rule *rules,
+                                struct import_source_file *source,
+                                const struct import_statement *block, void *target)
 {
     for (const struct import_statement *statement = block->first_child; statement != NULL;
          statement = statement->next)
         import_rule_apply(rules, source, statement, target);
 }
 
-bool import_rule_parse_number(struct import_source *source,
+bool import_rule_parse_number(struct import_source_file *source,
                               const struct import_statement *statement, int64_t *ret_number)
 {
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     if (token != NULL && import_token_parse_number(token, ret_number))
         return true;
-    import_rule_report(source, IMPORT_DIAG_INVALID, statement,
-                       "must have a whole number, and is left out");
+    import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                         "must have a whole number, and is left out");
     return false;
 }
 
-bool import_rule_parse_seconds(struct import_source *source,
+bool import_rule_parse_seconds(struct import_source_file *source,
                                const struct import_statement *statement, int64_t *ret_us)
 {
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     if (token != NULL && import_token_parse_seconds(token, ret_us))
         return true;
-    import_rule_report(source, IMPORT_DIAG_INVALID, statement,
-                       "must have a time in seconds, and is left out");
+    import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                         "must have a time in seconds, and is left out");
     return false;
 }
 
-void import_rule_read_version(struct import_source *source,
-                              const struct import_statement *statement, struct import_value *value)
+void import_rule_read_vrrp_version(struct import_source_file *source,
+                                   const struct import_statement *statement,
+                                   struct import_value *value)
 {
     int64_t number;
 
@@ -156,11 +161,11 @@ void import_rule_read_version(struct import_source *source,
         import_model_set_value(value, import_model_format_number(source->arena, number),
                                statement->loc);
     else
-        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, statement,
-                           "neither 2 nor 3, and keepalived ignores it");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
+                             "neither 2 nor 3, and keepalived ignores it");
 }
 
-void import_rule_read_duration(struct import_source *source,
+void import_rule_read_duration(struct import_source_file *source,
                                const struct import_statement *statement, struct import_value *value)
 {
     int64_t duration_us;
@@ -170,8 +175,9 @@ void import_rule_read_duration(struct import_source *source,
                                statement->loc);
 }
 
-void import_rule_read_delay(struct import_source *source, const struct import_statement *statement,
-                            struct import_value *value)
+void import_rule_read_nonzero_duration(struct import_source_file *source,
+                                       const struct import_statement *statement,
+                                       struct import_value *value)
 {
     int64_t delay_us;
 
@@ -180,32 +186,33 @@ void import_rule_read_delay(struct import_source *source, const struct import_st
                                statement->loc);
 }
 
-void import_rule_read_text(struct import_source *source, const struct import_statement *statement,
-                           struct import_value *value)
+void import_rule_read_text(struct import_source_file *source,
+                           const struct import_statement *statement, struct import_value *value)
 {
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     if (token != NULL)
-        import_model_set_value(value, import_model_quote(source->arena, token), statement->loc);
+        import_model_set_value(value, import_model_quote_string(source->arena, token),
+                               statement->loc);
 }
 
-void import_rule_handle_multicast_group(struct import_source *source,
+void import_rule_handle_multicast_group(struct import_source_file *source,
                                         const struct import_statement *statement, void *target)
 {
-    const char *const token = import_tree_token(statement, 1);
+    const char *const token = import_tree_get_token(statement, 1);
 
     (void)target;
     if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                           "the group is always 224.0.0.18 or ff02::12: change it in every "
-                           "keepalived.conf before you migrate");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                             "the group is always 224.0.0.18 or ff02::12: change it in every "
+                             "keepalived.conf before you migrate");
 }
 
-void import_rule_handle_hmac(struct import_source *source, const struct import_statement *statement,
-                             void *target)
+void import_rule_handle_auth_hmac(struct import_source_file *source,
+                                  const struct import_statement *statement, void *target)
 {
     (void)target;
-    import_rule_report_redacted(
+    import_rule_add_redacted_diag(
         source, IMPORT_DIAG_NEEDS_REVIEW, statement,
         "adverts with such a trailer are refused, and none is sent: leave it "
         "out in every keepalived.conf before you migrate, else two nodes are "

@@ -12,32 +12,33 @@
 #define BYTE_ORDER_MARK      "\xef\xbb\xbf"
 #define DEFINITION_BYTES_MAX 65536 /* Maximum size of a multi-line definition. */
 
-struct reader {
+struct config_reader {
     const struct import_text_params *params;
-    struct import_expand expand;
+    struct import_expander expand;
     struct import_tree tree;
     unsigned depth;
     unsigned file_count;
-    struct import_location include_loc; /* Location of the current include statement. */
-    const char *dir;                    /* Directory of the current file. */
-    char *continuation;                 /* The continuation lines collected so far. */
-    size_t continuation_bytes;
-    struct import_location continuation_loc;
+    struct import_source_location include_loc; /* Location of the current include statement. */
+    const char *dir;                           /* Directory of the current file. */
+    char *definition_text;                     /* The continuation lines collected so far. */
+    size_t definition_bytes;
+    struct import_source_location definition_loc;
 };
 
-static int read_config_file(struct reader *reader, const char *path, struct err *err);
+static int read_config_file(struct config_reader *config_reader, const char *path, struct err *err);
 
-static void report_invalid(struct reader *reader, struct import_location loc, const char *subject,
-                           const char *reason)
+static void report_invalid_input(struct config_reader *config_reader,
+                                 struct import_source_location loc, const char *subject,
+                                 const char *reason)
 {
-    import_diag_add(reader->params->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
+    import_diag_add(config_reader->params->diags, IMPORT_DIAG_INVALID_INPUT, loc, subject, reason);
 }
 
-static void add_line(void *owner, struct import_location loc, const char *line)
+static void add_line_to_tree(void *owner, struct import_source_location loc, const char *line)
 {
-    struct reader *const reader = owner;
+    struct config_reader *const config_reader = owner;
 
-    import_tree_add_line(&reader->tree, loc, line);
+    import_tree_add_line(&config_reader->tree, loc, line);
 }
 
 /*
@@ -48,70 +49,75 @@ static const char *parse_include_pattern(const char *line)
 {
     static const char keyword[] = "include";
 
-    line = import_token_skip_blanks(line);
+    line = import_token_skip_whitespace(line);
     if (strncmp(line, keyword, sizeof(keyword) - 1) != 0)
         return NULL;
     line += sizeof(keyword) - 1;
     if (*line != '\0' && strchr("rmwba", *line) != NULL)
         line++;
-    return *line == ' ' || *line == '\t' ? import_token_skip_blanks(line) : NULL;
+    return *line == ' ' || *line == '\t' ? import_token_skip_whitespace(line) : NULL;
 }
 
 static void include_file(void *owner, const char *path)
 {
-    struct reader *const reader = owner;
+    struct config_reader *const config_reader = owner;
     struct err err;
 
-    if (read_config_file(reader, path, &err) < 0)
-        report_invalid(reader, reader->include_loc, path, err.text);
+    if (read_config_file(config_reader, path, &err) < 0)
+        report_invalid_input(config_reader, config_reader->include_loc, path, err.text);
 }
 
-static void handle_include(struct reader *reader, struct import_location loc, const char *pattern)
+static void handle_include(struct config_reader *config_reader, struct import_source_location loc,
+                           const char *pattern)
 {
-    const struct import_host *const host = reader->params->host;
-    const struct import_location include_loc = reader->include_loc;
+    const struct import_host_ops *const host = config_reader->params->host;
+    const struct import_source_location include_loc = config_reader->include_loc;
     char path[IMPORT_HOST_PATH_BYTES];
     const int length =
-        snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : reader->dir, pattern);
+        snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : config_reader->dir, pattern);
 
     if (length < 0 || (size_t)length >= sizeof(path)) {
-        report_invalid(reader, loc, pattern, "the name is too long, nothing is included");
+        report_invalid_input(config_reader, loc, pattern,
+                             "the name is too long, nothing is included");
         return;
     }
-    if (reader->depth >= IMPORT_TEXT_INCLUDE_DEPTH_MAX) {
-        report_invalid(reader, loc, pattern, "includes within includes, too deep: not read");
+    if (config_reader->depth >= IMPORT_TEXT_INCLUDE_DEPTH_MAX) {
+        report_invalid_input(config_reader, loc, pattern,
+                             "includes within includes, too deep: not read");
         return;
     }
-    reader->include_loc = loc;
-    reader->depth++;
-    if (host->find_files(host->owner, path, include_file, reader) < 0)
-        report_invalid(reader, loc, pattern, "there is no such file to include");
-    reader->depth--;
-    reader->include_loc = include_loc;
+    config_reader->include_loc = loc;
+    config_reader->depth++;
+    if (host->find_files(host->owner, path, include_file, config_reader) < 0)
+        report_invalid_input(config_reader, loc, pattern, "there is no such file to include");
+    config_reader->depth--;
+    config_reader->include_loc = include_loc;
 }
 
 /* Appends a line to the current multi-line definition. */
-static void append_continuation(struct reader *reader, struct import_location loc, const char *line)
+static void append_definition_line(struct config_reader *config_reader,
+                                   struct import_source_location loc, const char *line)
 {
     const size_t line_bytes = strlen(line);
 
-    if (reader->continuation_bytes == 0)
-        reader->continuation_loc = loc;
-    if (reader->continuation_bytes + line_bytes + 2 > DEFINITION_BYTES_MAX) {
-        report_invalid(reader, loc, "", "a definition of more than 65535 bytes: cut");
+    if (config_reader->definition_bytes == 0)
+        config_reader->definition_loc = loc;
+    if (config_reader->definition_bytes + line_bytes + 2 > DEFINITION_BYTES_MAX) {
+        report_invalid_input(config_reader, loc, "", "a definition of more than 65535 bytes: cut");
         return;
     }
-    if (reader->continuation_bytes > 0)
-        reader->continuation[reader->continuation_bytes++] = '\n';
-    memcpy(reader->continuation + reader->continuation_bytes, line, line_bytes + 1);
-    reader->continuation_bytes += line_bytes;
+    if (config_reader->definition_bytes > 0)
+        config_reader->definition_text[config_reader->definition_bytes++] = '\n';
+    memcpy(config_reader->definition_text + config_reader->definition_bytes, line, line_bytes + 1);
+    config_reader->definition_bytes += line_bytes;
 }
 
-static void flush_continuation(struct reader *reader)
+static void finish_multiline_definition(struct config_reader *config_reader)
 {
-    if (reader->continuation_bytes > 0)
-        import_expand_line(&reader->expand, reader->continuation_loc, reader->continuation);
-    reader->continuation_bytes = 0;
+    if (config_reader->definition_bytes > 0)
+        import_expand_line(&config_reader->expand, config_reader->definition_loc,
+                           config_reader->definition_text);
+    config_reader->definition_bytes = 0;
 }
 
 /* Returns true if the line ends with an unescaped backslash. */
@@ -125,21 +131,24 @@ static bool ends_with_backslash(const char *line)
     return backslash_count % 2 == 1;
 }
 
-static void read_definition(struct reader *reader, struct import_location loc, char *line)
+static void read_definition_line(struct config_reader *config_reader,
+                                 struct import_source_location loc, char *line)
 {
     const bool is_continued = ends_with_backslash(line);
 
     if (is_continued)
         line[strlen(line) - 1] = '\0';
-    append_continuation(reader, loc, line);
+    append_definition_line(config_reader, loc, line);
     if (!is_continued)
-        flush_continuation(reader);
+        finish_multiline_definition(config_reader);
 }
 
-static void read_line(struct reader *reader, struct import_location loc, char *line)
+static void read_line(struct config_reader *config_reader, struct import_source_location loc,
+                      char *line)
 {
     const char *const backslash = strrchr(line, '\\');
-    const bool is_continued = backslash != NULL && *import_token_skip_blanks(backslash + 1) == '\0';
+    const bool is_continued =
+        backslash != NULL && *import_token_skip_whitespace(backslash + 1) == '\0';
 
     import_token_strip_comment(line);
     const char *const pattern = parse_include_pattern(line);
@@ -151,36 +160,36 @@ static void read_line(struct reader *reader, struct import_location loc, char *l
     if (*line == '\0' && is_continued)
         return;
     if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
-        report_invalid(
-            reader, loc, "auth_pass",
+        report_invalid_input(
+            config_reader, loc, "auth_pass",
             "keepalived 2.2.7 may end its password at $_HASH or $_BANG: see with tcpdump -v "
             "which one it sends, and write that");
-    if (reader->continuation_bytes > 0 ||
-        (ends_with_backslash(line) && import_expand_is_definition(line))) {
-        read_definition(reader, loc, line);
+    if (config_reader->definition_bytes > 0 ||
+        (ends_with_backslash(line) && import_expand_is_variable_definition(line))) {
+        read_definition_line(config_reader, loc, line);
         return;
     }
     if (ends_with_backslash(line))
-        report_invalid(
-            reader, loc, "\\",
+        report_invalid_input(
+            config_reader, loc, "\\",
             "joins lines only in a definition: keepalived takes it for a part of the word "
             "before it, and reads the next line by itself; so it is here: mend the file");
     if (pattern != NULL)
-        handle_include(reader, loc, pattern);
+        handle_include(config_reader, loc, pattern);
     else
-        import_expand_line(&reader->expand, loc, line);
+        import_expand_line(&config_reader->expand, loc, line);
 }
 
-static void read_lines(struct reader *reader, const char *path, char *bytes)
+static void read_lines(struct config_reader *config_reader, const char *path, char *bytes)
 {
-    struct import_location loc = {.file = path};
+    struct import_source_location loc = {.file = path};
     char *rest = bytes;
 
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
         loc.line++;
-        read_line(reader, loc, line);
+        read_line(config_reader, loc, line);
     }
-    flush_continuation(reader);
+    finish_multiline_definition(config_reader);
 }
 
 /* Returns the directory part of `path` including the slash, or "". */
@@ -196,16 +205,16 @@ static char *copy_dirname(struct arena *arena, const char *path)
     return dir;
 }
 
-static void set_current_dir(struct reader *reader, const char *dir)
+static void set_current_dir(struct config_reader *config_reader, const char *dir)
 {
-    char *const pwd = arena_strdup(reader->params->arena, dir[0] ? dir : "./");
+    char *const pwd = arena_strdup(config_reader->params->arena, dir[0] ? dir : "./");
 
-    reader->dir = dir;
+    config_reader->dir = dir;
     if (pwd == NULL)
         return;
     if (pwd[1] != '\0')
         pwd[strlen(pwd) - 1] = '\0';
-    import_expand_define(&reader->expand, "_PWD", pwd);
+    import_expand_define_variable(&config_reader->expand, "_PWD", pwd);
 }
 
 /*
@@ -227,13 +236,13 @@ static const char *find_encoding_error(const struct file *file)
     return NULL;
 }
 
-static int read_config_file(struct reader *reader, const char *path, struct err *err)
+static int read_config_file(struct config_reader *config_reader, const char *path, struct err *err)
 {
-    const struct import_text_params *const params = reader->params;
-    const char *const previous_dir = reader->dir;
+    const struct import_text_params *const params = config_reader->params;
+    const char *const previous_dir = config_reader->dir;
     struct file file;
 
-    if (++reader->file_count > IMPORT_TEXT_FILES_MAX)
+    if (++config_reader->file_count > IMPORT_TEXT_FILES_MAX)
         return err_set(err, E2BIG, "more than 256 files: not read");
     const int r = params->host->read_file(params->host->owner, path, &file, err);
     if (r < 0)
@@ -242,39 +251,40 @@ static int read_config_file(struct reader *reader, const char *path, struct err 
     char *const dir = copy_dirname(params->arena, path);
     const char *const reason = find_encoding_error(&file);
     if (reason != NULL) {
-        report_invalid(reader, (struct import_location){path_copy, 1}, "", reason);
+        report_invalid_input(config_reader, (struct import_source_location){path_copy, 1}, "",
+                             reason);
     } else if (path_copy != NULL && dir != NULL) {
-        set_current_dir(reader, dir);
-        read_lines(reader, path_copy,
+        set_current_dir(config_reader, dir);
+        read_lines(config_reader, path_copy,
                    file.bytes + (strncmp(file.bytes, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0));
         if (previous_dir != NULL)
-            set_current_dir(reader, previous_dir);
+            set_current_dir(config_reader, previous_dir);
     }
     file_free(&file);
     return 0;
 }
 
-const struct import_statement *import_text_read(const struct import_text_params *params,
-                                                struct err *err)
+const struct import_statement *import_text_parse_file(const struct import_text_params *params,
+                                                      struct err *err)
 {
-    struct reader reader = {
+    struct config_reader config_reader = {
         .params = params,
-        .expand = {.arena = params->arena, .diags = params->diags, .config_id = params->config_id},
-        .continuation = arena_allocate(params->arena, 1, DEFINITION_BYTES_MAX),
+        .expand = {.arena = params->arena, .diags = params->diags, .node_name = params->node_name},
+        .definition_text = arena_allocate(params->arena, 1, DEFINITION_BYTES_MAX),
     };
 
-    if (reader.continuation == NULL ||
-        !import_tree_init(&reader.tree, params->arena, params->diags)) {
+    if (config_reader.definition_text == NULL ||
+        !import_tree_init(&config_reader.tree, params->arena, params->diags)) {
         err_set(err, ENOMEM, "no memory");
         return NULL;
     }
-    reader.expand.owner = &reader;
-    reader.expand.emit_line = add_line;
-    import_expand_define(&reader.expand, "_INSTANCE", params->config_id);
-    import_expand_define(&reader.expand, "_HASH", "#");
-    import_expand_define(&reader.expand, "_BANG", "!");
-    if (read_config_file(&reader, params->path, err) < 0)
+    config_reader.expand.owner = &config_reader;
+    config_reader.expand.emit_line = add_line_to_tree;
+    import_expand_define_variable(&config_reader.expand, "_INSTANCE", params->node_name);
+    import_expand_define_variable(&config_reader.expand, "_HASH", "#");
+    import_expand_define_variable(&config_reader.expand, "_BANG", "!");
+    if (read_config_file(&config_reader, params->path, err) < 0)
         return NULL;
-    import_tree_finish(&reader.tree);
-    return reader.tree.root;
+    import_tree_finish(&config_reader.tree);
+    return config_reader.tree.root;
 }

@@ -17,8 +17,8 @@
 struct import_text_params {
     const char *path;
     /* Name of the node, used for keepalived's "@id" conditionals and ${_INSTANCE}. */
-    const char *config_id;
-    const struct import_host *host;
+    const char *node_name;
+    const struct import_host_ops *host;
     struct arena *arena;
     struct import_diag_list *diags;
 };
@@ -27,7 +27,7 @@ struct import_text_params {
  * Returns the root node, whose children are the top-level statements, or NULL with a message in
  * `err` if the file cannot be read. Syntax errors and failed includes become diagnostics.
  */
-const struct import_statement *import_text_read(const struct import_text_params *params,
-                                                struct err *err);
+const struct import_statement *import_text_parse_file(const struct import_text_params *params,
+                                                      struct err *err);
 
 #endif

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#define US_PER_S     1000000
-#define SECONDS_MAX  1000000000 /* Largest accepted number; as seconds, about thirty years. */
-#define OCTAL_DIGITS 3
+#define US_PER_S                1000000
+#define PARSED_NUMBER_MAX       1000000000 /* Largest accepted number; as seconds, about thirty years. */
+#define OCTAL_ESCAPE_DIGITS_MAX 3
 
 static bool is_blank(char byte)
 {
@@ -17,7 +17,7 @@ static bool is_digit(char byte)
     return byte >= '0' && byte <= '9';
 }
 
-const char *import_token_skip_blanks(const char *text)
+const char *import_token_skip_whitespace(const char *text)
 {
     while (is_blank(*text))
         text++;
@@ -111,7 +111,7 @@ static char parse_escape(const char **rest)
     const char byte = **rest;
 
     if (byte >= '0' && byte <= '7')
-        return parse_numeric_escape(rest, 8, OCTAL_DIGITS);
+        return parse_numeric_escape(rest, 8, OCTAL_ESCAPE_DIGITS_MAX);
     (*rest)++;
     if (byte == 'x' && hex_digit_value(**rest) < 16)
         return parse_numeric_escape(rest, 16, SIZE_MAX);
@@ -123,35 +123,36 @@ static char parse_escape(const char **rest)
     return byte;
 }
 
-struct writer {
+struct token_writer {
     char *token;
     size_t size_bytes;
     size_t length_bytes;
 };
 
-static void append_byte(struct writer *writer, char byte)
+static void append_byte(struct token_writer *token_writer, char byte)
 {
     /* Replace NUL, which would silently truncate the token. */
-    if (writer->length_bytes + 1 < writer->size_bytes)
-        writer->token[writer->length_bytes] = byte == '\0' ? '?' : byte;
-    writer->length_bytes++;
+    if (token_writer->length_bytes + 1 < token_writer->size_bytes)
+        token_writer->token[token_writer->length_bytes] = byte == '\0' ? '?' : byte;
+    token_writer->length_bytes++;
 }
 
-enum import_token_kind import_token_next(const char **rest, char *token, size_t size_bytes)
+enum import_token_kind import_token_next_shell_style(const char **rest, char *token,
+                                                     size_t size_bytes)
 {
-    struct writer writer = {token, size_bytes, 0};
-    enum import_token_kind kind = IMPORT_TOKEN_PLAIN;
-    const char *cursor = import_token_skip_blanks(*rest);
+    struct token_writer token_writer = {token, size_bytes, 0};
+    enum import_token_kind kind = IMPORT_TOKEN_UNQUOTED;
+    const char *cursor = import_token_skip_whitespace(*rest);
     char quote = '\0';
 
     if (*cursor == '\0') {
         *rest = cursor;
-        return IMPORT_TOKEN_END;
+        return IMPORT_TOKEN_END_OF_LINE;
     }
     while (*cursor != '\0' && (quote != '\0' || !is_blank(*cursor))) {
         const char byte = *cursor++;
         if (byte == '\\' && *cursor != '\0') {
-            append_byte(&writer, parse_escape(&cursor));
+            append_byte(&token_writer, parse_escape(&cursor));
             kind = IMPORT_TOKEN_QUOTED;
         } else if (quote == '\0' && (byte == '"' || byte == '\'')) {
             quote = byte;
@@ -159,38 +160,40 @@ enum import_token_kind import_token_next(const char **rest, char *token, size_t 
         } else if (quote != '\0' && byte == quote) {
             quote = '\0';
         } else {
-            append_byte(&writer, byte);
+            append_byte(&token_writer, byte);
         }
     }
     *rest = cursor;
-    if (writer.length_bytes >= size_bytes) {
+    if (token_writer.length_bytes >= size_bytes) {
         token[size_bytes - 1] = '\0';
         return IMPORT_TOKEN_TOO_LONG;
     }
-    token[writer.length_bytes] = '\0';
+    token[token_writer.length_bytes] = '\0';
     return quote != '\0' ? IMPORT_TOKEN_UNCLOSED_QUOTE : kind;
 }
 
-enum import_token_kind import_token_next_plain(const char **rest, char *token, size_t size_bytes)
+enum import_token_kind import_token_next_keepalived_style(const char **rest, char *token,
+                                                          size_t size_bytes)
 {
-    struct writer writer = {token, size_bytes, 0};
-    const char *cursor = import_token_skip_blanks(*rest);
+    struct token_writer token_writer = {token, size_bytes, 0};
+    const char *cursor = import_token_skip_whitespace(*rest);
     const bool is_quoted = *cursor == '"';
 
     if (*cursor == '\0') {
         *rest = cursor;
-        return IMPORT_TOKEN_END;
+        return IMPORT_TOKEN_END_OF_LINE;
     }
     for (cursor += is_quoted;
          *cursor != '\0' && *cursor != '"' && (is_quoted || !is_blank(*cursor)); cursor++)
-        append_byte(&writer, *cursor);
+        append_byte(&token_writer, *cursor);
     const bool has_closing_quote = *cursor == '"';
     *rest = cursor + (is_quoted && has_closing_quote);
-    token[writer.length_bytes < size_bytes ? writer.length_bytes : size_bytes - 1] = '\0';
-    if (writer.length_bytes >= size_bytes)
+    token[token_writer.length_bytes < size_bytes ? token_writer.length_bytes : size_bytes - 1] =
+        '\0';
+    if (token_writer.length_bytes >= size_bytes)
         return IMPORT_TOKEN_TOO_LONG;
     if (!is_quoted)
-        return IMPORT_TOKEN_PLAIN;
+        return IMPORT_TOKEN_UNQUOTED;
     return has_closing_quote ? IMPORT_TOKEN_QUOTED : IMPORT_TOKEN_UNCLOSED_QUOTE;
 }
 
@@ -203,7 +206,7 @@ static const char *read_digits(const char *text, int64_t *ret_number)
         return NULL;
     for (; is_digit(*text); text++) {
         number = number * 10 + (*text - '0');
-        if (number > SECONDS_MAX)
+        if (number > PARSED_NUMBER_MAX)
             return NULL;
     }
     *ret_number = number;
@@ -238,7 +241,7 @@ bool import_token_parse_seconds(const char *text, int64_t *ret_us)
     return true;
 }
 
-bool import_token_is_on(const char *text)
+bool import_token_is_true_value(const char *text)
 {
     return text == NULL || strcmp(text, "on") == 0 || strcmp(text, "true") == 0 ||
            strcmp(text, "yes") == 0;
@@ -246,8 +249,9 @@ bool import_token_is_on(const char *text)
 
 bool import_token_has_curly_quote(const char *text)
 {
-    static const char utf8_prefix[] = "\xe2\x80"; /* First two UTF-8 bytes of U+2018 to U+201F. */
+    static const char curly_quote_utf8_prefix[] =
+        "\xe2\x80"; /* First two UTF-8 bytes of U+2018 to U+201F. */
 
-    return strncmp(text, utf8_prefix, sizeof(utf8_prefix) - 1) == 0 &&
+    return strncmp(text, curly_quote_utf8_prefix, sizeof(curly_quote_utf8_prefix) - 1) == 0 &&
            (unsigned char)text[2] >= 0x98 && (unsigned char)text[2] <= 0x9f;
 }

@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 enum import_token_kind {
-    IMPORT_TOKEN_END,
-    IMPORT_TOKEN_PLAIN,
+    IMPORT_TOKEN_END_OF_LINE,
+    IMPORT_TOKEN_UNQUOTED,
     IMPORT_TOKEN_QUOTED,         /* Part of the token was quoted or escaped. */
     IMPORT_TOKEN_UNCLOSED_QUOTE, /* The line ends inside quotes. */
     IMPORT_TOKEN_TOO_LONG,
@@ -35,17 +35,19 @@ const char *import_token_find_brace(const char *text);
  * Copies the next token from `*rest` into `token`, resolving quotes and escapes, and advances
  * `*rest`.
  */
-enum import_token_kind import_token_next(const char **rest, char *token, size_t size_bytes);
+enum import_token_kind import_token_next_shell_style(const char **rest, char *token,
+                                                     size_t size_bytes);
 
 /*
  * Like import_token_next(), but for text other than script commands. In such text keepalived 2.2.7
  * recognizes only double quotes, ends a token at a quote, and treats a backslash as an ordinary
  * character. This was verified by capturing the passwords that keepalived sends.
  */
-enum import_token_kind import_token_next_plain(const char **rest, char *token, size_t size_bytes);
+enum import_token_kind import_token_next_keepalived_style(const char **rest, char *token,
+                                                          size_t size_bytes);
 
 /* Returns `text` without its leading whitespace. */
-const char *import_token_skip_blanks(const char *text);
+const char *import_token_skip_whitespace(const char *text);
 
 /* Parses a string that consists only of an integer. */
 bool import_token_parse_number(const char *text, int64_t *ret_number);
@@ -54,7 +56,7 @@ bool import_token_parse_number(const char *text, int64_t *ret_number);
 bool import_token_parse_seconds(const char *text, int64_t *ret_us);
 
 /* Returns true for "on", "true" and "yes", and for NULL (a keyword without an argument). */
-bool import_token_is_on(const char *text);
+bool import_token_is_true_value(const char *text);
 
 /*
  * Returns true if the token starts with a typographic quote, as pasted from a web page. keepalived
@@ -62,7 +64,7 @@ bool import_token_is_on(const char *text);
  */
 bool import_token_has_curly_quote(const char *text);
 
-#define IMPORT_TOKEN_CURLY_QUOTES_TEXT                                                             \
+#define IMPORT_TOKEN_CURLY_QUOTES_WARNING                                                          \
     "left out, as by keepalived: these curly quotes are part of the name, and there is no such "   \
     "program; write plain ones"
 

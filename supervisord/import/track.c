@@ -9,14 +9,14 @@
 
 /* Maximum number of arguments of a probe's command. */
 
-#define ARGUMENTS_MAX    16
-#define COMM_LENGTH_MAX  15 /* The kernel truncates process names to this length. */
-#define SHELL_CHARACTERS "|&;<>()$`*?[]{}~"
+#define PROBE_ARGUMENTS_MAX     16
+#define PROCESS_NAME_LENGTH_MAX 15 /* The kernel truncates process names to this length. */
+#define SHELL_METACHARACTERS    "|&;<>()$`*?[]{}~"
 #define NO_SHELL_WARNING                                                                           \
     "; keepalived 2 has no shell there, and hands these characters to the program as arguments"
 
 /* Appends an argument to the probe's command. */
-static void add_probe_argument(struct import_source *source, struct import_probe *probe,
+static void add_probe_argument(struct import_source_file *source, struct import_probe *probe,
                                const char *argument, const struct import_statement *statement)
 {
     struct import_list_item *const item = arena_allocate(source->arena, 1, sizeof(*item));
@@ -24,11 +24,11 @@ static void add_probe_argument(struct import_source *source, struct import_probe
     if (item == NULL)
         return;
     /* import_model_append() is not used because arguments may repeat. */
-    *item = (struct import_list_item){.text = import_model_quote(source->arena, argument),
+    *item = (struct import_list_item){.text = import_model_quote_string(source->arena, argument),
                                       .loc = statement->loc};
-    if (probe->arguments.count++ == ARGUMENTS_MAX)
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                           "more than 16 arguments: write a program that calls it");
+    if (probe->arguments.count++ == PROBE_ARGUMENTS_MAX)
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                             "more than 16 arguments: write a program that calls it");
     if (probe->arguments.last != NULL)
         probe->arguments.last->next = item;
     else
@@ -45,8 +45,9 @@ static bool needs_shell(const char *command)
     char token[IMPORT_TREE_TOKEN_BYTES];
     enum import_token_kind kind;
 
-    while ((kind = import_token_next(&command, token, sizeof(token))) != IMPORT_TOKEN_END)
-        if (kind == IMPORT_TOKEN_PLAIN && strpbrk(token, SHELL_CHARACTERS) != NULL &&
+    while ((kind = import_token_next_shell_style(&command, token, sizeof(token))) !=
+           IMPORT_TOKEN_END_OF_LINE)
+        if (kind == IMPORT_TOKEN_UNQUOTED && strpbrk(token, SHELL_METACHARACTERS) != NULL &&
             (strstr(token, "://") == NULL || strpbrk(token, "$`;|<>") != NULL))
             return true;
     return false;
@@ -66,7 +67,7 @@ static bool needs_bash(const char *command)
     return i < ARRAY_SIZE(bashisms);
 }
 
-static void set_shell_command(struct import_source *source, struct import_probe *probe,
+static void set_shell_command(struct import_source_file *source, struct import_probe *probe,
                               const char *command, const struct import_statement *statement)
 {
     const bool uses_bash = needs_bash(command);
@@ -79,13 +80,13 @@ static void set_shell_command(struct import_source *source, struct import_probe 
      * shell too.
      */
     const char *const reason =
-        import_model_format(source->arena, "run by %s -c%s", probe->program,
-                            strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
+        import_model_format_string(source->arena, "run by %s -c%s", probe->program,
+                                   strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
     if (reason != NULL)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement, reason);
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement, reason);
 }
 
-static void set_probe_program(struct import_source *source, struct import_probe *probe,
+static void set_probe_program(struct import_source_file *source, struct import_probe *probe,
                               const char *name, const struct import_statement *statement)
 {
     char path[IMPORT_HOST_PATH_BYTES];
@@ -98,9 +99,9 @@ static void set_probe_program(struct import_source *source, struct import_probe 
         probe->program = arena_strdup(source->arena, path);
         return;
     }
-    probe->program = import_model_format(source->arena, "/COMPLETE/%s", name);
-    import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                       "this program is not on this machine: complete its path");
+    probe->program = import_model_format_string(source->arena, "/COMPLETE/%s", name);
+    import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                         "this program is not on this machine: complete its path");
 }
 
 /* Returns the part of a path after its last slash. */
@@ -115,14 +116,15 @@ static const char *base_name(const char *path)
  * Makes the probe check with pgrep -x whether a process with this name is running. The name is
  * truncated like the kernel's process name.
  */
-static void set_pgrep_command(struct import_source *source, struct import_probe *probe,
+static void set_pgrep_command(struct import_source_file *source, struct import_probe *probe,
                               const char *name, const struct import_statement *statement)
 {
     probe->program = "/usr/bin/pgrep";
     add_probe_argument(source, probe, "-x", statement);
-    add_probe_argument(source, probe,
-                       import_model_format(source->arena, "%.*s", COMM_LENGTH_MAX, base_name(name)),
-                       statement);
+    add_probe_argument(
+        source, probe,
+        import_model_format_string(source->arena, "%.*s", PROCESS_NAME_LENGTH_MAX, base_name(name)),
+        statement);
 }
 
 /*
@@ -130,21 +132,24 @@ static void set_pgrep_command(struct import_source *source, struct import_probe 
  * converted to pgrep, because an unprivileged user cannot send even signal 0 to another user's
  * process.
  */
-static const char *match_process_check(const char *command, char token[IMPORT_TREE_TOKEN_BYTES])
+static const char *parse_process_check_command(const char *command,
+                                               char token[IMPORT_TREE_TOKEN_BYTES])
 {
     const char *rest = command;
 
-    if (import_token_next(&rest, token, IMPORT_TREE_TOKEN_BYTES) == IMPORT_TOKEN_END)
+    if (import_token_next_shell_style(&rest, token, IMPORT_TREE_TOKEN_BYTES) ==
+        IMPORT_TOKEN_END_OF_LINE)
         return NULL;
     const bool is_killall = strcmp(base_name(token), "killall") == 0;
     if (!is_killall && strcmp(base_name(token), "pidof") != 0)
         return NULL;
-    if (is_killall &&
-        (import_token_next(&rest, token, IMPORT_TREE_TOKEN_BYTES) == IMPORT_TOKEN_END ||
-         strcmp(token, "-0") != 0))
+    if (is_killall && (import_token_next_shell_style(&rest, token, IMPORT_TREE_TOKEN_BYTES) ==
+                           IMPORT_TOKEN_END_OF_LINE ||
+                       strcmp(token, "-0") != 0))
         return NULL;
-    if (import_token_next(&rest, token, IMPORT_TREE_TOKEN_BYTES) == IMPORT_TOKEN_END ||
-        token[0] == '-' || *import_token_skip_blanks(rest) != '\0')
+    if (import_token_next_shell_style(&rest, token, IMPORT_TREE_TOKEN_BYTES) ==
+            IMPORT_TOKEN_END_OF_LINE ||
+        token[0] == '-' || *import_token_skip_whitespace(rest) != '\0')
         return NULL;
     return token;
 }
@@ -153,7 +158,8 @@ static const char *match_process_check(const char *command, char token[IMPORT_TR
  * Recognizes bash's port check "</dev/tcp/127.0.0.1/80", with or without exec, and returns it as a
  * tcp:// URL. Returns NULL if the command does anything else.
  */
-static const char *match_port_check(const struct import_source *source, const char *command)
+static const char *parse_port_check_command(const struct import_source_file *source,
+                                            const char *command)
 {
     static const char tcp_prefix[] = "/dev/tcp/";
     const char *const match = strstr(command, tcp_prefix);
@@ -164,14 +170,14 @@ static const char *match_port_check(const struct import_source *source, const ch
 
     if (match == NULL || redirection_end != match ||
         sscanf(match + strlen(tcp_prefix), "%63[^/ ]/%7[0-9]%n", host, port, &length) != 2 ||
-        *import_token_skip_blanks(match + strlen(tcp_prefix) + length) != '\0')
+        *import_token_skip_whitespace(match + strlen(tcp_prefix) + length) != '\0')
         return NULL;
-    return import_model_format(source->arena, strchr(host, ':') ? "tcp://[%s]:%s" : "tcp://%s:%s",
-                               host, port);
+    return import_model_format_string(
+        source->arena, strchr(host, ':') ? "tcp://[%s]:%s" : "tcp://%s:%s", host, port);
 }
 
-static void convert_command(struct import_source *source, struct import_probe *probe,
-                            const char *command, const struct import_statement *statement)
+static void convert_script_command(struct import_source_file *source, struct import_probe *probe,
+                                   const char *command, const struct import_statement *statement)
 {
     char token[IMPORT_TREE_TOKEN_BYTES];
     const char *rest = command;
@@ -179,13 +185,14 @@ static void convert_command(struct import_source *source, struct import_probe *p
     probe->arguments = (struct import_list){0};
     probe->script = NULL;
     if (import_token_has_curly_quote(command)) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement, IMPORT_TOKEN_CURLY_QUOTES_TEXT);
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                             IMPORT_TOKEN_CURLY_QUOTES_WARNING);
         return;
     }
-    probe->tcp_url = match_port_check(source, command);
+    probe->tcp_url = parse_port_check_command(source, command);
     if (probe->tcp_url != NULL) {
         probe->program = probe->tcp_url;
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement, "a probe of type tcp");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement, "a probe of type tcp");
         return;
     }
     if (needs_shell(command)) {
@@ -193,16 +200,16 @@ static void convert_command(struct import_source *source, struct import_probe *p
         set_shell_command(source, probe, command, statement);
         return;
     }
-    const char *const process_name = match_process_check(command, token);
+    const char *const process_name = parse_process_check_command(command, token);
     if (process_name != NULL) {
         set_pgrep_command(source, probe, process_name, statement);
         return;
     }
-    if (import_token_next(&rest, token, sizeof(token)) == IMPORT_TOKEN_END)
+    if (import_token_next_shell_style(&rest, token, sizeof(token)) == IMPORT_TOKEN_END_OF_LINE)
         return;
     probe->script = arena_strdup(source->arena, command);
     set_probe_program(source, probe, token, statement);
-    while (import_token_next(&rest, token, sizeof(token)) != IMPORT_TOKEN_END)
+    while (import_token_next_shell_style(&rest, token, sizeof(token)) != IMPORT_TOKEN_END_OF_LINE)
         add_probe_argument(source, probe, token, statement);
 }
 
@@ -210,38 +217,40 @@ static void convert_command(struct import_source *source, struct import_probe *p
  * Handles a "script" statement; `target` is the probe. The command is usually one quoted token.
  * Several tokens are joined, and those with whitespace are quoted again.
  */
-static void handle_script_command(struct import_source *source,
+static void handle_script_command(struct import_source_file *source,
                                   const struct import_statement *statement, void *target)
 {
-    const char *command = import_tree_token(statement, 1);
+    const char *command = import_tree_get_token(statement, 1);
 
     for (size_t i = 2; i < statement->token_count && command != NULL; i++) {
         const char *const token = statement->tokens[i];
         const char *const quote = strpbrk(token, " \t") == NULL ? ""
                                   : strchr(token, '\'') == NULL ? "'"
                                                                 : "\"";
-        command = import_model_format(source->arena, "%s %s%s%s", command, quote, token, quote);
+        command =
+            import_model_format_string(source->arena, "%s %s%s%s", command, quote, token, quote);
     }
     if (statement->token_count > 2)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "the whole line: keepalived 2 runs its first word alone, for a command "
-                           "with arguments stands in quotes");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "the whole line: keepalived 2 runs its first word alone, for a command "
+            "with arguments stands in quotes");
     if (command != NULL)
-        convert_command(source, target, command, statement);
+        convert_script_command(source, target, command, statement);
 }
 
 /* Limits for the probes that are generated from tracked scripts, processes and interfaces. */
 
-#define US_PER_S        1000000
-#define INTERVAL_MIN_US 100000
-#define INTERVAL_MAX_US (3600LL * US_PER_S)
-#define TIMEOUT_MAX_US  (300LL * US_PER_S)
-#define TIMEOUT_MIN_US  10000
-#define RISE_FALL_MAX   100
+#define US_PER_S              1000000
+#define PROBE_INTERVAL_MIN_US 100000
+#define PROBE_INTERVAL_MAX_US (3600LL * US_PER_S)
+#define PROBE_TIMEOUT_MAX_US  (300LL * US_PER_S)
+#define PROBE_TIMEOUT_MIN_US  10000
+#define RISE_FALL_COUNT_MAX   100
 
-static struct import_probe *new_probe(struct import_source *source,
-                                      const struct import_statement *statement,
-                                      const char *original_name)
+static struct import_probe *create_probe(struct import_source_file *source,
+                                         const struct import_statement *statement,
+                                         const char *original_name)
 {
     struct import_probe *const probe = arena_allocate(source->arena, 1, sizeof(*probe));
 
@@ -250,7 +259,7 @@ static struct import_probe *new_probe(struct import_source *source,
     *probe = (struct import_probe){
         .name = import_model_is_usable_name(original_name)
                     ? import_model_sanitize_name(source->arena, original_name)
-                    : import_model_format(source->arena, "script-%u", statement->loc.line),
+                    : import_model_format_string(source->arena, "script-%u", statement->loc.line),
         .original_name = original_name,
         .loc = statement->loc,
         .interval_us = US_PER_S,
@@ -258,18 +267,18 @@ static struct import_probe *new_probe(struct import_source *source,
         .fall = 1,
     };
     if (probe->name != NULL && strcmp(probe->name, original_name) != 0)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "a name has 31 letters, digits, '.', '_' and '-' at most");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "a name has 31 letters, digits, '.', '_' and '-' at most");
     return probe->name != NULL ? probe : NULL;
 }
 
-static void handle_user(struct import_source *source, const struct import_statement *statement,
-                        void *target)
+static void handle_script_user(struct import_source_file *source,
+                               const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
 
     (void)source;
-    probe->user = import_tree_token(statement, 1);
+    probe->user = import_tree_get_token(statement, 1);
 }
 
 static int64_t clamp(int64_t value, int64_t min, int64_t max)
@@ -277,18 +286,18 @@ static int64_t clamp(int64_t value, int64_t min, int64_t max)
     return value < min ? min : value > max ? max : value;
 }
 
-static void handle_interval(struct import_source *source, const struct import_statement *statement,
-                            void *target)
+static void handle_interval(struct import_source_file *source,
+                            const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
     int64_t interval_us;
 
     if (import_rule_parse_seconds(source, statement, &interval_us) && interval_us > 0)
-        probe->interval_us = clamp(interval_us, INTERVAL_MIN_US, INTERVAL_MAX_US);
+        probe->interval_us = clamp(interval_us, PROBE_INTERVAL_MIN_US, PROBE_INTERVAL_MAX_US);
 }
 
-static void handle_timeout(struct import_source *source, const struct import_statement *statement,
-                           void *target)
+static void handle_timeout(struct import_source_file *source,
+                           const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
     int64_t timeout_us;
@@ -299,22 +308,22 @@ static void handle_timeout(struct import_source *source, const struct import_sta
     probe->has_timeout = true;
 }
 
-static void parse_rise_fall(struct import_source *source, const struct import_statement *statement,
-                            int64_t *ret_count)
+static void parse_rise_fall(struct import_source_file *source,
+                            const struct import_statement *statement, int64_t *ret_count)
 {
     int64_t count;
 
     if (import_rule_parse_number(source, statement, &count))
-        *ret_count = clamp(count, 1, RISE_FALL_MAX);
+        *ret_count = clamp(count, 1, RISE_FALL_COUNT_MAX);
 }
 
-static void handle_rise(struct import_source *source, const struct import_statement *statement,
+static void handle_rise(struct import_source_file *source, const struct import_statement *statement,
                         void *target)
 {
     parse_rise_fall(source, statement, &((struct import_probe *)target)->rise);
 }
 
-static void handle_fall(struct import_source *source, const struct import_statement *statement,
+static void handle_fall(struct import_source_file *source, const struct import_statement *statement,
                         void *target)
 {
     parse_rise_fall(source, statement, &((struct import_probe *)target)->fall);
@@ -322,29 +331,30 @@ static void handle_fall(struct import_source *source, const struct import_statem
 
 static bool is_reverse_keyword(const struct import_statement *statement, size_t i)
 {
-    const char *const token = import_tree_token(statement, i);
+    const char *const token = import_tree_get_token(statement, i);
 
     return token != NULL && strcmp(token, "reverse") == 0;
 }
 
-static void warn_weight_unsupported(struct import_source *source,
+static void warn_weight_unsupported(struct import_source_file *source,
                                     const struct import_statement *statement)
 {
-    import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                       "no weights: while a probe that is required fails, the node is degraded and "
-                       "any healthy one takes over, whatever the priorities are");
+    import_rule_add_diag(
+        source, IMPORT_DIAG_SETTING_CHANGED, statement,
+        "no weights: while a probe that is required fails, the node is degraded and "
+        "any healthy one takes over, whatever the priorities are");
 }
 
-static void warn_reverse_unsupported(struct import_source *source,
-                                     const struct import_statement *statement)
+static void warn_reverse_weight_unsupported(struct import_source_file *source,
+                                            const struct import_statement *statement)
 {
-    import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                       "no reverse: write a program that exits the other way round; it is not in "
-                       "requires");
+    import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                         "no reverse: write a program that exits the other way round; it is not in "
+                         "requires");
 }
 
-static void handle_weight(struct import_source *source, const struct import_statement *statement,
-                          void *target)
+static void handle_weight(struct import_source_file *source,
+                          const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
     int64_t weight;
@@ -354,7 +364,7 @@ static void handle_weight(struct import_source *source, const struct import_stat
     probe->weight = weight;
     probe->has_reverse_weight = is_reverse_keyword(statement, 2);
     if (probe->has_reverse_weight)
-        warn_reverse_unsupported(source, statement);
+        warn_reverse_weight_unsupported(source, statement);
     else if (weight != 0)
         warn_weight_unsupported(source, statement);
 }
@@ -363,44 +373,44 @@ static void handle_weight(struct import_source *source, const struct import_stat
  * Applies the probe's defaults. If the timeout exceeds the interval, the interval is raised,
  * because attempts must not overlap.
  */
-static void apply_probe_defaults(struct import_source *source, struct import_probe *probe,
+static void apply_probe_defaults(struct import_source_file *source, struct import_probe *probe,
                                  const struct import_statement *statement)
 {
     if (!probe->has_timeout)
         probe->timeout_us = probe->interval_us;
-    probe->timeout_us = clamp(probe->timeout_us, TIMEOUT_MIN_US, TIMEOUT_MAX_US);
+    probe->timeout_us = clamp(probe->timeout_us, PROBE_TIMEOUT_MIN_US, PROBE_TIMEOUT_MAX_US);
     if (probe->timeout_us > probe->interval_us) {
         probe->interval_us = probe->timeout_us;
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "its interval is its timeout: one attempt ends before the next one");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "its interval is its timeout: one attempt ends before the next one");
     }
     if (probe->program == NULL) {
         probe->program = "/COMPLETE";
-        import_rule_report(source, IMPORT_DIAG_NEEDS_REVIEW, statement, "names no program");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement, "names no program");
     }
 }
 
-static void handle_process_name(struct import_source *source,
+static void handle_process_name(struct import_source_file *source,
                                 const struct import_statement *statement, void *target)
 {
-    const char *const name = import_tree_token(statement, 1);
+    const char *const name = import_tree_get_token(statement, 1);
 
     if (name == NULL)
         return;
     set_pgrep_command(source, target, name, statement);
     if (statement->token_count > 2)
-        import_rule_report(source, IMPORT_DIAG_CHANGED, statement,
-                           "pgrep -x looks for the name alone; with its arguments: pgrep -f");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "pgrep -x looks for the name alone; with its arguments: pgrep -f");
 }
 
-static const struct import_rule script_rules[] = {
-    {"script", .handle = handle_script_command},
-    {"interval", .handle = handle_interval},
-    {"timeout", .handle = handle_timeout},
-    {"rise", .handle = handle_rise},
-    {"fall", .handle = handle_fall},
-    {"weight", .handle = handle_weight},
-    {"user", .handle = handle_user, .kind = IMPORT_DIAG_CHANGED,
+static const struct import_keyword_rule vrrp_script_rules[] = {
+    {"script", .handler = handle_script_command},
+    {"interval", .handler = handle_interval},
+    {"timeout", .handler = handle_timeout},
+    {"rise", .handler = handle_rise},
+    {"fall", .handler = handle_fall},
+    {"weight", .handler = handle_weight},
+    {"user", .handler = handle_script_user, .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason =
          "all programs run as hook_user, regha-hook if nothing is said; where there is no such "
          "user keepalived ignores the script"},
@@ -408,56 +418,57 @@ static const struct import_rule script_rules[] = {
     {.keyword = NULL},
 };
 
-static const struct import_rule process_rules[] = {
-    {"process", .handle = handle_process_name},
-    {"weight", .handle = handle_weight},
-    {"quorum*", .kind = IMPORT_DIAG_CHANGED,
+static const struct import_keyword_rule track_process_rules[] = {
+    {"process", .handler = handle_process_name},
+    {"weight", .handler = handle_weight},
+    {"quorum*", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "one such process is enough: count them in a program of your own if it is not"},
-    {"full_command param_match", .kind = IMPORT_DIAG_CHANGED,
+    {"full_command param_match", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "pgrep -x looks for the name alone"},
-    {"delay", .kind = IMPORT_DIAG_CHANGED,
+    {"delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "asked each second: see rise and fall of the probe"},
-    {"fork_delay", .kind = IMPORT_DIAG_CHANGED,
+    {"fork_delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "asked each second: see rise of the probe"},
-    {"terminate_delay", .kind = IMPORT_DIAG_CHANGED,
+    {"terminate_delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "asked each second: see fall of the probe"},
     {.keyword = NULL},
 };
 
-static void convert_probe_block(struct import_source *source,
-                                const struct import_statement *statement,
-                                const struct import_rule *rules, const char *fallback_name)
+static void convert_block_to_probe(struct import_source_file *source,
+                                   const struct import_statement *statement,
+                                   const struct import_keyword_rule *rules,
+                                   const char *fallback_name)
 {
-    const char *const original_name = import_tree_token(statement, 1);
+    const char *const original_name = import_tree_get_token(statement, 1);
     struct import_probe *const probe =
-        new_probe(source, statement, original_name ? original_name : fallback_name);
+        create_probe(source, statement, original_name ? original_name : fallback_name);
 
     if (original_name == NULL)
-        import_rule_report(source, IMPORT_DIAG_INVALID, statement,
-                           "has no name, and keepalived 2 does not start with it");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                             "has no name, and keepalived 2 does not start with it");
     if (probe == NULL)
         return;
-    probe->is_from_vrrp_script = rules == script_rules;
-    import_rule_apply_all(rules, source, statement, probe);
+    probe->is_from_vrrp_script = rules == vrrp_script_rules;
+    import_rule_apply_to_block(rules, source, statement, probe);
     apply_probe_defaults(source, probe, statement);
     import_model_add_probe(&source->probes, probe);
 }
 
-void import_track_handle_script(struct import_source *source,
-                                const struct import_statement *statement, void *target)
+void import_track_handle_vrrp_script(struct import_source_file *source,
+                                     const struct import_statement *statement, void *target)
 {
     (void)target;
-    convert_probe_block(source, statement, script_rules, "script");
+    convert_block_to_probe(source, statement, vrrp_script_rules, "script");
 }
 
-void import_track_handle_process(struct import_source *source,
-                                 const struct import_statement *statement, void *target)
+void import_track_handle_vrrp_track_process(struct import_source_file *source,
+                                            const struct import_statement *statement, void *target)
 {
     (void)target;
-    convert_probe_block(source, statement, process_rules, "process");
+    convert_block_to_probe(source, statement, track_process_rules, "process");
 }
 
-static const struct import_probe *find_probe(const struct import_source *source,
+static const struct import_probe *find_probe(const struct import_source_file *source,
                                              const char *original_name)
 {
     const struct import_probe *probe = source->probes;
@@ -467,7 +478,8 @@ static const struct import_probe *find_probe(const struct import_source *source,
     return probe;
 }
 
-static bool is_defined_later(const struct import_probe *probe, const struct import_statement *line)
+static bool is_script_defined_after_use(const struct import_probe *probe,
+                                        const struct import_statement *line)
 {
     return probe->loc.line > line->loc.line && probe->loc.file != NULL && line->loc.file != NULL &&
            strcmp(probe->loc.file, line->loc.file) == 0;
@@ -477,8 +489,8 @@ static bool is_defined_later(const struct import_probe *probe, const struct impo
  * Returns the weight given in a track_script line such as "name weight -20", otherwise the weight
  * from the vrrp_script.
  */
-static int64_t effective_weight(const struct import_statement *line,
-                                const struct import_probe *probe)
+static int64_t get_effective_weight(const struct import_statement *line,
+                                    const struct import_probe *probe)
 {
     int64_t weight = probe->weight;
 
@@ -487,40 +499,41 @@ static int64_t effective_weight(const struct import_statement *line,
     return weight;
 }
 
-static void convert_tracked_script(struct import_source *source,
+static void convert_tracked_script(struct import_source_file *source,
                                    const struct import_statement *line,
                                    struct import_router *router)
 {
     const struct import_probe *const probe = find_probe(source, line->tokens[0]);
 
     if (probe == NULL) {
-        import_rule_report(source, IMPORT_DIAG_INVALID, line,
-                           "is defined nowhere, and is left out");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, line,
+                             "is defined nowhere, and is left out");
         return;
     }
-    if (is_defined_later(probe, line))
-        import_rule_report(
-            source, IMPORT_DIAG_CHANGED, line,
+    if (is_script_defined_after_use(probe, line))
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, line,
             "required: keepalived ignores a script that is defined after the instance");
     if (line->token_count > 1 && strcmp(line->tokens[1], "weight") != 0)
-        import_rule_report(
-            source, IMPORT_DIAG_INVALID, line,
+        import_rule_add_diag(
+            source, IMPORT_DIAG_INVALID_INPUT, line,
             "its first word is required: keepalived ignores the whole line, for each "
             "script has a line of its own");
     if (is_reverse_keyword(line, 3))
-        warn_reverse_unsupported(source, line);
-    else if (line->token_count > 1 && effective_weight(line, probe) != 0)
+        warn_reverse_weight_unsupported(source, line);
+    else if (line->token_count > 1 && get_effective_weight(line, probe) != 0)
         warn_weight_unsupported(source, line);
     if (is_reverse_keyword(line, 3) || probe->has_reverse_weight)
         return;
-    import_model_append(source->arena, &router->required_probes,
-                        import_model_quote(source->arena, probe->name), line->loc);
-    if (effective_weight(line, probe) != 0)
-        import_model_append(source->arena, &router->weighted_scripts, line->tokens[0], line->loc);
+    import_model_list_append(source->arena, &router->required_probes,
+                             import_model_quote_string(source->arena, probe->name), line->loc);
+    if (get_effective_weight(line, probe) != 0)
+        import_model_list_append(source->arena, &router->weighted_scripts, line->tokens[0],
+                                 line->loc);
 }
 
-void import_track_scripts(struct import_source *source, const struct import_statement *statement,
-                          void *target)
+void import_track_handle_track_script(struct import_source_file *source,
+                                      const struct import_statement *statement, void *target)
 {
     for (const struct import_statement *line = statement->first_child; line != NULL;
          line = line->next)
@@ -531,18 +544,18 @@ void import_track_scripts(struct import_source *source, const struct import_stat
  * Finds or creates the probe for a tracked interface. regha has no probe type for link state, so
  * this is an exec probe that reads the interface's operstate in sysfs.
  */
-static const struct import_probe *ensure_link_state_probe(struct import_source *source,
-                                                          const struct import_statement *line)
+static const struct import_probe *find_or_add_link_state_probe(struct import_source_file *source,
+                                                               const struct import_statement *line)
 {
     static const char *const grep_args[] = {"-qx", "-e", "up", "-e", "unknown"};
     const char *const interface = line->tokens[0];
-    const char *const name = import_model_format(source->arena, "link-%s", interface);
+    const char *const name = import_model_format_string(source->arena, "link-%s", interface);
     const struct import_probe *const existing_probe =
         name != NULL ? find_probe(source, name) : NULL;
 
     if (existing_probe != NULL || name == NULL)
         return existing_probe;
-    struct import_probe *const probe = new_probe(source, line, name);
+    struct import_probe *const probe = create_probe(source, line, name);
     if (probe == NULL)
         return NULL;
     probe->program = "/usr/bin/grep";
@@ -550,40 +563,40 @@ static const struct import_probe *ensure_link_state_probe(struct import_source *
     /* A tunnel has the operstate "unknown" while it is up. */
     for (size_t i = 0; i < ARRAY_SIZE(grep_args); i++)
         add_probe_argument(source, probe, grep_args[i], line);
-    add_probe_argument(source, probe,
-                       import_model_format(source->arena, "/sys/class/net/%s/operstate", interface),
-                       line);
+    add_probe_argument(
+        source, probe,
+        import_model_format_string(source->arena, "/sys/class/net/%s/operstate", interface), line);
     import_model_add_probe(&source->probes, probe);
     return probe;
 }
 
-static void convert_tracked_interface(struct import_source *source,
+static void convert_tracked_interface(struct import_source_file *source,
                                       const struct import_statement *line,
                                       struct import_router *router)
 {
-    const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
+    const char *const router_interface = router->values[IMPORT_SETTING_INTERFACE].text;
 
     if (router_interface != NULL &&
-        strcmp(router_interface, import_model_quote(source->arena, line->tokens[0])) == 0) {
-        import_rule_report(
-            source, IMPORT_DIAG_LEFT_OUT, line,
+        strcmp(router_interface, import_model_quote_string(source->arena, line->tokens[0])) == 0) {
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, line,
             "its own interface is always watched: without a link it is no candidate");
         return;
     }
     if (is_reverse_keyword(line, 3)) {
-        warn_reverse_unsupported(source, line);
+        warn_reverse_weight_unsupported(source, line);
         return;
     }
     if (line->token_count > 1)
         warn_weight_unsupported(source, line);
-    const struct import_probe *const probe = ensure_link_state_probe(source, line);
+    const struct import_probe *const probe = find_or_add_link_state_probe(source, line);
     if (probe != NULL)
-        import_model_append(source->arena, &router->required_probes,
-                            import_model_quote(source->arena, probe->name), line->loc);
+        import_model_list_append(source->arena, &router->required_probes,
+                                 import_model_quote_string(source->arena, probe->name), line->loc);
 }
 
-void import_track_interfaces(struct import_source *source, const struct import_statement *statement,
-                             void *target)
+void import_track_handle_track_interface(struct import_source_file *source,
+                                         const struct import_statement *statement, void *target)
 {
     for (const struct import_statement *line = statement->first_child; line != NULL;
          line = line->next)

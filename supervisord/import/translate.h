@@ -15,10 +15,11 @@
  * Fills in the source's globals, probes and routers, with diagnostics for everything that is not
  * converted.
  */
-void import_translate_all(struct import_source *source, const struct import_statement *root);
+void import_translate_statements(struct import_source_file *source,
+                                 const struct import_statement *root);
 
 /* These convert a vrrp_script or a vrrp_track_process block into a probe. */
-import_rule_handler import_track_handle_script, import_track_handle_process;
+import_rule_handler import_track_handle_vrrp_script, import_track_handle_vrrp_track_process;
 
 /* Converts a vrrp_instance block into a virtual router. */
 import_rule_handler import_instance_handle_block;
@@ -27,6 +28,7 @@ import_rule_handler import_instance_handle_block;
  * Handlers for notify, track_script or track_process, and track_interface inside a vrrp_instance.
  * `target` is the instance's virtual router.
  */
-import_rule_handler import_notify_handle, import_track_scripts, import_track_interfaces;
+import_rule_handler import_notify_handle_statement, import_track_handle_track_script,
+    import_track_handle_track_interface;
 
 #endif

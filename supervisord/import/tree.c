@@ -6,7 +6,7 @@
 #include "supervisord/import/token.h"
 
 struct statement {
-    struct import_location loc;
+    struct import_source_location loc;
     size_t count;
     const char *tokens[IMPORT_TREE_TOKENS_MAX];
 };
@@ -19,10 +19,10 @@ bool import_tree_init(struct import_tree *tree, struct arena *arena, struct impo
     return tree->root != NULL;
 }
 
-static void report_invalid(struct import_tree *tree, struct import_location loc,
-                           const char *subject, const char *reason)
+static void report_invalid_input(struct import_tree *tree, struct import_source_location loc,
+                                 const char *subject, const char *reason)
 {
-    import_diag_add(tree->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
+    import_diag_add(tree->diags, IMPORT_DIAG_INVALID_INPUT, loc, subject, reason);
 }
 
 /* keepalived reads the body of an instance even if its "{" is missing or commented out. */
@@ -37,13 +37,13 @@ static void open_instance_without_brace(struct import_tree *tree)
 }
 
 /* Adds the statement to the innermost block and resets it for the next one. */
-static void end_statement(struct import_tree *tree, struct statement *statement)
+static void finish_statement(struct import_tree *tree, struct statement *statement)
 {
     const size_t count = statement->count;
     struct import_statement *node;
 
     statement->count = 0;
-    if (count == 0 || tree->excess_depth > 0)
+    if (count == 0 || tree->skipped_block_depth > 0)
         return;
     open_instance_without_brace(tree);
     node = arena_allocate(tree->arena, 1, sizeof(*node));
@@ -64,7 +64,7 @@ static void end_statement(struct import_tree *tree, struct statement *statement)
     tree->last_statement = node;
 }
 
-static unsigned nesting_depth(const struct import_statement *node)
+static unsigned get_nesting_depth(const struct import_statement *node)
 {
     unsigned depth = 0;
 
@@ -78,21 +78,23 @@ static unsigned nesting_depth(const struct import_statement *node)
  * from the enclosing block.
  */
 static struct import_statement *add_nameless_block(struct import_tree *tree,
-                                                   struct import_location loc)
+                                                   struct import_source_location loc)
 {
     struct statement statement = {.loc = loc, .count = 1, .tokens = {""}};
 
-    report_invalid(tree, loc, "{", "a block without a name");
-    end_statement(tree, &statement);
+    report_invalid_input(tree, loc, "{", "a block without a name");
+    finish_statement(tree, &statement);
     return tree->last_statement;
 }
 
 static void open_block(struct import_tree *tree, struct statement *statement)
 {
-    end_statement(tree, statement);
-    if (tree->excess_depth > 0 || nesting_depth(tree->open_block) >= IMPORT_TREE_DEPTH_MAX) {
-        if (tree->excess_depth++ == 0)
-            report_invalid(tree, statement->loc, "{", "blocks within blocks, too deep: not read");
+    finish_statement(tree, statement);
+    if (tree->skipped_block_depth > 0 ||
+        get_nesting_depth(tree->open_block) >= IMPORT_TREE_DEPTH_MAX) {
+        if (tree->skipped_block_depth++ == 0)
+            report_invalid_input(tree, statement->loc, "{",
+                                 "blocks within blocks, too deep: not read");
         return;
     }
     struct import_statement *const node =
@@ -106,12 +108,12 @@ static void open_block(struct import_tree *tree, struct statement *statement)
 
 static void close_block(struct import_tree *tree, struct statement *statement)
 {
-    end_statement(tree, statement);
+    finish_statement(tree, statement);
     tree->last_statement = NULL;
-    if (tree->excess_depth > 0) {
-        tree->excess_depth--;
+    if (tree->skipped_block_depth > 0) {
+        tree->skipped_block_depth--;
     } else if (tree->open_block->parent == NULL) {
-        report_invalid(tree, statement->loc, "}", "closes no block");
+        report_invalid_input(tree, statement->loc, "}", "closes no block");
     } else {
         tree->open_block->last_line = statement->loc.line;
         tree->open_block = tree->open_block->parent;
@@ -121,7 +123,7 @@ static void close_block(struct import_tree *tree, struct statement *statement)
 static void add_token(struct import_tree *tree, struct statement *statement, const char *token)
 {
     if (statement->count == IMPORT_TREE_TOKENS_MAX) {
-        report_invalid(tree, statement->loc, statement->tokens[0], "more than 64 words: cut");
+        report_invalid_input(tree, statement->loc, statement->tokens[0], "more than 64 words: cut");
         return;
     }
     const char *const copy = arena_strdup(tree->arena, token);
@@ -143,8 +145,8 @@ static enum import_token_kind next_token(const struct statement *statement, cons
                                          char token[IMPORT_TREE_TOKEN_BYTES])
 {
     return is_script_statement(statement)
-               ? import_token_next(line, token, IMPORT_TREE_TOKEN_BYTES)
-               : import_token_next_plain(line, token, IMPORT_TREE_TOKEN_BYTES);
+               ? import_token_next_shell_style(line, token, IMPORT_TREE_TOKEN_BYTES)
+               : import_token_next_keepalived_style(line, token, IMPORT_TREE_TOKEN_BYTES);
 }
 
 static void add_tokens(struct import_tree *tree, struct statement *statement, const char *text)
@@ -152,11 +154,12 @@ static void add_tokens(struct import_tree *tree, struct statement *statement, co
     char token[IMPORT_TREE_TOKEN_BYTES];
     enum import_token_kind kind;
 
-    while ((kind = next_token(statement, &text, token)) != IMPORT_TOKEN_END) {
+    while ((kind = next_token(statement, &text, token)) != IMPORT_TOKEN_END_OF_LINE) {
         if (kind == IMPORT_TOKEN_TOO_LONG)
-            report_invalid(tree, statement->loc, "", "a word of more than 1023 characters: cut");
+            report_invalid_input(tree, statement->loc, "",
+                                 "a word of more than 1023 characters: cut");
         if (kind == IMPORT_TOKEN_UNCLOSED_QUOTE)
-            report_invalid(tree, statement->loc, "", "a quote that is not closed");
+            report_invalid_input(tree, statement->loc, "", "a quote that is not closed");
         add_token(tree, statement, token);
     }
 }
@@ -171,7 +174,8 @@ static bool is_brace_in_password(const struct statement *statement, const char *
            (*brace == '{' || strchr("} \t", brace[1]) == NULL);
 }
 
-void import_tree_add_line(struct import_tree *tree, struct import_location loc, const char *line)
+void import_tree_add_line(struct import_tree *tree, struct import_source_location loc,
+                          const char *line)
 {
     struct statement statement = {.loc = loc};
     const char *brace;
@@ -184,9 +188,10 @@ void import_tree_add_line(struct import_tree *tree, struct import_location loc, 
         add_tokens(tree, &statement, memcpy(segment, line, segment_bytes));
         line = brace + 1;
         if (is_brace_in_password(&statement, brace)) {
-            report_invalid(tree, loc, "auth_pass",
-                           "a brace ends it for keepalived, which may misread the lines behind it: "
-                           "write only what is before the brace, in every keepalived.conf");
+            report_invalid_input(
+                tree, loc, "auth_pass",
+                "a brace ends it for keepalived, which may misread the lines behind it: "
+                "write only what is before the brace, in every keepalived.conf");
             line = "";
         } else if (*brace == '{') {
             open_block(tree, &statement);
@@ -195,15 +200,15 @@ void import_tree_add_line(struct import_tree *tree, struct import_location loc, 
         }
     }
     add_tokens(tree, &statement, line);
-    end_statement(tree, &statement);
+    finish_statement(tree, &statement);
 }
 
 void import_tree_finish(struct import_tree *tree)
 {
-    if (tree->open_block->parent == NULL && tree->excess_depth == 0)
+    if (tree->open_block->parent == NULL && tree->skipped_block_depth == 0)
         return;
-    report_invalid(
-        tree, tree->open_block->loc, import_tree_token(tree->open_block, 0),
+    report_invalid_input(
+        tree, tree->open_block->loc, import_tree_get_token(tree->open_block, 0),
         "its block is not closed: keepalived takes what follows for it, even the lines of "
         "another instance, which are left out here: add the \"}\" where it belongs");
     while (tree->open_block->parent != NULL) {
@@ -214,7 +219,7 @@ void import_tree_finish(struct import_tree *tree)
     }
 }
 
-const char *import_tree_token(const struct import_statement *node, size_t i)
+const char *import_tree_get_token(const struct import_statement *node, size_t i)
 {
     return i < node->token_count ? node->tokens[i] : NULL;
 }

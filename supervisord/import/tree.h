@@ -17,7 +17,7 @@
 #define IMPORT_TREE_TOKEN_BYTES 1024
 
 struct import_statement {
-    struct import_location loc;
+    struct import_source_location loc;
     unsigned last_line; /* Last line of the statement's block. */
     bool is_block;
     size_t token_count; /* Number of tokens; at least one, except in the root of the tree. */
@@ -33,20 +33,21 @@ struct import_tree {
     struct import_statement
         *last_statement; /* The last statement, which a "{" on the next line turns into a block. */
     /* Number of open blocks that are nested deeper than the depth limit and are being skipped. */
-    unsigned excess_depth;
+    unsigned skipped_block_depth;
 };
 
 /* Initializes an empty tree. Returns false if out of memory. */
 bool import_tree_init(struct import_tree *tree, struct arena *arena,
                       struct import_diag_list *diags);
 
-void import_tree_add_line(struct import_tree *tree, struct import_location loc, const char *line);
+void import_tree_add_line(struct import_tree *tree, struct import_source_location loc,
+                          const char *line);
 
 /* Reports and closes any unclosed blocks. Call this after the last line. */
 void import_tree_finish(struct import_tree *tree);
 
 /* Returns the token at index `i`, or NULL. */
-const char *import_tree_token(const struct import_statement *node, size_t i);
+const char *import_tree_get_token(const struct import_statement *node, size_t i);
 
 /* Joins the tokens from index `i` on with spaces, truncated to fit into `text`. */
 const char *import_tree_join_tokens(const struct import_statement *node, size_t i, char *text,

@@ -326,7 +326,7 @@ struct world {
     bool is_waiting_for_node_address; /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
     const struct request_counters *request_counters;
-    struct import_other_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
+    struct import_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct saved_rules saved_rules;
     /* lacks_cluster_key: other nodes are configured, but there is no cluster key. */

@@ -94,12 +94,12 @@ static void check_syntax(const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct input input = {bytes, size};
-    const struct import_host host = {.owner = &input,
-                                     .name = "here",
-                                     .read_file = read_file,
-                                     .find_files = find_files,
-                                     .find_program = find_program,
-                                     .find_address = find_address};
+    const struct import_host_ops host = {.owner = &input,
+                                         .name = "here",
+                                         .read_file = read_file,
+                                         .find_files = find_files,
+                                         .find_program = find_program,
+                                         .find_interface_address = find_address};
     static const char *const requests[] = {"/etc/keepalived.conf", "n2=/etc/keepalived.conf"};
     char *outputs[2] = {NULL, NULL};
     size_t outputs_bytes[2];

@@ -53,7 +53,7 @@ static void test_detects_vrrp_socket_of_other_daemon(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (import_other_daemon_is_foreign_socket(rows[i].line, 112, OWN_UID) !=
+        if (import_other_daemon_is_other_user_socket(rows[i].line, 112, OWN_UID) !=
             rows[i].is_other_daemon)
             fail_msg("%s", rows[i].rule);
 }
@@ -97,9 +97,9 @@ static void test_detects_vrids_used_by_keepalived(void **state)
         {"keepalived reads on in a block that it does not know", 10, "eth0", true, AF_INET},
         {"also in one within an instance", 11, "eth0", true, AF_INET},
     };
-    const struct import_host host = {
+    const struct import_host_ops host = {
         .name = "n1", .read_file = read_file, .find_program = find_no_program};
-    struct import_other_daemon other_daemon = {.is_running = true};
+    struct import_other_vrrp_daemon other_daemon = {.is_running = true};
     struct err err;
 
     (void)state;

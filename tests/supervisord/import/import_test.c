@@ -46,13 +46,13 @@ static void find_errors(void *owner, const char *text, FILE *out)
     settings_validate_text(text, &host, out);
 }
 
-static struct import_host make_host(void)
+static struct import_host_ops make_host(void)
 {
-    struct import_host host = import_host_local();
+    struct import_host_ops host = import_host_get_local_ops();
 
     strcpy(host.name, "here");
     host.find_program = find_program;
-    host.find_address = find_address;
+    host.find_interface_address = find_address;
     host.validate_config = find_errors;
     return host;
 }
@@ -62,7 +62,7 @@ struct outcome {
     char *out, *err;
 };
 
-static struct outcome run_import_on(struct import_host host, const char *const *requests,
+static struct outcome run_import_on(struct import_host_ops host, const char *const *requests,
                                     size_t count)
 {
     struct outcome outcome = {0};
@@ -323,7 +323,7 @@ static const struct text_row {
 static void test_imports_keepalived_edge_cases(void **state)
 {
     static const char *const requests[] = {"n1@10.0.0.11=text.conf"};
-    struct import_host host = make_host();
+    struct import_host_ops host = make_host();
 
     (void)state;
     host.read_file = read_text;

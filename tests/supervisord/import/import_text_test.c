@@ -64,12 +64,12 @@ static void print_tree(const struct import_statement *block, FILE *out)
 static char *parse_text(const char *text, const char *included, size_t *ret_notes)
 {
     struct mock_files mock_files = {text, included};
-    const struct import_host host = {
+    const struct import_host_ops host = {
         .owner = &mock_files, .read_file = read_file, .find_files = find_files};
     struct arena *const arena = arena_new();
     struct import_diag_list notes = {.arena = arena};
     const struct import_text_params params = {.path = "/etc/main.conf",
-                                              .config_id = "n1",
+                                              .node_name = "n1",
                                               .host = &host,
                                               .arena = arena,
                                               .diags = &notes};
@@ -78,7 +78,7 @@ static char *parse_text(const char *text, const char *included, size_t *ret_note
     FILE *const out = open_memstream(&tree, &tree_bytes);
     struct err err;
 
-    const struct import_statement *const root = import_text_read(&params, &err);
+    const struct import_statement *const root = import_text_parse_file(&params, &err);
     assert_non_null(root);
     print_tree(root, out);
     fclose(out);

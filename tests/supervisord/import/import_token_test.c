@@ -65,8 +65,8 @@ static void check_word(const struct word_row *row,
 static void test_splits_words_with_quotes_and_escapes(void **state)
 {
     static const struct word_row rows[] = {
-        {"plain", "  state MASTER", "state", IMPORT_TOKEN_PLAIN, " MASTER"},
-        {"nothing", " \t", "", IMPORT_TOKEN_END, ""},
+        {"plain", "  state MASTER", "state", IMPORT_TOKEN_UNQUOTED, " MASTER"},
+        {"nothing", " \t", "", IMPORT_TOKEN_END_OF_LINE, ""},
         {"quotes join", "abcd\" efg h jkl \"mnop x", "abcd efg h jkl mnop", IMPORT_TOKEN_QUOTED,
          " x"},
         {"quotes alone", "\"efg h\" m", "efg h", IMPORT_TOKEN_QUOTED, " m"},
@@ -79,7 +79,7 @@ static void test_splits_words_with_quotes_and_escapes(void **state)
         {"control", "\\cA", "\x01", IMPORT_TOKEN_QUOTED, ""},
         {"a NUL is none", "\\0", "?", IMPORT_TOKEN_QUOTED, ""},
         {"a letter", "\\n\\q", "\nq", IMPORT_TOKEN_QUOTED, ""},
-        {"a lone backslash", "\\", "\\", IMPORT_TOKEN_PLAIN, ""},
+        {"a lone backslash", "\\", "\\", IMPORT_TOKEN_UNQUOTED, ""},
         {"not closed", "\"abc", "abc", IMPORT_TOKEN_UNCLOSED_QUOTE, ""},
         {"too long: cut", "1234567890123456789012345678901234567890 b",
          "1234567890123456789012345678901", IMPORT_TOKEN_TOO_LONG, " b"},
@@ -87,19 +87,19 @@ static void test_splits_words_with_quotes_and_escapes(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        check_word(&rows[i], import_token_next);
+        check_word(&rows[i], import_token_next_shell_style);
 }
 
 static void test_splits_words_without_escapes(void **state)
 {
     static const struct word_row rows[] = {
-        {"plain", "  state MASTER", "state", IMPORT_TOKEN_PLAIN, " MASTER"},
-        {"nothing", " \t", "", IMPORT_TOKEN_END, ""},
-        {"a backslash is one", "a\\b12", "a\\b12", IMPORT_TOKEN_PLAIN, ""},
-        {"a quote ends a word", "x\"y\"z", "x", IMPORT_TOKEN_PLAIN, "\"y\"z"},
+        {"plain", "  state MASTER", "state", IMPORT_TOKEN_UNQUOTED, " MASTER"},
+        {"nothing", " \t", "", IMPORT_TOKEN_END_OF_LINE, ""},
+        {"a backslash is one", "a\\b12", "a\\b12", IMPORT_TOKEN_UNQUOTED, ""},
+        {"a quote ends a word", "x\"y\"z", "x", IMPORT_TOKEN_UNQUOTED, "\"y\"z"},
         {"and begins one", "\"y z\"w", "y z", IMPORT_TOKEN_QUOTED, "w"},
-        {"a single quote is none", "'q q'", "'q", IMPORT_TOKEN_PLAIN, " q'"},
-        {"nor within a word", "it's1", "it's1", IMPORT_TOKEN_PLAIN, ""},
+        {"a single quote is none", "'q q'", "'q", IMPORT_TOKEN_UNQUOTED, " q'"},
+        {"nor within a word", "it's1", "it's1", IMPORT_TOKEN_UNQUOTED, ""},
         {"empty", "\"\" m", "", IMPORT_TOKEN_QUOTED, " m"},
         {"not closed", "\"abc d", "abc d", IMPORT_TOKEN_UNCLOSED_QUOTE, ""},
         {"too long: cut", "1234567890123456789012345678901234567890 b",
@@ -108,7 +108,7 @@ static void test_splits_words_without_escapes(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        check_word(&rows[i], import_token_next_plain);
+        check_word(&rows[i], import_token_next_keepalived_style);
 }
 
 static void test_parses_fractional_seconds(void **state)
