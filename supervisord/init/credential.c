@@ -30,7 +30,7 @@ struct destination {
     gid_t gid;
 };
 
-static void cleanup_dir(DIR **dir)
+static void cleanup_closedir(DIR **dir)
 {
     if (*dir)
         closedir(*dir);
@@ -113,11 +113,11 @@ static int check_secret_permissions(const char *path, struct err *err)
 static int copy_probe_secret(const struct destination *destination, const char *name,
                              struct err *err)
 {
-    char path[sizeof(INIT_CREDENTIAL_PROBES_DIR) + NAME_MAX + 1];
+    char path[sizeof(INIT_CREDENTIAL_PROBE_SECRETS_DIR) + NAME_MAX + 1];
     char copy_name[sizeof(PROBE_SECRET_PREFIX) + NAME_MAX];
     int result;
 
-    (void)snprintf(path, sizeof(path), INIT_CREDENTIAL_PROBES_DIR "/%s", name);
+    (void)snprintf(path, sizeof(path), INIT_CREDENTIAL_PROBE_SECRETS_DIR "/%s", name);
     (void)snprintf(copy_name, sizeof(copy_name), PROBE_SECRET_PREFIX "%s", name);
     result = check_secret_permissions(path, err);
     if (result < 0) {
@@ -129,7 +129,7 @@ static int copy_probe_secret(const struct destination *destination, const char *
 
 static void remove_probe_secret_copies(const struct destination *destination)
 {
-    CLEANUP(cleanup_dir)
+    CLEANUP(cleanup_closedir)
     DIR *dir = opendir(INIT_CREDENTIAL_DIR);
 
     for (const struct dirent *entry; dir && (entry = readdir(dir)) != NULL;)
@@ -140,8 +140,8 @@ static void remove_probe_secret_copies(const struct destination *destination)
 /* A secret that cannot be copied does not block the others; the last error is returned. */
 static int copy_probe_secrets(const struct destination *destination, struct err *err)
 {
-    CLEANUP(cleanup_dir)
-    DIR *dir = opendir(INIT_CREDENTIAL_PROBES_DIR);
+    CLEANUP(cleanup_closedir)
+    DIR *dir = opendir(INIT_CREDENTIAL_PROBE_SECRETS_DIR);
     int result = 0, count = 0;
 
     remove_probe_secret_copies(destination);
@@ -152,7 +152,7 @@ static int copy_probe_secrets(const struct destination *destination, struct err 
             continue;
         r = count++ < SECRETS_MAX
                 ? copy_probe_secret(destination, entry->d_name, err)
-                : err_set(err, E2BIG, INIT_CREDENTIAL_PROBES_DIR " has more than %d secrets",
+                : err_set(err, E2BIG, INIT_CREDENTIAL_PROBE_SECRETS_DIR " has more than %d secrets",
                           SECRETS_MAX);
         if (r < 0)
             result = r;
@@ -163,7 +163,7 @@ static int copy_probe_secrets(const struct destination *destination, struct err 
 int init_credential_copy_all(struct err *err)
 {
     struct destination destination;
-    int result, probes_result;
+    int result, probe_secrets_result;
 
     result = privileges_lookup_user(PROCESS_REGHAD_USER, &destination.uid, &destination.gid, err);
     if (result < 0)
@@ -173,7 +173,8 @@ int init_credential_copy_all(struct err *err)
     if (dir_fd < 0)
         return dir_fd;
     destination.dir_fd = dir_fd;
-    probes_result = copy_probe_secrets(&destination, err);
-    result = copy_secret(&destination, INIT_CREDENTIAL_KEY_PATH, CLUSTER_KEY_FILE_NAME, err);
-    return result < 0 ? result : probes_result;
+    probe_secrets_result = copy_probe_secrets(&destination, err);
+    result =
+        copy_secret(&destination, INIT_CREDENTIAL_CLUSTER_KEY_PATH, CLUSTER_KEY_FILE_NAME, err);
+    return result < 0 ? result : probe_secrets_result;
 }

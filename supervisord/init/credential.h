@@ -8,9 +8,9 @@
 
 #include "base/err.h"
 
-#define INIT_CREDENTIAL_KEY_PATH   "/etc/regha/cluster.key"
-#define INIT_CREDENTIAL_PROBES_DIR "/etc/regha/credentials"
-#define INIT_CREDENTIAL_DIR        "/run/regha/credentials" /* reghad's $CREDENTIALS_DIRECTORY. */
+#define INIT_CREDENTIAL_CLUSTER_KEY_PATH  "/etc/regha/cluster.key"
+#define INIT_CREDENTIAL_PROBE_SECRETS_DIR "/etc/regha/credentials"
+#define INIT_CREDENTIAL_DIR               "/run/regha/credentials" /* reghad's $CREDENTIALS_DIRECTORY. */
 
 /*
  * Copies the cluster key to INIT_CREDENTIAL_DIR/cluster.key and each probe secret to probe_NAME,

@@ -16,8 +16,8 @@
 #include "base/loop.h"
 #include "base/os/process.h"
 #include "supervisord/init/dirs.h"
+#include "supervisord/init/launcher_policy.h"
 #include "supervisord/init/pidfile.h"
-#include "supervisord/init/policy.h"
 #include "supervisord/init/supervisor.h"
 
 #define EXIT_USAGE              2
@@ -25,12 +25,12 @@
 
 struct options {
     /* Directory that contains regha's executables; "" means the directory of regha-init itself. */
-    char dir[PATH_MAX];
-    char config[PATH_MAX];
+    char libexec_dir[PATH_MAX];
+    char config_path[PATH_MAX];
     char *log_level_name;
-    enum log_level level;
-    bool is_selected[INIT_PROGRAM_COUNT];
-    bool has_only_option;
+    enum log_level log_level;
+    bool is_program_selected[INIT_PROGRAM_COUNT];
+    bool is_program_list_given;
     bool write_policy_only;
 };
 
@@ -56,14 +56,14 @@ static int print_usage_hint(void)
     return EXIT_USAGE;
 }
 
-static int handle_only_option(struct options *options, const char *name)
+static int select_program(struct options *options, const char *name)
 {
-    if (!options->has_only_option)
-        memset(options->is_selected, 0, sizeof(options->is_selected));
-    options->has_only_option = true;
+    if (!options->is_program_list_given)
+        memset(options->is_program_selected, 0, sizeof(options->is_program_selected));
+    options->is_program_list_given = true;
     for (size_t i = 0; init_supervisor_program_name(i) != NULL; i++)
         if (strcmp(name, init_supervisor_program_name(i)) == 0) {
-            options->is_selected[i] = true;
+            options->is_program_selected[i] = true;
             return 0;
         }
     fprintf(stderr, "regha-init: --only is \"%s\", which is none of its programs\n", name);
@@ -86,17 +86,17 @@ static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'c':
-        return resolve_absolute_path(optarg, options->config) < 0 ? EXIT_FAILURE : 0;
+        return resolve_absolute_path(optarg, options->config_path) < 0 ? EXIT_FAILURE : 0;
     case 'l':
-        return resolve_absolute_path(optarg, options->dir) < 0 ? EXIT_FAILURE : 0;
+        return resolve_absolute_path(optarg, options->libexec_dir) < 0 ? EXIT_FAILURE : 0;
     case 'o':
-        return handle_only_option(options, optarg) < 0 ? EXIT_USAGE : 0;
+        return select_program(options, optarg) < 0 ? EXIT_USAGE : 0;
     case 'w':
         options->write_policy_only = true;
         return 0;
     case 'L':
         options->log_level_name = optarg;
-        if (log_level_parse(optarg, &options->level) == 0)
+        if (log_level_parse(optarg, &options->log_level) == 0)
             return 0;
         fprintf(stderr, "regha-init: --log-level is \"%s\", must be err, warning, info or debug\n",
                 optarg);
@@ -132,7 +132,7 @@ static int parse_options(int argc, char **argv, struct options *options)
     return print_usage_hint();
 }
 
-static int prepare_host(int *ret_pidfile_fd, struct err *err)
+static int prepare_runtime_environment(int *ret_pidfile_fd, struct err *err)
 {
     if (geteuid() != 0)
         return err_set(err, EPERM, "regha-init needs root: the programs change to their users");
@@ -140,7 +140,7 @@ static int prepare_host(int *ret_pidfile_fd, struct err *err)
     int r = init_dirs_create(err);
     if (r < 0)
         return r;
-    const int pidfile_fd = init_pidfile_open(INIT_PIDFILE_PATH, err);
+    const int pidfile_fd = init_pidfile_lock_and_kill_leftovers(INIT_PIDFILE_PATH, err);
     if (pidfile_fd < 0)
         return pidfile_fd;
     /* The PID file stays open until exit, because closing it would release its lock. */
@@ -152,17 +152,19 @@ static int prepare_host(int *ret_pidfile_fd, struct err *err)
     return 0;
 }
 
-static int run(struct options *options)
+static int run_supervisor(struct options *options)
 {
     struct init_supervisor *supervisor = calloc(1, sizeof(*supervisor));
-    struct init_supervisor_params params = {
-        .dir = options->dir, .config = options->config, .log_level = options->log_level_name};
+    struct init_supervisor_params params = {.libexec_dir = options->libexec_dir,
+                                            .config_path = options->config_path,
+                                            .log_level = options->log_level_name};
     struct loop *loop = NULL;
     struct err err = {"memory is short"};
     int status = EXIT_FAILURE;
 
-    memcpy(params.is_selected, options->is_selected, sizeof(params.is_selected));
-    if (supervisor != NULL && prepare_host(&params.pidfile_fd, &err) == 0 &&
+    memcpy(params.is_program_selected, options->is_program_selected,
+           sizeof(params.is_program_selected));
+    if (supervisor != NULL && prepare_runtime_environment(&params.pidfile_fd, &err) == 0 &&
         loop_new(LOOP_STALL_THRESHOLD_NS, &loop, &err) == 0 &&
         init_supervisor_start(supervisor, loop, &params, &err) == 0)
         status = loop_run(loop);
@@ -180,10 +182,10 @@ static void handle_sigchld(void *owner, int signo, struct monotime now)
 
     (void)signo;
     while ((pid = waitpid(-1, &wait_status, WNOHANG)) > 0)
-        (void)init_policy_handle_exit(owner, pid, wait_status, now);
+        (void)init_launcher_policy_handle_child_exit(owner, pid, wait_status, now);
 }
 
-static void handle_policy_done(void *owner, int status, struct monotime now)
+static void handle_launcher_policy_done(void *owner, int status, struct monotime now)
 {
     (void)now;
     loop_stop(owner, status);
@@ -196,28 +198,29 @@ static void handle_policy_done(void *owner, int status, struct monotime now)
 static int generate_launcher_policy(struct loop *loop, struct options *options, struct err *err)
 {
     static const int signals[] = {SIGCHLD, 0};
-    struct init_policy_generator *policy = calloc(1, sizeof(*policy));
+    struct init_launcher_policy_generator *policy_generator = calloc(1, sizeof(*policy_generator));
     char path[PATH_MAX];
 
-    if (policy == NULL)
+    if (policy_generator == NULL)
         return err_set(err, ENOMEM, "memory is short");
-    int status = process_find_program(options->dir, "reghad", path, err);
+    int status = process_find_program(options->libexec_dir, "reghad", path, err);
     if (status == 0) {
-        status = loop_watch_signals(loop, signals, handle_sigchld, policy);
+        status = loop_watch_signals(loop, signals, handle_sigchld, policy_generator);
         if (status < 0)
             err_set(err, -status, "cannot take signals: %s", strerror(-status));
     }
     if (status == 0) {
-        *policy = (struct init_policy_generator){.loop = loop,
-                                                 .reghad_path = path,
-                                                 .config_path = options->config,
-                                                 .path = INIT_POLICY_PATH,
-                                                 .owner = loop,
-                                                 .on_done = handle_policy_done};
-        init_policy_start(policy, false, monotime_now());
+        *policy_generator =
+            (struct init_launcher_policy_generator){.loop = loop,
+                                                    .reghad_path = path,
+                                                    .config_path = options->config_path,
+                                                    .path = INIT_LAUNCHER_POLICY_PATH,
+                                                    .owner = loop,
+                                                    .on_done = handle_launcher_policy_done};
+        init_launcher_policy_generate(policy_generator, false, monotime_now());
         status = loop_run(loop);
     }
-    free(policy);
+    free(policy_generator);
     return status;
 }
 
@@ -242,12 +245,12 @@ static int write_launcher_policy(struct options *options)
 
 int main(int argc, char **argv)
 {
-    struct options options = {.config = "/etc/regha/regha.conf", .level = LOG_LEVEL_INFO};
+    struct options options = {.config_path = "/etc/regha/regha.conf", .log_level = LOG_LEVEL_INFO};
 
-    memset(options.is_selected, true, sizeof(options.is_selected));
+    memset(options.is_program_selected, true, sizeof(options.is_program_selected));
     const int status = parse_options(argc, argv, &options);
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
-    log_open("regha-init", options.level);
-    return options.write_policy_only ? write_launcher_policy(&options) : run(&options);
+    log_open("regha-init", options.log_level);
+    return options.write_policy_only ? write_launcher_policy(&options) : run_supervisor(&options);
 }

@@ -46,7 +46,7 @@ static void kill_listed_processes(const char *list)
             kill_leftover_process((pid_t)pid, start_ticks);
 }
 
-int init_pidfile_open(const char *path, struct err *err)
+int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err)
 {
     char list[PID_LIST_BYTES];
 

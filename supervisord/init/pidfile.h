@@ -22,7 +22,7 @@
  * SIGKILL, the restarted programs continue where the old ones stopped. Returns the descriptor that
  * holds the lock, or a negative errno.
  */
-int init_pidfile_open(const char *path, struct err *err);
+int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err);
 
 /* Records the programs that are running; PIDs of 0 are skipped. */
 void init_pidfile_write(int fd, const pid_t *pids, size_t count);

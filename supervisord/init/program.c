@@ -38,22 +38,23 @@ static void handle_restart_timer(struct loop_timer *timer, struct monotime now)
 
 static void schedule_restart(struct init_program *program, struct monotime now)
 {
-    const int64_t wait_ns =
+    const int64_t restart_delay_ns =
         init_restart_next_delay_ns(&program->restart_backoff, program->started_at, now);
 
     loop_timer_init(&program->restart_timer, program->name, handle_restart_timer, program);
-    if (wait_ns > 0)
+    if (restart_delay_ns > 0)
         log_info("a program waits for its next start", "program=%s wait_ms=%lld", program->name,
-                 (long long)(wait_ns / NS_PER_MS));
-    if (loop_timer_set(program->loop, &program->restart_timer, monotime_add(now, wait_ns)) < 0)
+                 (long long)(restart_delay_ns / NS_PER_MS));
+    if (loop_timer_set(program->loop, &program->restart_timer,
+                       monotime_add(now, restart_delay_ns)) < 0)
         log_err("a program is not started again, for memory is short", "program=%s", program->name);
 }
 
 void init_program_start(struct init_program *program, struct monotime now)
 {
-    const struct init_spawn_params spawn = {program->path, program->argv, -1, false,
-                                            program->extra_env};
-    const int r = init_spawn_start(&spawn, &program->pid);
+    const struct init_spawn_params spawn_params = {program->path, program->argv, -1, false,
+                                                   program->extra_env};
+    const int r = init_spawn_child(&spawn_params, &program->pid);
 
     program->is_misconfigured = false;
     program->started_at = now;

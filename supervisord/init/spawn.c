@@ -44,13 +44,13 @@ static char **build_child_environment(char *extra_env)
 }
 
 static int set_file_actions(posix_spawn_file_actions_t *actions,
-                            const struct init_spawn_params *spawn)
+                            const struct init_spawn_params *params)
 {
     int r = 0;
 
-    if (spawn->stdout_fd >= 0)
-        r = posix_spawn_file_actions_adddup2(actions, spawn->stdout_fd, STDOUT_FILENO);
-    if (r == 0 && spawn->discard_stderr)
+    if (params->stdout_fd >= 0)
+        r = posix_spawn_file_actions_adddup2(actions, params->stdout_fd, STDOUT_FILENO);
+    if (r == 0 && params->discard_stderr)
         r = posix_spawn_file_actions_addopen(actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
     return r;
 }
@@ -69,11 +69,11 @@ static void set_spawn_attributes(posix_spawnattr_t *attributes)
                                              POSIX_SPAWN_SETPGROUP);
 }
 
-int init_spawn_start(const struct init_spawn_params *spawn, pid_t *ret_pid)
+int init_spawn_child(const struct init_spawn_params *params, pid_t *ret_pid)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
-    char **environment = build_child_environment(spawn->extra_env);
+    char **environment = build_child_environment(params->extra_env);
 
     if (environment == NULL)
         return -ENOMEM;
@@ -85,9 +85,10 @@ int init_spawn_start(const struct init_spawn_params *spawn, pid_t *ret_pid)
     r = posix_spawnattr_init(&attributes);
     if (r == 0) {
         set_spawn_attributes(&attributes);
-        r = set_file_actions(&actions, spawn);
+        r = set_file_actions(&actions, params);
         if (r == 0)
-            r = posix_spawn(ret_pid, spawn->path, &actions, &attributes, spawn->argv, environment);
+            r = posix_spawn(ret_pid, params->path, &actions, &attributes, params->argv,
+                            environment);
         posix_spawnattr_destroy(&attributes);
     }
     posix_spawn_file_actions_destroy(&actions);

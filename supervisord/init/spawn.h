@@ -22,6 +22,6 @@ struct init_spawn_params {
  * the stop order. The child does not inherit the service manager's variables (NOTIFY_SOCKET,
  * WATCHDOG_*, LISTEN_*). Returns 0 or a negative errno.
  */
-int init_spawn_start(const struct init_spawn_params *spawn, pid_t *ret_pid);
+int init_spawn_child(const struct init_spawn_params *params, pid_t *ret_pid);
 
 #endif

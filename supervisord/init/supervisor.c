@@ -14,7 +14,7 @@
 #include "supervisord/init/credential.h"
 #include "supervisord/init/pidfile.h"
 
-#define REGHAD_INDEX 3
+#define REGHAD_PROGRAM_INDEX 3
 /*
  * Number of phases in which the programs are stopped. An additional last phase stops orphaned
  * processes.
@@ -39,10 +39,10 @@ static const struct init_program program_defaults[INIT_PROGRAM_COUNT] = {
      .stop_phase = 2,
      .stop_timeout_ns = 90 * NS_PER_S,
      .oom_score_adjust = -500},
-    [REGHAD_INDEX] = {.name = "reghad",
-                      .stop_phase = 0,
-                      .stop_timeout_ns = 5 * NS_PER_S,
-                      .oom_score_adjust = -500},
+    [REGHAD_PROGRAM_INDEX] = {.name = "reghad",
+                              .stop_phase = 0,
+                              .stop_timeout_ns = 5 * NS_PER_S,
+                              .oom_score_adjust = -500},
 };
 
 const char *init_supervisor_program_name(size_t program_index)
@@ -92,15 +92,16 @@ static void signal_stopping_programs(struct init_supervisor *supervisor, int sig
 
 static int64_t get_stop_phase_timeout_ns(const struct init_supervisor *supervisor)
 {
-    int64_t longest_ns = supervisor->stop_phase == STOP_PHASE_COUNT ? ORPHAN_STOP_TIMEOUT_NS : 0;
+    int64_t longest_timeout_ns =
+        supervisor->stop_phase == STOP_PHASE_COUNT ? ORPHAN_STOP_TIMEOUT_NS : 0;
 
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++) {
         const struct init_program *program = &supervisor->programs[i];
         if (program->stop_phase == supervisor->stop_phase && program->pid != 0 &&
-            program->stop_timeout_ns > longest_ns)
-            longest_ns = program->stop_timeout_ns;
+            program->stop_timeout_ns > longest_timeout_ns)
+            longest_timeout_ns = program->stop_timeout_ns;
     }
-    return longest_ns;
+    return longest_timeout_ns;
 }
 
 static void begin_stop_phase(struct init_supervisor *supervisor, struct monotime now)
@@ -151,12 +152,12 @@ static void handle_stop_deadline(struct loop_timer *timer, struct monotime now)
     advance_stop_phase(supervisor, now);
 }
 
-static void begin_stop(struct init_supervisor *supervisor, int status, struct monotime now)
+static void begin_shutdown(struct init_supervisor *supervisor, int status, struct monotime now)
 {
     supervisor->is_stopping = true;
     supervisor->exit_status = status;
     supervisor->stop_phase = 0;
-    systemd_notify_stopping(&supervisor->service);
+    systemd_notify_stopping(&supervisor->systemd_notifier);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         loop_timer_cancel(supervisor->loop, &supervisor->programs[i].restart_timer);
     begin_stop_phase(supervisor, now);
@@ -174,7 +175,7 @@ static void refresh_credentials(struct init_supervisor *supervisor)
 
     if (getenv("CREDENTIALS_DIRECTORY") != NULL)
         return;
-    supervisor->programs[REGHAD_INDEX].extra_env = variable;
+    supervisor->programs[REGHAD_PROGRAM_INDEX].extra_env = variable;
     if (init_credential_copy_all(&err) < 0)
         log_err("reghad did not get all secrets" LOG_ID("not all secrets are handed to reghad"),
                 "reason=\"%s\"", err.text);
@@ -185,9 +186,9 @@ static void start_programs(struct init_supervisor *supervisor, struct monotime n
     supervisor->is_started = true;
     refresh_credentials(supervisor);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
-        if (supervisor->is_selected[i])
+        if (supervisor->is_program_selected[i])
             init_program_start(&supervisor->programs[i], now);
-    systemd_notify_ready(&supervisor->service);
+    systemd_notify_ready(&supervisor->systemd_notifier);
 }
 
 /*
@@ -195,17 +196,17 @@ static void start_programs(struct init_supervisor *supervisor, struct monotime n
  */
 static void apply_reload(struct init_supervisor *supervisor, struct monotime now)
 {
-    const bool was_misconfigured = supervisor->programs[REGHAD_INDEX].is_misconfigured;
+    const bool was_misconfigured = supervisor->programs[REGHAD_PROGRAM_INDEX].is_misconfigured;
 
     refresh_credentials(supervisor);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         if (supervisor->programs[i].is_misconfigured)
             init_program_start(&supervisor->programs[i], now);
     if (!was_misconfigured)
-        init_program_send_signal(&supervisor->programs[REGHAD_INDEX], SIGHUP);
+        init_program_send_signal(&supervisor->programs[REGHAD_PROGRAM_INDEX], SIGHUP);
 }
 
-static void handle_policy_done(void *owner, int status, struct monotime now)
+static void handle_launcher_policy_done(void *owner, int status, struct monotime now)
 {
     struct init_supervisor *supervisor = owner;
 
@@ -213,7 +214,7 @@ static void handle_policy_done(void *owner, int status, struct monotime now)
         return;
     if (supervisor->is_reload_pending) {
         supervisor->is_reload_pending = false;
-        init_policy_start(&supervisor->policy, supervisor->is_started, now);
+        init_launcher_policy_generate(&supervisor->policy_generator, supervisor->is_started, now);
         return;
     }
     /*
@@ -225,26 +226,26 @@ static void handle_policy_done(void *owner, int status, struct monotime now)
     else if (status == 0)
         start_programs(supervisor, now);
     else
-        begin_stop(supervisor, status, now);
+        begin_shutdown(supervisor, status, now);
 }
 
 static void begin_reload(struct init_supervisor *supervisor, struct monotime now)
 {
-    if (init_policy_is_running(&supervisor->policy))
+    if (init_launcher_policy_is_generating(&supervisor->policy_generator))
         supervisor->is_reload_pending = true;
     else if (!supervisor->is_stopping)
-        init_policy_start(&supervisor->policy, true, now);
+        init_launcher_policy_generate(&supervisor->policy_generator, true, now);
 }
 
 static void handle_program_exit(struct init_supervisor *supervisor, struct init_program *program,
                                 int wait_status, struct monotime now)
 {
     const bool is_first_reghad_exit =
-        program == &supervisor->programs[REGHAD_INDEX] && program->start_count == 1;
+        program == &supervisor->programs[REGHAD_PROGRAM_INDEX] && program->start_count == 1;
 
     init_program_handle_exit(program, wait_status, supervisor->is_stopping, now);
     if (is_first_reghad_exit && program->is_misconfigured)
-        begin_stop(supervisor, INIT_PROGRAM_EXIT_MISCONFIGURED, now);
+        begin_shutdown(supervisor, INIT_PROGRAM_EXIT_MISCONFIGURED, now);
 }
 
 static void handle_child_exit(struct init_supervisor *supervisor, pid_t pid, int wait_status,
@@ -255,7 +256,8 @@ static void handle_child_exit(struct init_supervisor *supervisor, pid_t pid, int
             handle_program_exit(supervisor, &supervisor->programs[i], wait_status, now);
             return;
         }
-    if (!init_policy_handle_exit(&supervisor->policy, pid, wait_status, now))
+    if (!init_launcher_policy_handle_child_exit(&supervisor->policy_generator, pid, wait_status,
+                                                now))
         log_debug("an orphan ended", "pid=%d", (int)pid);
 }
 
@@ -278,9 +280,9 @@ static void update_pidfile(void *owner, struct monotime now)
     (void)now;
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         pids[i] = supervisor->programs[i].pid;
-    if (memcmp(pids, supervisor->recorded_pids, sizeof(pids)) == 0)
+    if (memcmp(pids, supervisor->pids_in_pidfile, sizeof(pids)) == 0)
         return;
-    memcpy(supervisor->recorded_pids, pids, sizeof(pids));
+    memcpy(supervisor->pids_in_pidfile, pids, sizeof(pids));
     init_pidfile_write(supervisor->pidfile_fd, pids, INIT_PROGRAM_COUNT);
 }
 
@@ -293,7 +295,7 @@ static void handle_signal(void *owner, int signo, struct monotime now)
     else if (signo == SIGHUP)
         begin_reload(supervisor, now);
     else if (!supervisor->is_stopping)
-        begin_stop(supervisor, 0, now);
+        begin_shutdown(supervisor, 0, now);
     /* A second stop signal immediately kills the programs that are being stopped. */
     else if (!supervisor->has_sent_sigkill)
         kill_stopping_programs(supervisor);
@@ -308,9 +310,9 @@ static int set_up_program(struct init_supervisor *supervisor, size_t program_ind
     *program = program_defaults[program_index];
     program->loop = supervisor->loop;
     loop_timer_init(&program->restart_timer, program->name, NULL, program);
-    if (!supervisor->is_selected[program_index])
+    if (!supervisor->is_program_selected[program_index])
         return 0;
-    const int r = process_find_program(params->dir, program->name, program->path, err);
+    const int r = process_find_program(params->libexec_dir, program->name, program->path, err);
     if (r < 0)
         return r;
     program->argv[count++] = program->path;
@@ -319,10 +321,10 @@ static int set_up_program(struct init_supervisor *supervisor, size_t program_ind
         program->argv[count++] = option;
         program->argv[count++] = params->log_level;
     }
-    if (program_index == REGHAD_INDEX) {
+    if (program_index == REGHAD_PROGRAM_INDEX) {
         static char option[] = "-c";
         program->argv[count++] = option;
-        program->argv[count++] = params->config;
+        program->argv[count++] = params->config_path;
     }
     return 0;
 }
@@ -334,12 +336,13 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
     int r = 0;
 
     *supervisor = (struct init_supervisor){.loop = loop, .pidfile_fd = params->pidfile_fd};
-    memcpy(supervisor->is_selected, params->is_selected, sizeof(supervisor->is_selected));
+    memcpy(supervisor->is_program_selected, params->is_program_selected,
+           sizeof(supervisor->is_program_selected));
     loop_timer_init(&supervisor->stop_timer, "stop", handle_stop_deadline, supervisor);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT && r == 0; i++)
         r = set_up_program(supervisor, i, params, err);
     if (r == 0)
-        r = process_find_program(params->dir, program_defaults[REGHAD_INDEX].name,
+        r = process_find_program(params->libexec_dir, program_defaults[REGHAD_PROGRAM_INDEX].name,
                                  supervisor->reghad_path, err);
     if (r < 0)
         return r;
@@ -347,13 +350,14 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
     if (r < 0)
         return err_set(err, -r, "cannot take signals: %s", strerror(-r));
     loop_set_iteration_end_callback(loop, update_pidfile, supervisor);
-    systemd_notify_init(&supervisor->service, loop);
-    supervisor->policy = (struct init_policy_generator){.loop = loop,
-                                                        .reghad_path = supervisor->reghad_path,
-                                                        .config_path = params->config,
-                                                        .path = INIT_POLICY_PATH,
-                                                        .owner = supervisor,
-                                                        .on_done = handle_policy_done};
-    init_policy_start(&supervisor->policy, false, monotime_now());
+    systemd_notify_init(&supervisor->systemd_notifier, loop);
+    supervisor->policy_generator =
+        (struct init_launcher_policy_generator){.loop = loop,
+                                                .reghad_path = supervisor->reghad_path,
+                                                .config_path = params->config_path,
+                                                .path = INIT_LAUNCHER_POLICY_PATH,
+                                                .owner = supervisor,
+                                                .on_done = handle_launcher_policy_done};
+    init_launcher_policy_generate(&supervisor->policy_generator, false, monotime_now());
     return 0;
 }

@@ -14,29 +14,29 @@
 
 #include "base/loop.h"
 #include "base/os/systemd_notify.h"
-#include "supervisord/init/policy.h"
+#include "supervisord/init/launcher_policy.h"
 #include "supervisord/init/program.h"
 
 #define INIT_PROGRAM_COUNT 4
 
 struct init_supervisor_params {
-    char *dir;    /* Directory that contains regha's executables. */
-    char *config; /* Absolute path of regha.conf. */
+    char *libexec_dir; /* Directory that contains regha's executables. */
+    char *config_path; /* Absolute path of regha.conf. */
     char *log_level;
     /* Which programs to run, indexed in start order. */
-    bool is_selected[INIT_PROGRAM_COUNT];
+    bool is_program_selected[INIT_PROGRAM_COUNT];
     int pidfile_fd; /* Returned by init_pidfile_open(). */
 };
 
 struct init_supervisor {
     struct loop *loop;
-    struct systemd_notifier service;
+    struct systemd_notifier systemd_notifier;
     struct init_program programs[INIT_PROGRAM_COUNT];
-    bool is_selected[INIT_PROGRAM_COUNT];
-    struct init_policy_generator policy;
+    bool is_program_selected[INIT_PROGRAM_COUNT];
+    struct init_launcher_policy_generator policy_generator;
     char reghad_path[PATH_MAX];
     int pidfile_fd; /* The locked PID file that lists the running programs. */
-    pid_t recorded_pids[INIT_PROGRAM_COUNT];
+    pid_t pids_in_pidfile[INIT_PROGRAM_COUNT];
     bool is_started;
     /* A reload was requested while the launcher's policy file was still being written. */
     bool is_reload_pending;

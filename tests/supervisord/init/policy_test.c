@@ -9,11 +9,11 @@
 #include <cmocka.h>
 
 #include "base/log.h"
-#include "supervisord/init/policy.h"
+#include "supervisord/init/launcher_policy.h"
 
 struct fixture {
     struct loop *loop;
-    struct init_policy_generator policy;
+    struct init_launcher_policy_generator policy;
     struct loop_timer stop_timer;
     int done_count, status;
 };
@@ -48,15 +48,15 @@ static void double_start_reports_one_failure(void **unused)
 
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
-    fixture->policy = (struct init_policy_generator){.loop = fixture->loop,
-                                                     .reghad_path = "/nowhere/reghad",
-                                                     .config_path = config,
-                                                     .path = "/nowhere/policy",
-                                                     .owner = fixture,
-                                                     .on_done = handle_done};
+    fixture->policy = (struct init_launcher_policy_generator){.loop = fixture->loop,
+                                                              .reghad_path = "/nowhere/reghad",
+                                                              .config_path = config,
+                                                              .path = "/nowhere/policy",
+                                                              .owner = fixture,
+                                                              .on_done = handle_done};
     loop_timer_init(&fixture->stop_timer, "later", handle_stop_timer, fixture);
-    init_policy_start(&fixture->policy, true, now);
-    init_policy_start(&fixture->policy, true, now);
+    init_launcher_policy_generate(&fixture->policy, true, now);
+    init_launcher_policy_generate(&fixture->policy, true, now);
     loop_timer_set(fixture->loop, &fixture->stop_timer, monotime_add(now, 50 * NS_PER_MS));
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_int_equal(fixture->done_count, 1);

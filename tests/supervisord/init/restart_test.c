@@ -40,9 +40,9 @@ static void restart_delay_backs_off_and_resets(void **state)
 
         const int64_t wait_ns =
             init_restart_next_delay_ns(&restart, started, monotime_add(started, row->uptime_ns));
-        if (wait_ns != row->wait_ns || restart.exit_count != row->exits_after)
+        if (wait_ns != row->wait_ns || restart.early_exit_count != row->exits_after)
             fail_msg("%s: waits %lld ns after %u deaths", row->description, (long long)wait_ns,
-                     restart.exit_count);
+                     restart.early_exit_count);
     }
 }
 
