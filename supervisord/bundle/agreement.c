@@ -74,12 +74,12 @@ static void apply_saved_state(struct agreement *agreement,
                               const struct bundle_store_state *saved_state)
 {
     struct bundle_consensus *consensus = &agreement->state.consensus;
-    struct bundle_consensus_report *saved_report = &consensus->reports[consensus->self_index];
+    struct bundle_consensus_node_report *saved_report = &consensus->reports[consensus->self_index];
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
     *saved_report = saved_state->own_report;
-    memcpy(saved_report->files_digest, agreement->state.own_report.files_digest,
-           sizeof(saved_report->files_digest));
+    memcpy(saved_report->config_files_digest, agreement->state.own_report.config_files_digest,
+           sizeof(saved_report->config_files_digest));
     bundle_status->history_count = saved_state->history_count;
     memcpy(bundle_status->history, saved_state->history, sizeof(bundle_status->history));
 }
@@ -88,13 +88,13 @@ static void handle_save_result(void *owner, int result, struct monotime now)
 {
     struct agreement *agreement = owner;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_consensus_report *saved_report =
+    const struct bundle_consensus_node_report *saved_report =
         &state->consensus.reports[state->consensus.self_index];
     char previous_message[sizeof(agreement->save_error_message)];
 
     agreement->needs_evaluation = true;
     agreement->save_error = result;
-    state->is_saving = false;
+    state->is_saving_to_disk = false;
     state->has_save_failed = result < 0;
     memcpy(previous_message, agreement->save_error_message, sizeof(previous_message));
     agreement->save_error_message[0] = '\0';
@@ -111,18 +111,18 @@ static void handle_save_result(void *owner, int result, struct monotime now)
      * The save failed, so revert to the last vote that is on disk. An unsaved vote must not count,
      * because it would be forgotten in a crash.
      */
-    state->own_report.last_vote =
-        saved_report->last_vote.generation > state->own_report.current.generation
-            ? saved_report->last_vote
-            : state->own_report.current;
+    state->own_report.last_voted_version =
+        saved_report->last_voted_version.generation > state->own_report.current_version.generation
+            ? saved_report->last_voted_version
+            : state->own_report.current_version;
     state->own_report.lacks_vote_record = saved_report->lacks_vote_record;
-    state->own_report.vote_generation_floor = saved_report->vote_generation_floor;
-    state->retry_at = monotime_add(now, BUNDLE_STEP_RETRY_DELAY_NS);
+    state->own_report.highest_unvotable_generation = saved_report->highest_unvotable_generation;
+    state->next_retry_at = monotime_add(now, BUNDLE_STEP_RETRY_DELAY_NS);
 }
 
 static void add_to_history(struct bundle_store_state *state, int64_t wall_clock_time_ns)
 {
-    const struct bundle_consensus_version *current = &state->own_report.current;
+    const struct bundle_consensus_version *current = &state->own_report.current_version;
 
     /*
      * Do not add the same generation twice. It is saved again if its file was damaged and had to be
@@ -143,7 +143,7 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_clock_
 void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_consensus_report *saved_report =
+    const struct bundle_consensus_node_report *saved_report =
         &state->consensus.reports[state->consensus.self_index];
     const struct world_bundle *bundle_status = &agreement->registry->bundle;
     struct bundle_store_write_job *job = &agreement->store.job;
@@ -152,15 +152,17 @@ void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime 
     job->state.history_count = (uint8_t)bundle_status->history_count;
     memcpy(job->state.history, bundle_status->history, sizeof(bundle_status->history));
     add_to_history(&job->state, agreement->replication->world->wall_ns);
-    job->bundles[0] =
-        bundle_consensus_is_same_version(&saved_report->last_vote, &state->own_report.last_vote)
-            ? NULL
-            : bundle_agreement_find_by_digest(agreement, state->own_report.last_vote.digest);
+    job->bundles[0] = bundle_consensus_is_same_version(&saved_report->last_voted_version,
+                                                       &state->own_report.last_voted_version)
+                          ? NULL
+                          : bundle_agreement_find_by_digest(
+                                agreement, state->own_report.last_voted_version.digest);
     job->bundles[1] =
-        bundle_consensus_is_same_version(&saved_report->current, &state->own_report.current)
+        bundle_consensus_is_same_version(&saved_report->current_version,
+                                         &state->own_report.current_version)
             ? NULL
-            : bundle_agreement_find_by_digest(agreement, state->own_report.current.digest);
-    state->is_saving = true;
+            : bundle_agreement_find_by_digest(agreement, state->own_report.current_version.digest);
+    state->is_saving_to_disk = true;
     const int r = bundle_store_start_write(&agreement->store, now);
     if (r < 0)
         handle_save_result(agreement, r, now);
@@ -187,7 +189,7 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
                                      struct bundle_replication *replication, struct monotime now)
 {
     struct bundle_store_state *saved_state = &agreement->store.job.state;
-    struct bundle_consensus_report *saved_report = &saved_state->own_report;
+    struct bundle_consensus_node_report *saved_report = &saved_state->own_report;
     struct err err;
 
     agreement->replication = replication;
@@ -203,16 +205,17 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
          * Without a valid state file, this node's past votes are unknown. The backup of that file
          * may be outdated, so the vote in it is discarded.
          */
-        saved_report->last_vote = (struct bundle_consensus_version){.generation = 0};
+        saved_report->last_voted_version = (struct bundle_consensus_version){.generation = 0};
         saved_report->lacks_vote_record = true;
         randombytes_buf(&saved_report->vote_record_id, sizeof(saved_report->vote_record_id));
         saved_report->vote_record_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
     }
-    if (strcmp(saved_report->last_vote.digest, saved_report->current.digest) != 0)
-        agreement->voted_bundle = read_stored_bundle(agreement, &saved_report->last_vote, now);
-    agreement->current_bundle = read_stored_bundle(agreement, &saved_report->current, now);
+    if (strcmp(saved_report->last_voted_version.digest, saved_report->current_version.digest) != 0)
+        agreement->voted_bundle =
+            read_stored_bundle(agreement, &saved_report->last_voted_version, now);
+    agreement->current_bundle = read_stored_bundle(agreement, &saved_report->current_version, now);
     if (!agreement->current_bundle)
-        saved_report->current = (struct bundle_consensus_version){.generation = 0};
+        saved_report->current_version = (struct bundle_consensus_version){.generation = 0};
     apply_saved_state(agreement, saved_state);
     agreement->state.own_report = *saved_report;
 }
@@ -226,17 +229,18 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
  */
 static void record_outdated_files_digest(struct agreement *agreement)
 {
-    struct bundle_consensus_report *own_report = &agreement->state.own_report;
+    struct bundle_consensus_node_report *own_report = &agreement->state.own_report;
 
-    if (own_report->files_digest[0] == '\0')
+    if (own_report->config_files_digest[0] == '\0')
         return;
     if (agreement->must_record_outdated_files_digest)
-        memcpy(own_report->superseded_files_digest, own_report->files_digest,
-               sizeof(own_report->files_digest));
+        memcpy(own_report->superseded_config_files_digest, own_report->config_files_digest,
+               sizeof(own_report->config_files_digest));
     agreement->must_record_outdated_files_digest = false;
-    if (strcmp(own_report->superseded_files_digest, own_report->files_digest) != 0 ||
-        strcmp(own_report->current.digest, own_report->files_digest) == 0)
-        memset(own_report->superseded_files_digest, 0, sizeof(own_report->superseded_files_digest));
+    if (strcmp(own_report->superseded_config_files_digest, own_report->config_files_digest) != 0 ||
+        strcmp(own_report->current_version.digest, own_report->config_files_digest) == 0)
+        memset(own_report->superseded_config_files_digest, 0,
+               sizeof(own_report->superseded_config_files_digest));
 }
 
 void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle)
@@ -244,9 +248,9 @@ void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *
     struct bundle_consensus *consensus = &agreement->state.consensus;
 
     blob_replace_ref(&agreement->local_bundle, local_bundle);
-    memcpy(agreement->state.own_report.files_digest, local_bundle->digest,
+    memcpy(agreement->state.own_report.config_files_digest, local_bundle->digest,
            sizeof(local_bundle->digest));
-    memcpy(consensus->reports[consensus->self_index].files_digest, local_bundle->digest,
+    memcpy(consensus->reports[consensus->self_index].config_files_digest, local_bundle->digest,
            sizeof(local_bundle->digest));
     record_outdated_files_digest(agreement);
     agreement->needs_evaluation = true;
@@ -256,7 +260,7 @@ void bundle_agreement_vote_for_version(struct agreement *agreement,
                                        const struct bundle_consensus_version *version,
                                        struct blob *blob)
 {
-    agreement->state.own_report.last_vote = *version;
+    agreement->state.own_report.last_voted_version = *version;
     blob_replace_ref(&agreement->voted_bundle, blob);
     agreement->needs_evaluation = true;
 }
@@ -265,18 +269,19 @@ void bundle_agreement_commit_version(struct agreement *agreement,
                                      const struct bundle_consensus_version *version,
                                      struct blob *blob, struct monotime now)
 {
-    struct bundle_consensus_report *own_report = &agreement->state.own_report;
+    struct bundle_consensus_node_report *own_report = &agreement->state.own_report;
 
-    if (version->generation <= own_report->current.generation)
+    if (version->generation <= own_report->current_version.generation)
         return;
     bundle_agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
                          (unsigned long long)version->generation, version->digest);
-    own_report->trial = bundle_consensus_is_same_version(&agreement->state.ballot.version, version)
-                            ? agreement->state.proposed_trial
-                            : bundle_trial_guess_state(own_report, version);
-    own_report->current = *version;
+    own_report->config_trial =
+        bundle_consensus_is_same_version(&agreement->state.proposal_ballot.version, version)
+            ? agreement->state.proposed_trial
+            : bundle_trial_guess_state(own_report, version);
+    own_report->current_version = *version;
     blob_replace_ref(&agreement->current_bundle, blob);
-    if (version->generation > own_report->last_vote.generation)
+    if (version->generation > own_report->last_voted_version.generation)
         bundle_agreement_vote_for_version(agreement, version, blob);
     agreement->must_record_outdated_files_digest = true;
     record_outdated_files_digest(agreement);
@@ -290,7 +295,7 @@ void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t genera
                          "votes from now on, beyond generation %llu",
                          (unsigned long long)generation_floor);
     agreement->state.own_report.lacks_vote_record = false;
-    agreement->state.own_report.vote_generation_floor = generation_floor;
+    agreement->state.own_report.highest_unvotable_generation = generation_floor;
     agreement->needs_evaluation = true;
 }
 
@@ -304,8 +309,8 @@ void bundle_agreement_begin_proposal(struct agreement *agreement,
     struct world_bundle_publish_attempt *attempt = &agreement->registry->bundle.publish_attempt;
     const unsigned long long generation = version->generation;
 
-    bundle_consensus_begin_ballot(&state->ballot, state->consensus.node_count, version);
-    state->is_proposing = true;
+    bundle_consensus_begin_ballot(&state->proposal_ballot, state->consensus.node_count, version);
+    state->is_proposing_version = true;
     state->is_offer_sent = false;
     state->proposal_deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
     agreement->proposer_uid = uid == BUNDLE_AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
@@ -333,8 +338,8 @@ void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, 
     /* Log only once, because the proposal is retried. */
     const bool is_repeated_message = strcmp(attempt->message, message) == 0;
 
-    agreement->state.is_proposing = false;
-    agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
+    agreement->state.is_proposing_version = false;
+    agreement->state.next_retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
     agreement->needs_evaluation = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;

@@ -7,12 +7,12 @@
 static const struct wire_field registry_entry_fields[] = {
     WIRE_TEXT_FIELD(bundle_state_message_entry, name),
     WIRE_BOOL_FIELD(bundle_state_message_entry, report.lacks_vote_record),
-    WIRE_INT_FIELD(bundle_state_message_entry, report.last_vote.generation),
-    WIRE_TEXT_FIELD(bundle_state_message_entry, report.last_vote.digest),
-    WIRE_INT_FIELD(bundle_state_message_entry, report.current.generation),
-    WIRE_TEXT_FIELD(bundle_state_message_entry, report.current.digest),
-    WIRE_TEXT_FIELD(bundle_state_message_entry, report.files_digest),
-    WIRE_TEXT_FIELD(bundle_state_message_entry, report.binary_digest),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.last_voted_version.generation),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.last_voted_version.digest),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.current_version.generation),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.current_version.digest),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.config_files_digest),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.registry_binary_digest),
     WIRE_INT_FIELD(bundle_state_message_entry, report.highest_seen_generation),
     WIRE_INT_FIELD(bundle_state_message_entry, report.vote_record_id),
     WIRE_INT_FIELD(bundle_state_message_entry, requester_vote_record_id),
@@ -20,11 +20,11 @@ static const struct wire_field registry_entry_fields[] = {
 };
 
 static const struct wire_field config_trial_fields[] = {
-    WIRE_INT_FIELD(bundle_state_message_entry, report.trial.generation),
-    WIRE_INT_FIELD(bundle_state_message_entry, report.trial.state),
-    WIRE_INT_FIELD(bundle_state_message_entry, report.trial.other_version.generation),
-    WIRE_TEXT_FIELD(bundle_state_message_entry, report.trial.other_version.digest),
-    WIRE_TEXT_FIELD(bundle_state_message_entry, report.trial.reason),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.config_trial.generation),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.config_trial.state),
+    WIRE_INT_FIELD(bundle_state_message_entry, report.config_trial.other_version.generation),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.config_trial.other_version.digest),
+    WIRE_TEXT_FIELD(bundle_state_message_entry, report.config_trial.failure_reason),
     WIRE_END_OF_FIELDS,
 };
 
@@ -66,9 +66,9 @@ static bool is_valid_version(const struct bundle_consensus_version *version)
  * Validates a peer's result of verifying a new bundle. Control characters in its `reason` are
  * rejected, because that text is shown to operators.
  */
-static bool is_valid_config_trial(const struct bundle_consensus_trial *config_trial)
+static bool is_valid_config_trial(const struct bundle_config_trial *config_trial)
 {
-    for (const char *cursor = config_trial->reason; *cursor != '\0'; cursor++)
+    for (const char *cursor = config_trial->failure_reason; *cursor != '\0'; cursor++)
         if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
             return false;
     return is_valid_version(&config_trial->other_version);
@@ -107,8 +107,8 @@ static int decode_config_trials(const uint8_t *bytes, size_t length_bytes,
     if (r < 0 || config_trials.count != state->count)
         return -EPROTO;
     for (size_t i = 0; i < state->count; i++) {
-        state->registries[i].report.trial = config_trials.registries[i].report.trial;
-        if (!is_valid_config_trial(&state->registries[i].report.trial))
+        state->registries[i].report.config_trial = config_trials.registries[i].report.config_trial;
+        if (!is_valid_config_trial(&state->registries[i].report.config_trial))
             return -EPROTO;
     }
     return 0;
@@ -126,12 +126,14 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
     if (r == 0 && !digest_is_valid(ret_state->node_list_digest))
         return -EPROTO;
     for (size_t i = 0; r == 0 && i < ret_state->count; i++) {
-        const struct bundle_consensus_report *report = &ret_state->registries[i].report;
+        const struct bundle_consensus_node_report *report = &ret_state->registries[i].report;
 
-        if (report->vote_record_id == 0 || !is_valid_version(&report->last_vote) ||
-            !is_valid_version(&report->current) ||
-            (report->files_digest[0] != '\0' && !digest_is_valid(report->files_digest)) ||
-            (report->binary_digest[0] != '\0' && !digest_is_valid(report->binary_digest)))
+        if (report->vote_record_id == 0 || !is_valid_version(&report->last_voted_version) ||
+            !is_valid_version(&report->current_version) ||
+            (report->config_files_digest[0] != '\0' &&
+             !digest_is_valid(report->config_files_digest)) ||
+            (report->registry_binary_digest[0] != '\0' &&
+             !digest_is_valid(report->registry_binary_digest)))
             return -EPROTO;
     }
     return r;

@@ -28,7 +28,7 @@
 struct bundle_state_message_entry {
     char name[BUNDLE_MESSAGE_REGISTRY_NAME_BYTES];
     /* The sender's votes and current bundle for this registry. */
-    struct bundle_consensus_report report;
+    struct bundle_consensus_node_report report;
     /* ID of the requesting node's on-disk vote record, as last seen by the sender; 0 if unknown. */
     uint64_t requester_vote_record_id;
 };

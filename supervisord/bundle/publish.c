@@ -18,7 +18,7 @@
 
 static int check_majority_reachable(const struct bundle_consensus *consensus, struct err *err)
 {
-    const size_t reachable_count = bundle_consensus_count_reachable(consensus),
+    const size_t reachable_count = bundle_consensus_count_reachable_nodes(consensus),
                  majority_size = bundle_consensus_majority_size(consensus->node_count);
 
     return reachable_count >= majority_size
@@ -40,10 +40,10 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
                        "must be, or see bundle forget",
-                       bundle_consensus_count_reachable(consensus), consensus->node_count);
-    if (state->is_proposing)
+                       bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
+    if (state->is_proposing_version)
         return err_set(err, EBUSY, "generation %llu is being published",
-                       (unsigned long long)state->ballot.version.generation);
+                       (unsigned long long)state->proposal_ballot.version.generation);
     if (bundle_status_describe_lost_votes(agreement, err->text, sizeof(err->text)))
         return -EPERM;
     const int r = check_majority_reachable(consensus, err);
@@ -82,13 +82,13 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_version current_version =
         bundle_consensus_current_version(&state->consensus);
-    const enum bundle_trial_cause config_trial_cause =
-        generation > 0 ? BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK : BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH;
+    const enum bundle_publish_cause config_trial_cause =
+        generation > 0 ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK : BUNDLE_PUBLISH_CAUSE_MANUAL;
     struct bundle_consensus_version version = {bundle_consensus_next_generation(&state->consensus),
                                                ""};
 
-    if (state->is_proposing && generation == 0 &&
-        strcmp(state->ballot.version.digest, state->own_report.files_digest) == 0)
+    if (state->is_proposing_version && generation == 0 &&
+        strcmp(state->proposal_ballot.version.digest, state->own_report.config_files_digest) == 0)
         return 0; /* These files are already being published; the caller waits for that outcome. */
     const int r = check_can_publish(agreement, err);
     if (r < 0)
@@ -103,7 +103,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
      */
     const bool is_already_current =
         strcmp(version.digest, current_version.digest) == 0 &&
-        !bundle_consensus_has_conflicting_current(&state->consensus, &current_version) &&
+        !bundle_consensus_has_version_conflict(&state->consensus, &current_version) &&
         !bundle_trial_is_in_progress(&state->own_report);
     if (!is_already_current)
         state->proposed_trial =
@@ -134,7 +134,7 @@ int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_
         agreement, LOG_LEVEL_WARNING, now,
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
-        (unsigned)uid, bundle_consensus_count_reachable(consensus), consensus->node_count);
+        (unsigned)uid, bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
     bundle_agreement_resume_voting(agreement,
                                    bundle_step_highest_generation(&agreement->state) +
                                        GENERATIONS_SKIPPED_AFTER_LOST_VOTES,

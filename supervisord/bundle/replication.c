@@ -56,12 +56,12 @@ static void apply_peer_reports(struct bundle_replication *replication, size_t no
 
         if (!agreement)
             continue;
-        struct bundle_consensus_report *report = &agreement->state.consensus.reports[node];
+        struct bundle_consensus_node_report *report = &agreement->state.consensus.reports[node];
         const bool has_config_files = report->has_config_files;
         *report = peer_entry->report;
         report->is_reachable = true;
         report->has_config_files = has_config_files;
-        report->has_our_vote_record_id =
+        report->has_received_our_vote_record_id =
             peer_entry->requester_vote_record_id == agreement->state.own_report.vote_record_id;
         agreement->needs_evaluation = true;
     }
@@ -212,21 +212,21 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
                              reply->result == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 
     (void)now;
-    if (!agreement || !agreement->state.is_proposing ||
-        reply->node >= agreement->state.ballot.node_count ||
-        !bundle_consensus_is_same_version(&agreement->state.ballot.version, &version))
+    if (!agreement || !agreement->state.is_proposing_version ||
+        reply->node >= agreement->state.proposal_ballot.node_count ||
+        !bundle_consensus_is_same_version(&agreement->state.proposal_ballot.version, &version))
         return;
-    struct bundle_consensus_report *report = &agreement->state.consensus.reports[reply->node];
+    struct bundle_consensus_node_report *report = &agreement->state.consensus.reports[reply->node];
     if (!is_yes_vote)
         snprintf(agreement->last_refusal_reason, sizeof(agreement->last_refusal_reason), "%s: %s",
                  agreement->replication->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
                  : reply->result < BUNDLE_CONSENSUS_VOTE_COUNT
-                     ? bundle_consensus_vote_text((enum bundle_consensus_vote)reply->result)
+                     ? bundle_consensus_vote_description((enum bundle_consensus_vote)reply->result)
                      : "refuses it");
-    else if (version.generation > report->last_vote.generation)
-        report->last_vote = version;
-    bundle_consensus_record_vote(&agreement->state.ballot, reply->node, is_yes_vote);
+    else if (version.generation > report->last_voted_version.generation)
+        report->last_voted_version = version;
+    bundle_consensus_record_vote(&agreement->state.proposal_ballot, reply->node, is_yes_vote);
     agreement->needs_evaluation = true;
 }
 
@@ -238,11 +238,11 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct blob *blob =
-        bundle_agreement_find_by_digest(agreement, state->ballot.version.digest);
+        bundle_agreement_find_by_digest(agreement, state->proposal_ballot.version.digest);
 
     (void)now; /* Unused: the requests use the deadline of the proposal. */
     state->is_offer_sent = true;
-    bundle_consensus_record_vote(&state->ballot, state->consensus.self_index, true);
+    bundle_consensus_record_vote(&state->proposal_ballot, state->consensus.self_index, true);
     for (size_t node = 0; node < state->consensus.node_count; node++) {
         struct outgoing_request request = {.node = node,
                                            .type = REQUEST_TYPE_BUNDLE_OFFER,
@@ -251,9 +251,9 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
                                            .on_reply = handle_vote_reply};
 
         if (node != state->consensus.self_index &&
-            (!blob ||
-             !send_bundle_version_request(agreement, &state->ballot.version, blob, &request)))
-            bundle_consensus_record_vote(&state->ballot, node, false);
+            (!blob || !send_bundle_version_request(agreement, &state->proposal_ballot.version, blob,
+                                                   &request)))
+            bundle_consensus_record_vote(&state->proposal_ballot, node, false);
     }
 }
 
@@ -292,7 +292,7 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
 
     if (!agreement)
         return;
-    agreement->state.is_fetching = false;
+    agreement->state.is_fetching_bundle = false;
     if (reply->result < 0)
         return; /* The fetch is retried with another node after the next poll. */
     struct blob *blob = blob_new(reply->body, reply->body_bytes);
@@ -304,11 +304,11 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
     blob_unref(blob);
 }
 
-static bool peer_has_bundle(const struct bundle_consensus_report *report, const char *digest)
+static bool peer_has_bundle(const struct bundle_consensus_node_report *report, const char *digest)
 {
-    return report->is_reachable && (strcmp(report->current.digest, digest) == 0 ||
-                                    strcmp(report->last_vote.digest, digest) == 0 ||
-                                    strcmp(report->files_digest, digest) == 0);
+    return report->is_reachable && (strcmp(report->current_version.digest, digest) == 0 ||
+                                    strcmp(report->last_voted_version.digest, digest) == 0 ||
+                                    strcmp(report->config_files_digest, digest) == 0);
 }
 
 /*
@@ -320,7 +320,7 @@ static void fetch_bundle(struct agreement *agreement,
 {
     struct bundle_step_state *state = &agreement->state;
 
-    for (size_t attempt = 0; attempt < state->consensus.node_count && !state->is_fetching;
+    for (size_t attempt = 0; attempt < state->consensus.node_count && !state->is_fetching_bundle;
          attempt++) {
         const size_t node = (agreement->last_fetch_node_index + 1) % state->consensus.node_count;
         struct outgoing_request request = {.node = node,
@@ -330,9 +330,10 @@ static void fetch_bundle(struct agreement *agreement,
                                            .on_reply = handle_fetch_reply};
 
         agreement->last_fetch_node_index = node;
-        state->is_fetching = node != state->consensus.self_index &&
-                             peer_has_bundle(&state->consensus.reports[node], version->digest) &&
-                             send_bundle_version_request(agreement, version, NULL, &request);
+        state->is_fetching_bundle =
+            node != state->consensus.self_index &&
+            peer_has_bundle(&state->consensus.reports[node], version->digest) &&
+            send_bundle_version_request(agreement, version, NULL, &request);
     }
 }
 
@@ -392,11 +393,11 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .majority_wait_expired = monotime_is_deadline_reached(
             monotime_add(replication->world->started_at, settings->bundle_quorum_wait_ns), now),
         .is_standalone = replication->disabled_reason != NULL,
-        .is_voted_bundle_stored =
-            bundle_agreement_find_by_digest(agreement,
-                                            agreement->state.own_report.last_vote.digest) != NULL,
-        .auto_publish = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
-                        !lacks_referenced_file(agreement),
+        .has_files_of_last_vote =
+            bundle_agreement_find_by_digest(
+                agreement, agreement->state.own_report.last_voted_version.digest) != NULL,
+        .is_auto_publish_enabled = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
+                                   !lacks_referenced_file(agreement),
         .is_paused =
             operator_is_paused(&replication->world->overrides, replication->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
@@ -404,17 +405,17 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .running_bundle_digest =
             registry->status.pid != 0 ? registry->status.running_config_digest : "",
         .auto_publish_delay_ns = replication->auto_publish_delay_ns,
-        .restart_delay_ns =
+        .restart_stagger_ns =
             settings->mode == RUN_MODE_ACTIVE_ACTIVE
                 ? (int64_t)agreement->state.consensus.self_index * settings->start_timeout_ns
                 : 0,
-        .trial = bundle_rollback_gather_registry_health(agreement, now),
+        .trial_inputs = bundle_rollback_gather_registry_health(agreement, now),
     };
 }
 
 static void commit_proposal(struct agreement *agreement, struct monotime now)
 {
-    const struct bundle_consensus_version version = agreement->state.ballot.version;
+    const struct bundle_consensus_version version = agreement->state.proposal_ballot.version;
     struct blob *blob = bundle_agreement_find_by_digest(agreement, version.digest);
 
     if (blob)
@@ -470,7 +471,7 @@ static void propose_bundle(struct agreement *agreement, struct monotime now)
     struct blob *blob = bundle_agreement_find_by_digest(agreement, version.digest);
 
     state->proposed_trial =
-        bundle_trial_begin(&state->own_report, &version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
+        bundle_trial_begin(&state->own_report, &version, BUNDLE_PUBLISH_CAUSE_AUTOMATIC);
     if (blob && !bundle_step_needs_rollback(state))
         bundle_agreement_begin_proposal(agreement, &version, blob,
                                         BUNDLE_AGREEMENT_AUTO_PUBLISH_UID, now);
@@ -489,11 +490,11 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
     [BUNDLE_STEP_SAVE_STATE] = bundle_agreement_save_to_disk,
     [BUNDLE_STEP_REPLY_TO_OFFER] = bundle_server_reply_to_offer,
     [BUNDLE_STEP_SEND_OFFER] = send_bundle_offer,
-    [BUNDLE_STEP_COMMIT] = commit_proposal,
+    [BUNDLE_STEP_COMMIT_PROPOSAL] = commit_proposal,
     [BUNDLE_STEP_ABORT_PROPOSAL] = abort_proposal,
-    [BUNDLE_STEP_ADOPT_CURRENT] = adopt_cluster_bundle,
+    [BUNDLE_STEP_ADOPT_CLUSTER_VERSION] = adopt_cluster_bundle,
     [BUNDLE_STEP_RESUME_VOTING] = resume_voting,
-    [BUNDLE_STEP_PROPOSE] = propose_bundle,
+    [BUNDLE_STEP_PROPOSE_VERSION] = propose_bundle,
     [BUNDLE_STEP_RESTART_REGISTRY] = restart_registry,
 };
 
@@ -509,9 +510,9 @@ static bool read_settings_from_active_bundle(const struct agreement *agreement,
         bundle_agreement_find_by_digest(agreement, state->active_version.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
-        blob && (registry->is_config_read
-                     ? strcmp(state->own_report.files_digest, state->active_version.digest) != 0
-                     : world_has_bad_registry_config(registry));
+        blob && (registry->is_config_read ? strcmp(state->own_report.config_files_digest,
+                                                   state->active_version.digest) != 0
+                                          : world_has_bad_registry_config(registry));
 
     return !bundle_step_is_restart_pending(state, running_bundle_digest) &&
            registry_cache_set_active_bundle(
@@ -563,12 +564,13 @@ static bool has_registry_state_changed(struct agreement *agreement)
 static void evaluate_agreement(struct agreement *agreement,
                                struct bundle_replication_changes *changes, struct monotime now)
 {
-    const struct bundle_consensus_trial previous_config_trial = agreement->state.own_report.trial;
+    const struct bundle_config_trial previous_config_trial =
+        agreement->state.own_report.config_trial;
     struct bundle_step_inputs inputs = gather_consensus_inputs(agreement, now);
     enum bundle_step step;
     unsigned done_steps_mask = 0;
 
-    while ((step = bundle_step_next(&agreement->state, &inputs, done_steps_mask, now)) !=
+    while ((step = bundle_step_choose_next(&agreement->state, &inputs, done_steps_mask, now)) !=
            BUNDLE_STEP_NONE) {
         step_handlers[step](agreement, now);
         done_steps_mask |= 1u << step;
@@ -576,7 +578,7 @@ static void evaluate_agreement(struct agreement *agreement,
     }
     bundle_rollback_log_config_trial_passed(agreement, &previous_config_trial, now);
     agreement->needs_evaluation = false;
-    agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &inputs, now);
+    agreement->delay_reason = bundle_step_get_delay_reason(&agreement->state, &inputs, now);
     changes->must_resend_desired_state |=
         has_active_bundle_changed(agreement, now) ||
         ((done_steps_mask >> BUNDLE_STEP_RESTART_REGISTRY) & 1) != 0;
@@ -684,14 +686,14 @@ static bool update_node_list_digests(struct bundle_replication *replication)
 static void reset_peer_reports(struct agreement *agreement, size_t self_index, struct monotime now)
 {
     struct bundle_consensus *consensus = &agreement->state.consensus;
-    struct bundle_consensus_report own_report = consensus->reports[consensus->self_index];
+    struct bundle_consensus_node_report own_report = consensus->reports[consensus->self_index];
 
     memset(consensus, 0, sizeof(*consensus));
     consensus->self_index = self_index;
     consensus->node_count = agreement->replication->world->node_count;
     own_report.is_reachable = agreement->state.own_report.is_reachable = true;
     consensus->reports[self_index] = own_report;
-    if (agreement->state.is_proposing)
+    if (agreement->state.is_proposing_version)
         bundle_agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
 }
 
@@ -769,7 +771,7 @@ void bundle_replication_handle_local_files(struct world_registry *registry,
         return;
     struct blob *blob = blob_new(bytes, length_bytes);
     (void)munmap(bytes, length_bytes);
-    if (blob && strcmp(blob->digest, agreement->state.own_report.files_digest) != 0)
+    if (blob && strcmp(blob->digest, agreement->state.own_report.config_files_digest) != 0)
         bundle_agreement_set_local_files(agreement, blob);
     blob_unref(blob);
 }

@@ -54,9 +54,10 @@ static void add_bucket_probe_result(const struct probe_state *bucket_probe,
     const bool bucket_probe_failed = bucket_probe->attempt_started_at.ns > status->started_ns &&
                                      bucket_probe->outcome == PROBE_OUTCOME_FAILURE;
 
-    inputs->has_become_ready = bucket_probe->last_success_started_at.ns > status->started_ns;
+    inputs->has_registry_become_ready =
+        bucket_probe->last_success_started_at.ns > status->started_ns;
     inputs->has_probe_error |= bucket_probe_failed && is_error_reply(bucket_probe);
-    inputs->is_probe_inconclusive = !inputs->has_become_ready && !bucket_probe_failed;
+    inputs->is_probe_inconclusive = !inputs->has_registry_become_ready && !bucket_probe_failed;
     inputs->is_probe_down |= bucket_probe_failed && bucket_probe->health == PROBE_HEALTH_DOWN;
 }
 
@@ -72,18 +73,19 @@ struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct a
     struct bundle_trial_inputs inputs = {
         .is_registry_state_known =
             registry->has_launcher_status && world->processes[WORLD_PROCESS_LAUNCHER].is_connected,
-        .has_become_ready = status->pid != 0 && world_readiness_is_registry_alive(registry) &&
-                            world_readiness_has_passed_probe(world, registry),
+        .has_registry_become_ready = status->pid != 0 &&
+                                     world_readiness_is_registry_alive(registry) &&
+                                     world_readiness_has_passed_probe(world, registry),
         .has_probe_error = status->pid != 0 && was_probed_since_start && is_error_reply(probe),
         .is_probe_inconclusive = status->state == REGISTRY_RUNNING && was_probed_since_start &&
                                  probe->outcome == PROBE_OUTCOME_UNKNOWN,
-        .is_crashing = is_crash_looping(status),
+        .has_registry_crashed = is_crash_looping(status),
         .is_probe_down = probe && is_registry_down(world, registry, probe, now),
-        .start_count = status->start_count,
+        .registry_start_count = status->start_count,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
-    if (bucket_probe && inputs.has_become_ready)
+    if (bucket_probe && inputs.has_registry_become_ready)
         add_bucket_probe_result(bucket_probe, status, &inputs);
     return inputs;
 }
@@ -128,7 +130,7 @@ void bundle_rollback_begin(struct agreement *agreement,
                            const struct bundle_consensus_version *version, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const unsigned long long generation = state->own_report.current.generation;
+    const unsigned long long generation = state->own_report.current_version.generation;
     struct err err;
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
 
@@ -137,30 +139,30 @@ void bundle_rollback_begin(struct agreement *agreement,
         bundle_agreement_end_proposal(agreement, false, err.text, now);
         return;
     }
-    if (state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK)
-        describe_rollback_reason(agreement, blob, state->proposed_trial.reason,
-                                 sizeof(state->proposed_trial.reason));
+    if (state->proposed_trial.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK)
+        describe_rollback_reason(agreement, blob, state->proposed_trial.failure_reason,
+                                 sizeof(state->proposed_trial.failure_reason));
     bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
-                         generation, state->proposed_trial.reason[0] != '\0' ? ": " : "",
-                         state->proposed_trial.reason);
+                         generation, state->proposed_trial.failure_reason[0] != '\0' ? ": " : "",
+                         state->proposed_trial.failure_reason);
     bundle_agreement_begin_proposal(agreement, version, blob, BUNDLE_AGREEMENT_AUTO_PUBLISH_UID,
                                     now);
     blob_unref(blob);
 }
 
 void bundle_rollback_log_config_trial_passed(
-    const struct agreement *agreement, const struct bundle_consensus_trial *previous_config_trial,
+    const struct agreement *agreement, const struct bundle_config_trial *previous_config_trial,
     struct monotime now)
 {
-    const struct bundle_consensus_report *own_report = &agreement->state.own_report;
+    const struct bundle_consensus_node_report *own_report = &agreement->state.own_report;
     const bool was_config_trial_running =
-        previous_config_trial->state == BUNDLE_CONSENSUS_TRIAL_NEW ||
-        previous_config_trial->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+        previous_config_trial->state == BUNDLE_CONFIG_TRIAL_IN_PROGRESS ||
+        previous_config_trial->state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK;
 
     if (was_config_trial_running &&
-        previous_config_trial->generation == own_report->trial.generation &&
+        previous_config_trial->generation == own_report->config_trial.generation &&
         !bundle_trial_is_in_progress(own_report) &&
         agreement->state.trial_monitor.version.generation != 0)
         bundle_agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
-                             (unsigned long long)own_report->current.generation);
+                             (unsigned long long)own_report->current_version.generation);
 }

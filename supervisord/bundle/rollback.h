@@ -20,7 +20,7 @@ void bundle_rollback_begin(struct agreement *agreement,
  * bundle. `previous_verification` is the state of that check before this evaluation.
  */
 void bundle_rollback_log_config_trial_passed(
-    const struct agreement *agreement, const struct bundle_consensus_trial *previous_config_trial,
+    const struct agreement *agreement, const struct bundle_config_trial *previous_config_trial,
     struct monotime now);
 
 #endif

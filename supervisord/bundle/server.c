@@ -24,8 +24,8 @@ static void send_bundle_state_reply(const struct bundle_replication *replication
         registry->report = consensus->reports[consensus->self_index];
         registry->report.highest_seen_generation =
             bundle_step_highest_generation(&agreement->state);
-        memcpy(registry->report.binary_digest, world->registries[i]->status.binary_digest,
-               sizeof(registry->report.binary_digest));
+        memcpy(registry->report.registry_binary_digest, world->registries[i]->status.binary_digest,
+               sizeof(registry->report.registry_binary_digest));
         registry->requester_vote_record_id = request->node < consensus->node_count
                                                  ? consensus->reports[request->node].vote_record_id
                                                  : 0;
@@ -66,7 +66,7 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
         request->node < world->node_count ? world->nodes[request->node]->settings.name : "?",
         (unsigned)request->uid,
         result < 0 ? strerror(-result)
-                   : bundle_consensus_vote_text((enum bundle_consensus_vote)result));
+                   : bundle_consensus_vote_description((enum bundle_consensus_vote)result));
 }
 
 /*
@@ -90,11 +90,11 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
     if (agreement->state.has_save_failed)
         return -EROFS;
     if (strcmp(offered_version->node_list_digest, agreement->replication->node_list_digest) != 0)
-        return BUNDLE_CONSENSUS_VOTE_NODES_DIFFER;
+        return BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS;
     if (node >= consensus->node_count ||
         (consensus->reports[node].vote_record_id != 0 &&
          consensus->reports[node].vote_record_id != offered_version->vote_record_id))
-        return BUNDLE_CONSENSUS_VOTE_STALE_SENDER;
+        return BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL;
     return (int)bundle_step_check_offer(&agreement->state, &offered_version->version);
 }
 
@@ -110,7 +110,7 @@ static int handle_bundle_offer(struct agreement *agreement, const struct incomin
     const int result = validate_bundle_offer(agreement, request->node, offered_version, blob);
     const struct bundle_consensus *consensus = &agreement->state.consensus;
     const bool is_vote_saved = bundle_consensus_is_same_version(
-        &consensus->reports[consensus->self_index].last_vote, &offered_version->version);
+        &consensus->reports[consensus->self_index].last_voted_version, &offered_version->version);
 
     log_bundle_offer(agreement, request, &offered_version->version, result, now);
     if (result == BUNDLE_CONSENSUS_VOTE_YES)
@@ -131,13 +131,13 @@ static int handle_bundle_offer(struct agreement *agreement, const struct incomin
 void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_consensus_report *saved_report =
+    const struct bundle_consensus_node_report *saved_report =
         &state->consensus.reports[state->consensus.self_index];
     const int result =
-        bundle_consensus_is_same_version(&saved_report->last_vote, &state->pending_offer)
+        bundle_consensus_is_same_version(&saved_report->last_voted_version, &state->pending_offer)
             ? BUNDLE_CONSENSUS_VOTE_YES
         : agreement->save_error < 0 ? agreement->save_error
-                                    : BUNDLE_CONSENSUS_VOTE_TOO_OLD;
+                                    : BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD;
 
     (void)now;
     request_transport_send_reply(agreement->replication->request_transport,
@@ -156,10 +156,10 @@ static int handle_commit_request(struct agreement *agreement, size_t node,
     struct bundle_consensus *consensus = &agreement->state.consensus;
 
     if (strcmp(message->node_list_digest, agreement->replication->node_list_digest) != 0)
-        return BUNDLE_CONSENSUS_VOTE_NODES_DIFFER;
+        return BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS;
     if (node < consensus->node_count &&
-        message->version.generation > consensus->reports[node].current.generation)
-        consensus->reports[node].current = message->version;
+        message->version.generation > consensus->reports[node].current_version.generation)
+        consensus->reports[node].current_version = message->version;
     agreement->needs_evaluation = true;
     return 0;
 }

@@ -17,11 +17,11 @@ static void count_nodes_with_different_binary(const struct agreement *agreement,
            sizeof(bundle_status->binary_digest));
     bundle_status->binary_mismatch_count = 0;
     for (size_t i = 0; i < consensus->node_count; i++) {
-        const struct bundle_consensus_report *report = &consensus->reports[i];
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
 
         if (i == consensus->self_index || !report->is_reachable ||
-            report->binary_digest[0] == '\0' || bundle_status->binary_digest[0] == '\0' ||
-            strcmp(report->binary_digest, bundle_status->binary_digest) == 0)
+            report->registry_binary_digest[0] == '\0' || bundle_status->binary_digest[0] == '\0' ||
+            strcmp(report->registry_binary_digest, bundle_status->binary_digest) == 0)
             continue;
         bundle_status->binary_mismatch_count++;
         snprintf(bundle_status->binary_mismatch_node, sizeof(bundle_status->binary_mismatch_node),
@@ -35,7 +35,7 @@ bool bundle_status_describe_lost_votes(const struct agreement *agreement, char *
     const struct bundle_consensus *consensus = &agreement->state.consensus;
 
     if (bundle_consensus_has_majority(consensus) ||
-        bundle_consensus_count_reachable(consensus) <
+        bundle_consensus_count_reachable_nodes(consensus) <
             bundle_consensus_majority_size(consensus->node_count))
         return false;
     for (size_t i = 0; i < consensus->node_count; i++) {
@@ -91,7 +91,7 @@ void bundle_status_update(struct agreement *agreement)
     bundle_status->is_confirmed_by_majority = state->is_confirmed_by_majority;
     bundle_status->generation = state->active_version.generation;
     memcpy(bundle_status->digest, state->active_version.digest, sizeof(bundle_status->digest));
-    memcpy(bundle_status->local_files_digest, state->own_report.files_digest,
+    memcpy(bundle_status->local_files_digest, state->own_report.config_files_digest,
            sizeof(bundle_status->local_files_digest));
     bundle_status->differs_from_local_files =
         bundle_status->digest[0] != '\0' && bundle_status->local_files_digest[0] != '\0' &&
@@ -100,13 +100,13 @@ void bundle_status_update(struct agreement *agreement)
     bundle_status->lacks_vote_record = state->own_report.lacks_vote_record;
     bundle_status->undecided_generation =
         bundle_consensus_undecided_version(&state->consensus).generation;
-    bundle_status->reachable_count = bundle_consensus_count_reachable(&state->consensus);
+    bundle_status->reachable_count = bundle_consensus_count_reachable_nodes(&state->consensus);
     bundle_status->node_count = state->consensus.node_count;
     bundle_status->node_list_mismatch_count = 0;
     for (size_t i = 0; i < state->consensus.node_count; i++)
         bundle_status->node_list_mismatch_count +=
             agreement->replication->peers[i].node_list_differs;
-    bundle_status->verification = state->own_report.trial;
+    bundle_status->verification = state->own_report.config_trial;
     bundle_status->verification.state = (uint8_t)bundle_trial_state(&state->own_report);
     bundle_status->is_dir_unwritable = agreement->save_error_message[0] != '\0';
     describe_replication_problem(agreement, bundle_status->replication_issue,

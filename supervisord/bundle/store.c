@@ -29,20 +29,20 @@ static const struct wire_field history_entry_fields[] = {
 };
 
 static const struct wire_field state_file_fields[] = {
-    WIRE_INT_FIELD(bundle_store_state, own_report.last_vote.generation),
-    WIRE_TEXT_FIELD(bundle_store_state, own_report.last_vote.digest),
-    WIRE_INT_FIELD(bundle_store_state, own_report.current.generation),
-    WIRE_TEXT_FIELD(bundle_store_state, own_report.current.digest),
+    WIRE_INT_FIELD(bundle_store_state, own_report.last_voted_version.generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.last_voted_version.digest),
+    WIRE_INT_FIELD(bundle_store_state, own_report.current_version.generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.current_version.digest),
     WIRE_ARRAY_FIELD(bundle_store_state, history, history_count, history_entry_fields),
     WIRE_INT_FIELD(bundle_store_state, own_report.vote_record_id),
     WIRE_BOOL_FIELD(bundle_store_state, own_report.lacks_vote_record),
-    WIRE_INT_FIELD(bundle_store_state, own_report.vote_generation_floor),
-    WIRE_TEXT_FIELD(bundle_store_state, own_report.superseded_files_digest),
-    WIRE_INT_FIELD(bundle_store_state, own_report.trial.generation),
-    WIRE_INT_FIELD(bundle_store_state, own_report.trial.state),
-    WIRE_INT_FIELD(bundle_store_state, own_report.trial.other_version.generation),
-    WIRE_TEXT_FIELD(bundle_store_state, own_report.trial.other_version.digest),
-    WIRE_TEXT_FIELD(bundle_store_state, own_report.trial.reason),
+    WIRE_INT_FIELD(bundle_store_state, own_report.highest_unvotable_generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.superseded_config_files_digest),
+    WIRE_INT_FIELD(bundle_store_state, own_report.config_trial.generation),
+    WIRE_INT_FIELD(bundle_store_state, own_report.config_trial.state),
+    WIRE_INT_FIELD(bundle_store_state, own_report.config_trial.other_version.generation),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.config_trial.other_version.digest),
+    WIRE_TEXT_FIELD(bundle_store_state, own_report.config_trial.failure_reason),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -71,9 +71,10 @@ static bool parse_state_file(const struct file *file, struct bundle_store_state 
     if (memcmp(digest, file->bytes + length_bytes, sizeof(digest)) != 0 ||
         wire_decode(&state_file_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
-        state.own_report.vote_record_id == 0 || !is_valid_version(&state.own_report.last_vote) ||
-        !is_valid_version(&state.own_report.current) ||
-        !is_valid_version(&state.own_report.trial.other_version))
+        state.own_report.vote_record_id == 0 ||
+        !is_valid_version(&state.own_report.last_voted_version) ||
+        !is_valid_version(&state.own_report.current_version) ||
+        !is_valid_version(&state.own_report.config_trial.other_version))
         return false;
     *ret_state = state;
     return true;
@@ -166,9 +167,10 @@ static int write_state_file(int dir, const struct bundle_store_state *state)
 static bool is_bundle_file_referenced(const struct bundle_store_state *state, const char *name)
 {
     const size_t length = DIGEST_TEXT_BYTES - 1;
-    bool is_in_use = strncmp(name, state->own_report.last_vote.digest, length) == 0 ||
-                     strncmp(name, state->own_report.current.digest, length) == 0 ||
-                     strncmp(name, state->own_report.trial.other_version.digest, length) == 0;
+    bool is_in_use =
+        strncmp(name, state->own_report.last_voted_version.digest, length) == 0 ||
+        strncmp(name, state->own_report.current_version.digest, length) == 0 ||
+        strncmp(name, state->own_report.config_trial.other_version.digest, length) == 0;
 
     for (size_t i = 0; i < state->history_count; i++)
         is_in_use |= strncmp(name, state->history[i].digest, length) == 0;

@@ -22,7 +22,7 @@ struct bundle_store_state {
      * This node's votes and current bundle. The fields files_digest, binary_digest and is_reachable
      * are not saved.
      */
-    struct bundle_consensus_report own_report;
+    struct bundle_consensus_node_report own_report;
     uint8_t history_count; /* Number of entries in `history`, which is ordered newest first. */
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };

@@ -330,8 +330,8 @@ static int report_handover_done(struct command_call *call, const struct world_ro
         call, WORLD_RESULT_DONE,
         "virtual router %s%s is held by %s after %s, %s; what served here has ended",
         call->arguments[0], format_sync_group_suffix(world, router, group), target_name, duration,
-        router->handover.is_verified ? "which answers a read through the address"
-                                     : "by its own word");
+        router->handover.is_successor_verified ? "which answers a read through the address"
+                                               : "by its own word");
 }
 
 static int poll_handover_progress(struct command_call *call)

@@ -86,7 +86,7 @@ static void copy_state_to_hook_message(struct registry_hook_goal *message,
 {
     message->state = state->state;
     message->previous_state = state->previous_state;
-    message->state_changed_ns = state->since_ns;
+    message->state_changed_ns = state->changed_at_ns;
 }
 
 /*

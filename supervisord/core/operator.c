@@ -129,7 +129,7 @@ get_or_add_registry_override(struct core *core, const char *name, uid_t uid, str
         return NULL;
     }
     registry->set_at_wall_ns = wall_clock_ns();
-    registry->uid = uid;
+    registry->set_by_uid = uid;
     return registry;
 }
 
@@ -179,7 +179,7 @@ int core_operator_set_probe_enabled(struct core *core, const char *name, bool en
 {
     struct operator_overrides *overrides = &core->world.overrides;
     struct operator_probe_override probe_override = {.disabled_at_wall_ns = wall_clock_ns(),
-                                                     .uid = uid};
+                                                     .disabled_by_uid = uid};
 
     /* A disabled probe can be enabled even if it is no longer configured. */
     if (!probe_set_find_state(core->world.probes, name) &&
@@ -206,8 +206,8 @@ void core_operator_clear_registry_failures(struct core *core, const char *name, 
         if (!registry->tracked_router ||
             (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        role_clear_registry_failure(&registry->tracked_router->group_leader->role_memory,
-                                    &registry->recovery, now);
+        failover_clear_registry_failure(&registry->tracked_router->group_leader->role_memory,
+                                        &registry->recovery, now);
         registry->failed_at = (struct monotime){0};
         /* Restart the registry if the launcher has stopped retrying it. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;

@@ -9,7 +9,7 @@
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/inputs/storage_watch.h"
-#include "supervisord/policy/role_storage.h"
+#include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/sync_group.h"
@@ -164,11 +164,11 @@ static void add_routers_to_status(const struct world *world, struct peer_status 
 
         if (router->is_eligible && can_add_virtual_addresses(router))
             entry->flags |= PEER_STATUS_MAY_BECOME_ACTIVE;
-        if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
+        if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING_VIPS)
             entry->handover_target_hash = hash_node_name(world, handover->successor_node);
         if (handover->is_forced && entry->handover_target_hash != 0)
             entry->flags |= PEER_STATUS_HANDOVER_FORCED;
-        if (handover->phase == HANDOVER_REVERTING && handover->requests_failback)
+        if (handover->phase == HANDOVER_REVERTING && handover->is_requesting_failback)
             entry->handover_target_hash = hash_node_name(world, world->settings->self_index);
     }
 }
@@ -255,7 +255,7 @@ static void update_peer_probe_success_times(const struct probe_set *local_probes
             monotime_add(node->status_received_at, -peer_probe->last_success_age_ns);
 
         if (!peer_status_is_probe_healthy(peer_probe) ||
-            !role_storage_is_peer_success_newer(
+            !storage_policy_is_peer_success_newer(
                 peer_success_at,
                 find_local_probe_failure_start(local_probes, peer_probe->name_hash)))
             continue;

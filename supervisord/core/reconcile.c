@@ -32,7 +32,7 @@
 static struct vrrp_goal build_router_desired_state(const struct core *core,
                                                    const struct world_router *router)
 {
-    const struct role_verdict *verdict = &router->role_verdict;
+    const struct failover_decision *verdict = &router->role_verdict;
     struct vrrp_goal goal = {
         .params = router->settings.params,
         .priority = verdict->priority,
@@ -206,16 +206,16 @@ void reconcile_resend_desired_state(struct core *core)
  */
 static void log_failover_decision(struct core *core, struct world_router *router,
                                   const struct collected_failover_inputs *failover_inputs,
-                                  const struct role_verdict *verdict, struct monotime now)
+                                  const struct failover_decision *verdict, struct monotime now)
 {
-    const struct role_verdict *previous_verdict = &router->role_verdict;
+    const struct failover_decision *previous_verdict = &router->role_verdict;
     const char *cause_name = policy_inputs_get_decision_cause_name(failover_inputs, verdict);
     const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
         WORLD_EVENT_ROLE_DECISION,
-        verdict->cause > ROLE_CAUSE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
-        router->settings.params.name, role_cause_text(previous_verdict->cause),
-        role_cause_text(verdict->cause)};
+        verdict->cause > FAILOVER_REASON_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        router->settings.params.name, failover_reason_text(previous_verdict->cause),
+        failover_reason_text(verdict->cause)};
     char inputs_text[160], duration[DISPLAY_DURATION_TEXT_BYTES];
 
     policy_inputs_describe(failover_inputs, now, inputs_text, sizeof(inputs_text));
@@ -233,24 +233,24 @@ static void log_failover_decision(struct core *core, struct world_router *router
  * Whether the virtual router may be handed over to this node. A healthy node stays eligible while
  * it merely keeps out of a handover between two other nodes.
  */
-static bool is_eligible_as_successor(const struct role_verdict *verdict)
+static bool is_eligible_as_successor(const struct failover_decision *verdict)
 {
-    return verdict->may_become_active && (verdict->cause == ROLE_CAUSE_HEALTHY ||
-                                          verdict->cause == ROLE_CAUSE_OTHER_NODES_HANDOVER);
+    return verdict->may_become_active && (verdict->cause == FAILOVER_REASON_HEALTHY ||
+                                          verdict->cause == FAILOVER_REASON_PEER_HANDOVER);
 }
 
 static void record_failover_decision(struct core *core, struct world_router *router,
                                      const struct collected_failover_inputs *failover_inputs,
-                                     const struct role_verdict *verdict, struct monotime now)
+                                     const struct failover_decision *verdict, struct monotime now)
 {
-    const struct role_verdict *previous_verdict = &router->role_verdict;
+    const struct failover_decision *previous_verdict = &router->role_verdict;
     const char *cause_name = policy_inputs_get_decision_cause_name(failover_inputs, verdict);
 
     router->is_eligible = is_eligible_as_successor(verdict);
     router->eligibility_cause = verdict->cause;
     snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
-             router->is_eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
-             cause_name);
+             router->is_eligible ? "" : failover_reason_text(verdict->cause),
+             cause_name[0] ? ": " : "", cause_name);
     if (verdict->cause != previous_verdict->cause ||
         verdict->may_become_active != previous_verdict->may_become_active)
         log_failover_decision(core, router, failover_inputs, verdict, now);
@@ -262,7 +262,8 @@ static void record_failover_decision(struct core *core, struct world_router *rou
  * state of the storage.
  */
 static bool should_registry_be_readonly(struct core *core, const char *name,
-                                        const struct role_verdict *verdict, struct monotime now)
+                                        const struct failover_decision *verdict,
+                                        struct monotime now)
 {
     const struct operator_registry_override *override =
         operator_registry_override(&core->world.overrides, name);
@@ -283,7 +284,7 @@ static bool should_registry_be_readonly(struct core *core, const char *name,
 /* Switches a registry between read-only and read-write by restarting it. */
 static void apply_readonly_mode(struct core *core, struct world_registry *registry,
                                 const struct collected_failover_inputs *failover_inputs,
-                                const struct role_verdict *verdict, struct monotime now)
+                                const struct failover_decision *verdict, struct monotime now)
 {
     const char *name = registry->settings.params.name;
     const bool is_readonly_for_gc =
@@ -335,7 +336,7 @@ static void adopt_existing_readonly_mode(struct world_router *router,
 static void
 apply_failover_decision_to_registries(struct core *core,
                                       const struct collected_failover_inputs *failover_inputs,
-                                      const struct role_verdict *verdict, struct monotime now)
+                                      const struct failover_decision *verdict, struct monotime now)
 {
     for (size_t i = 0; i < failover_inputs->inputs.registry_count; i++) {
         struct world_registry *registry = failover_inputs->registries[i];
@@ -368,7 +369,7 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
         .is_router_state_known = router->is_initial_state_known,
         .is_election_pending =
             router->status.state != VRRP_ACTIVE && router->status.active_address.family == 0,
-        .is_in_startup_wait = router->role_verdict.cause == ROLE_CAUSE_STARTING,
+        .is_in_startup_wait = router->role_verdict.cause == FAILOVER_REASON_STARTING,
         .is_active_or_taking_over = router->role_verdict.should_run_registries,
         .may_become_active = router->role_verdict.may_become_active,
         .is_stopped_for_storage = router->role_verdict.is_stopped_for_storage,
@@ -385,7 +386,7 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
             operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
         .must_stop_for_handover = router->handover.must_stop_registries,
         .is_draining_connections = lb_ports_find_draining_port(&core->world, registry),
-        .was_run_desired = registry->should_run,
+        .previous_should_run = registry->should_run,
         .was_already_started = registry->has_launcher_status && registry->status.should_run,
     };
 }
@@ -409,7 +410,7 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
  */
 static void describe_why_registry_runs_or_stops(const struct core *core,
                                                 struct world_registry *registry,
-                                                enum run_decision_reason reason)
+                                                enum registry_run_reason reason)
 {
     const struct world_router *router = registry->tracked_router->group_leader;
     const char *name = registry->settings.params.name,
@@ -423,7 +424,8 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
         return;
     case RUN_REASON_STOPPED_BY_OPERATOR:
         snprintf(text, size_bytes, "stopped by uid %u; registry %s start ends it",
-                 (unsigned)operator_registry_override(&core->world.overrides, name)->uid, name);
+                 (unsigned)operator_registry_override(&core->world.overrides, name)->set_by_uid,
+                 name);
         return;
     case RUN_REASON_STOPPED_FOR_HANDOVER:
         snprintf(text, size_bytes, "%s is handed over", router_name);
@@ -461,7 +463,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
                                        struct monotime now)
 {
     const struct run_policy_inputs inputs = collect_run_policy_inputs(core, registry, now);
-    const struct run_decision decision = run_policy_evaluate(&inputs);
+    const struct registry_run_decision decision = run_policy_evaluate(&inputs);
 
     registry->should_run = decision.should_run;
     describe_why_registry_runs_or_stops(core, registry, decision.reason);
@@ -487,7 +489,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .is_active = is_active,
         .is_running = registry->has_launcher_status && registry->should_run &&
                       registry->status.state == REGISTRY_RUNNING,
-        .is_purging_disabled = registry->status.disable_upload_purging,
+        .is_upload_purge_disabled = registry->status.disable_upload_purging,
         .restarts_gracefully = registry->settings.params.supports_overlapping_restart,
         .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
@@ -496,8 +498,8 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     struct monotime next_check_at;
 
     registry->is_upload_purging_disabled =
-        run_policy_must_disable_purging(registry->settings.mode, is_active);
-    if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check_at)) {
+        run_policy_must_disable_upload_purge(registry->settings.mode, is_active);
+    if (run_policy_needs_restart_for_upload_purge(&purging_inputs, now, &next_check_at)) {
         registry->restart_serial++;
         registry->purging_restart_at = now;
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
@@ -565,8 +567,8 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     adopt_existing_readonly_mode(router, &failover_inputs);
     core_preempt_start_handover_if_due(core, router, now);
     core_handover_advance(core, router, &failover_inputs, now);
-    const struct role_verdict verdict =
-        role_evaluate(&failover_inputs.inputs, &router->role_memory, now);
+    const struct failover_decision verdict =
+        failover_evaluate(&failover_inputs.inputs, &router->role_memory, now);
     record_failover_decision(core, router, &failover_inputs, &verdict, now);
     apply_failover_decision_to_registries(core, &failover_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->evaluation_timer,

@@ -33,7 +33,8 @@ static void free_unused_objects(const struct world *state, const struct world *s
         if (world_find_registry(state_to_keep, registry->settings.params.name) == registry)
             continue;
         for (size_t router = 0; router < state_to_keep->router_count; router++)
-            role_remove_registry(&state_to_keep->routers[router]->role_memory, &registry->recovery);
+            failover_remove_registry(&state_to_keep->routers[router]->role_memory,
+                                     &registry->recovery);
         bundle_agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);

@@ -32,12 +32,12 @@
  * If an evaluation runs this much later than scheduled, reghad itself is considered to have
  * stalled, and earlier probe results are unreliable.
  */
-#define BREAKER_STALL_THRESHOLD_NS (100 * NS_PER_MS)
+#define BREAKER_LOOP_STALL_THRESHOLD_NS (100 * NS_PER_MS)
 /*
  * Lifetime of the kernel rule that cuts off a peer. The rule is renewed for as long as the breaker
  * is open.
  */
-#define BREAKER_KERNEL_RULE_LIFETIME_NS (900 * NS_PER_MS)
+#define BREAKER_BLOCK_RULE_LIFETIME_NS (900 * NS_PER_MS)
 
 /* Reachability of the host that runs a storage peer, based on its heartbeats and VRRP adverts. */
 enum breaker_host_reachability {
@@ -48,7 +48,7 @@ enum breaker_host_reachability {
      * counts, because its silence is expected.
      */
     BREAKER_HOST_REACHABLE,
-    BREAKER_HOST_SILENT,
+    BREAKER_HOST_HEARTBEATS_MISSING,
 };
 
 struct breaker_params {
@@ -61,27 +61,27 @@ struct breaker_params {
     int64_t host_silence_timeout_ns;
     unsigned max_open_breakers;
     /* MinIO's erasure set layout, counted in drives; 0 means unknown. */
-    unsigned drives_per_node, drives_per_set, read_quorum;
+    unsigned drives_per_node, drives_per_erasure_set, read_quorum;
 };
 
 /* The results of this node's probes of one storage peer. A timestamp of 0 means never. */
-struct breaker_peer {
+struct breaker_peer_probe_status {
     bool is_local_host; /* The peer is a loopback address or an address of this host. */
     enum breaker_host_reachability host_reachability;
     struct monotime
         heartbeat_missed_at; /* When the host's first missing heartbeat or advert was due. */
     struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
     /* Number of connection attempts since `unanswered_since`, including the first. */
-    unsigned attempt_count;
+    unsigned connect_attempt_count;
     /* Start of the second connection attempt since `unanswered_since`. */
-    struct monotime second_attempt_at;
-    struct monotime last_attempt_at; /* Start of the latest connection attempt. */
+    struct monotime second_connect_attempt_at;
+    struct monotime last_connect_attempt_at; /* Start of the latest connection attempt. */
     /* When a TCP connection was established, if that has happened since `unanswered_since`. */
     struct monotime connected_at;
-    struct monotime answered_probe_start,
+    struct monotime answered_probe_started_at,
         answered_at; /* Start and end of the latest probe that got any reply. */
     /* Start and end of the latest probe whose connection was refused. */
-    struct monotime refused_probe_start, refused_at;
+    struct monotime refused_probe_started_at, refused_at;
     int64_t slowest_response_ns; /* Longest recent response time while the peer was not cut off. */
 };
 
@@ -93,18 +93,18 @@ struct breaker_inputs {
      */
     bool is_disabled;
     size_t peer_count;
-    struct breaker_peer peers[BREAKER_PEERS_MAX];
+    struct breaker_peer_probe_status peers[BREAKER_PEERS_MAX];
 };
 
 /* The slowest response times of one peer in two consecutive windows. Initially all zero. */
 struct breaker_latency_history {
-    struct monotime window_start; /* Start of the current window. */
-    int64_t slowest_ns;           /* Slowest response in the current window. */
-    int64_t previous_slowest_ns;  /* Slowest response in the previous window. */
+    struct monotime window_start;           /* Start of the current window. */
+    int64_t window_max_latency_ns;          /* Slowest response in the current window. */
+    int64_t previous_window_max_latency_ns; /* Slowest response in the previous window. */
 };
 
 /* Records a storage peer's response time. Pass 0 if no reply has arrived. */
-void breaker_record_latency(struct breaker_latency_history *history, int64_t response_ns,
+void breaker_record_latency(struct breaker_latency_history *history, int64_t response_time_ns,
                             struct monotime now);
 
 /* Returns the peer's slowest response time in the last 10 to 20 seconds. */
@@ -139,12 +139,12 @@ enum breaker_reason {
      */
     BREAKER_REASON_NO_ANSWER,
     /* Reasons for not opening the breaker: */
-    BREAKER_REASON_TIMEOUT_PENDING, /* The timeout has not expired, so the peer may still answer. */
-    BREAKER_REASON_LOCAL_HOST,      /* The peer is this host. */
+    BREAKER_REASON_TIMEOUT_NOT_EXPIRED, /* The timeout has not expired, so the peer may still answer. */
+    BREAKER_REASON_PEER_IS_LOCAL_HOST, /* The peer is this host. */
     /* No other peer answers either, so the fault is on this node or affects all peers. */
     BREAKER_REASON_NO_PEER_ANSWERS,
     /* Cutting off another peer would cost the storage its read quorum or exceed max_open. */
-    BREAKER_REASON_TOO_MANY_UNAVAILABLE,
+    BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE,
     BREAKER_REASON_BACKOFF,  /* The peer was cut off recently, and its backoff has not expired. */
     BREAKER_REASON_DISABLED, /* Disabled because the nodes cannot exchange heartbeats. */
     BREAKER_REASON_COUNT,
@@ -161,7 +161,7 @@ struct breaker_peer_state {
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
     /* Total time for which reghad itself has stalled since `unanswered_since`. */
-    int64_t stalled_ns;
+    int64_t local_stall_ns;
     uint64_t open_counts_by_reason[BREAKER_REASON_COUNT];
 };
 
@@ -170,30 +170,31 @@ struct breaker {
     struct breaker_peer_state peers[BREAKER_PEERS_MAX];
     /* Time of the last evaluation, and the time scheduled for the next; 0 means never. */
     struct monotime evaluated_at, next_evaluation_at;
-    struct monotime last_stall_at; /* When reghad last stalled; 0 means never. */
+    struct monotime last_local_stall_at; /* When reghad last stalled; 0 means never. */
     /* When all peers were last unreachable at once; 0 means never. */
-    struct monotime last_isolated_at;
+    struct monotime all_peers_unreachable_at;
 };
 
-struct breaker_peer_verdict {
+struct breaker_peer_decision {
     enum breaker_state state;
     /* Why the breaker is open, or why it stays closed although the peer is unresponsive. */
     enum breaker_reason reason;
     /* The peer does not answer or its breaker is not closed, so all peers are probed more often. */
     bool is_suspect;
-    bool has_changed; /* This evaluation changed the breaker's state. */
-    bool probe_now; /* Probe the peer immediately; the result decides whether its breaker opens. */
+    bool has_state_changed; /* This evaluation changed the breaker's state. */
+    bool
+        should_probe_now; /* Probe the peer immediately; the result decides whether its breaker opens. */
 };
 
-struct breaker_verdict {
-    struct breaker_peer_verdict peers[BREAKER_PEERS_MAX];
-    size_t open_count;
+struct breaker_decision {
+    struct breaker_peer_decision peers[BREAKER_PEERS_MAX];
+    size_t open_breaker_count;
     /* Maximum number of peers that may be cut off or down at the same time. */
     unsigned max_unavailable_peers;
     /* At least one peer does not answer or has a breaker that is not closed. */
     bool has_suspect_peer;
     /* A peer may have to be cut off soon, so the breakers are evaluated more often. */
-    bool may_open_soon;
+    bool may_open_breaker_soon;
     /*
      * reghad itself stalled. All peers must be probed again, because probes in flight are
      * unreliable.
@@ -206,14 +207,14 @@ struct breaker_verdict {
  * Updates the circuit breakers of all storage peers. Each peer must have the same index in the
  * inputs as in the previous call, unless breaker_remap_peers() was called in between.
  */
-struct breaker_verdict breaker_evaluate(struct breaker *breaker,
-                                        const struct breaker_inputs *inputs, struct monotime now);
+struct breaker_decision breaker_evaluate(struct breaker *breaker,
+                                         const struct breaker_inputs *inputs, struct monotime now);
 
 /*
  * Adapts the breaker states to a new peer list. `old_index[i]` is the previous index of peer `i`,
  * or BREAKER_PEERS_MAX for a new peer. The state of removed peers is dropped.
  */
-void breaker_remap_peers(struct breaker *breaker, const size_t *old_index, size_t count);
+void breaker_remap_peers(struct breaker *breaker, const size_t *old_peer_indexes, size_t count);
 
 /* Returns how many peers may be unavailable at the same time. */
 unsigned breaker_max_unavailable_peers(const struct breaker_params *params);

@@ -27,7 +27,7 @@ size_t bundle_consensus_tolerated_failures(size_t count)
     return count - bundle_consensus_majority_size(count);
 }
 
-size_t bundle_consensus_count_reachable(const struct bundle_consensus *consensus)
+size_t bundle_consensus_count_reachable_nodes(const struct bundle_consensus *consensus)
 {
     size_t reachable_count = 0;
 
@@ -46,20 +46,20 @@ bool bundle_consensus_has_majority(const struct bundle_consensus *consensus)
     return voter_count >= bundle_consensus_majority_size(consensus->node_count);
 }
 
-static uint64_t highest_generation_in_report(const struct bundle_consensus_report *report)
+static uint64_t get_highest_generation_in_report(const struct bundle_consensus_node_report *report)
 {
-    return MAX(MAX(report->last_vote.generation, report->current.generation),
-               MAX(report->highest_seen_generation, report->vote_generation_floor));
+    return MAX(MAX(report->last_voted_version.generation, report->current_version.generation),
+               MAX(report->highest_seen_generation, report->highest_unvotable_generation));
 }
 
 /* Returns the highest generation in the report of any reachable node. */
-static uint64_t highest_reachable_generation(const struct bundle_consensus *consensus)
+static uint64_t get_highest_reachable_generation(const struct bundle_consensus *consensus)
 {
     uint64_t generation = 0;
 
     for (size_t i = 0; i < consensus->node_count; i++)
         if (consensus->reports[i].is_reachable)
-            generation = MAX(generation, highest_generation_in_report(&consensus->reports[i]));
+            generation = MAX(generation, get_highest_generation_in_report(&consensus->reports[i]));
     return generation;
 }
 
@@ -68,36 +68,37 @@ uint64_t bundle_consensus_highest_generation(const struct bundle_consensus *cons
     uint64_t generation = 0;
 
     for (size_t i = 0; i < consensus->node_count; i++)
-        generation = MAX(generation, highest_generation_in_report(&consensus->reports[i]));
+        generation = MAX(generation, get_highest_generation_in_report(&consensus->reports[i]));
     return generation;
 }
 
 bool bundle_consensus_may_resume_voting(const struct bundle_consensus *consensus)
 {
     for (size_t i = 0; i < consensus->node_count; i++)
-        if (i != consensus->self_index &&
-            !(consensus->reports[i].is_reachable && consensus->reports[i].has_our_vote_record_id))
+        if (i != consensus->self_index && !(consensus->reports[i].is_reachable &&
+                                            consensus->reports[i].has_received_our_vote_record_id))
             return false;
     return consensus->reports[consensus->self_index].lacks_vote_record;
 }
 
 enum bundle_consensus_vote
-bundle_consensus_check_offer(const struct bundle_consensus *consensus,
+bundle_consensus_decide_vote(const struct bundle_consensus *consensus,
                              const struct bundle_consensus_version *offered_version)
 {
-    const struct bundle_consensus_report *own_report = &consensus->reports[consensus->self_index];
-    const struct bundle_consensus_version *last_vote = &own_report->last_vote;
+    const struct bundle_consensus_node_report *own_report =
+        &consensus->reports[consensus->self_index];
+    const struct bundle_consensus_version *last_vote = &own_report->last_voted_version;
 
     if (own_report->lacks_vote_record)
-        return BUNDLE_CONSENSUS_VOTE_NO_RECORD;
+        return BUNDLE_CONSENSUS_VOTE_HISTORY_LOST;
     if (offered_version->generation == last_vote->generation)
         return is_same_digest(offered_version->digest, last_vote->digest)
                    ? BUNDLE_CONSENSUS_VOTE_DUPLICATE
                    : BUNDLE_CONSENSUS_VOTE_CONFLICT;
     return offered_version->generation >
-                   MAX(last_vote->generation, own_report->vote_generation_floor)
+                   MAX(last_vote->generation, own_report->highest_unvotable_generation)
                ? BUNDLE_CONSENSUS_VOTE_YES
-               : BUNDLE_CONSENSUS_VOTE_TOO_OLD;
+               : BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD;
 }
 
 const char *bundle_consensus_vote_name(enum bundle_consensus_vote vote)
@@ -110,32 +111,33 @@ const char *bundle_consensus_vote_name(enum bundle_consensus_vote vote)
     return names[vote];
 }
 
-const char *bundle_consensus_vote_text(enum bundle_consensus_vote vote)
+const char *bundle_consensus_vote_description(enum bundle_consensus_vote vote)
 {
-    static const char *const texts[BUNDLE_CONSENSUS_VOTE_COUNT] = {
+    static const char *const descriptions[BUNDLE_CONSENSUS_VOTE_COUNT] = {
         [BUNDLE_CONSENSUS_VOTE_YES] = "acknowledged",
         [BUNDLE_CONSENSUS_VOTE_DUPLICATE] = "acknowledged before",
-        [BUNDLE_CONSENSUS_VOTE_TOO_OLD] = "knows a newer generation",
+        [BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD] = "knows a newer generation",
         [BUNDLE_CONSENSUS_VOTE_CONFLICT] = "acknowledged another bundle in this generation",
-        [BUNDLE_CONSENSUS_VOTE_NO_RECORD] =
+        [BUNDLE_CONSENSUS_VOTE_HISTORY_LOST] =
             "has no record of its votes and has not heard all other nodes yet",
-        [BUNDLE_CONSENSUS_VOTE_NODES_DIFFER] = "has another list of nodes",
-        [BUNDLE_CONSENSUS_VOTE_STALE_SENDER] = "does not know yet that this node lost its state",
+        [BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS] = "has another list of nodes",
+        [BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL] = "does not know yet that this node lost its state",
     };
 
     assert(vote < BUNDLE_CONSENSUS_VOTE_COUNT);
-    return texts[vote];
+    return descriptions[vote];
 }
 
 static size_t count_votes(const struct bundle_consensus *consensus,
                           const struct bundle_consensus_version *version)
 {
-    size_t votes = 0;
+    size_t vote_count = 0;
 
     for (size_t i = 0; i < consensus->node_count; i++)
-        votes += consensus->reports[i].is_reachable &&
-                 bundle_consensus_is_same_version(&consensus->reports[i].last_vote, version);
-    return votes;
+        vote_count +=
+            consensus->reports[i].is_reachable &&
+            bundle_consensus_is_same_version(&consensus->reports[i].last_voted_version, version);
+    return vote_count;
 }
 
 struct bundle_consensus_version
@@ -144,16 +146,16 @@ bundle_consensus_current_version(const struct bundle_consensus *consensus)
     struct bundle_consensus_version current = {.generation = 0};
 
     for (size_t i = 0; i < consensus->node_count; i++) {
-        const struct bundle_consensus_report *report = &consensus->reports[i];
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
 
         if (!report->is_reachable)
             continue;
-        if (report->current.generation > current.generation)
-            current = report->current;
-        if (report->last_vote.generation > current.generation &&
-            count_votes(consensus, &report->last_vote) >=
+        if (report->current_version.generation > current.generation)
+            current = report->current_version;
+        if (report->last_voted_version.generation > current.generation &&
+            count_votes(consensus, &report->last_voted_version) >=
                 bundle_consensus_majority_size(consensus->node_count))
-            current = report->last_vote;
+            current = report->last_voted_version;
     }
     return current;
 }
@@ -170,14 +172,14 @@ bundle_consensus_undecided_version(const struct bundle_consensus *consensus)
         unknown_vote_count +=
             !consensus->reports[i].is_reachable || consensus->reports[i].lacks_vote_record;
     for (size_t i = 0; i < consensus->node_count; i++) {
-        const struct bundle_consensus_report *report = &consensus->reports[i];
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
 
-        if (!report->is_reachable || report->last_vote.generation <= current.generation ||
-            report->last_vote.generation <= undecided_version.generation)
+        if (!report->is_reachable || report->last_voted_version.generation <= current.generation ||
+            report->last_voted_version.generation <= undecided_version.generation)
             continue;
-        if (count_votes(consensus, &report->last_vote) + unknown_vote_count >=
+        if (count_votes(consensus, &report->last_voted_version) + unknown_vote_count >=
             bundle_consensus_majority_size(consensus->node_count))
-            undecided_version = report->last_vote;
+            undecided_version = report->last_voted_version;
     }
     return undecided_version;
 }
@@ -188,14 +190,14 @@ static bool is_vote_split(const struct bundle_consensus *consensus,
 {
     for (size_t i = 0; i < consensus->node_count; i++)
         if (consensus->reports[i].is_reachable &&
-            consensus->reports[i].last_vote.generation == version->generation &&
-            !bundle_consensus_is_same_version(&consensus->reports[i].last_vote, version))
+            consensus->reports[i].last_voted_version.generation == version->generation &&
+            !bundle_consensus_is_same_version(&consensus->reports[i].last_voted_version, version))
             return true;
     return false;
 }
 
 struct bundle_consensus_version
-bundle_consensus_version_to_reoffer(const struct bundle_consensus *consensus)
+bundle_consensus_version_to_propose_again(const struct bundle_consensus *consensus)
 {
     struct bundle_consensus_version version = bundle_consensus_undecided_version(consensus);
 
@@ -208,40 +210,40 @@ bundle_consensus_version_to_reoffer(const struct bundle_consensus *consensus)
 
 uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus)
 {
-    return highest_reachable_generation(consensus) + 1;
+    return get_highest_reachable_generation(consensus) + 1;
 }
 
-bool bundle_consensus_has_conflicting_current(const struct bundle_consensus *consensus,
-                                              const struct bundle_consensus_version *version)
+bool bundle_consensus_has_version_conflict(const struct bundle_consensus *consensus,
+                                           const struct bundle_consensus_version *version)
 {
     for (size_t i = 0; i < consensus->node_count; i++)
         if (consensus->reports[i].is_reachable &&
-            consensus->reports[i].current.generation == version->generation &&
-            !is_same_digest(consensus->reports[i].current.digest, version->digest))
+            consensus->reports[i].current_version.generation == version->generation &&
+            !is_same_digest(consensus->reports[i].current_version.digest, version->digest))
             return true;
     return false;
 }
 
-const char *bundle_consensus_common_files_digest(const struct bundle_consensus *consensus)
+const char *bundle_consensus_config_digest_to_publish(const struct bundle_consensus *consensus)
 {
     const struct bundle_consensus_version current = bundle_consensus_current_version(consensus);
     const char *files_digest = NULL;
 
     for (size_t i = 0; i < consensus->node_count; i++) {
-        const struct bundle_consensus_report *report = &consensus->reports[i];
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
 
         if (!report->is_reachable)
             return NULL;
         if (!report->has_config_files)
             continue;
-        if (report->files_digest[0] == '\0' ||
-            (files_digest != NULL && !is_same_digest(files_digest, report->files_digest)))
+        if (report->config_files_digest[0] == '\0' ||
+            (files_digest != NULL && !is_same_digest(files_digest, report->config_files_digest)))
             return NULL;
-        files_digest = report->files_digest;
+        files_digest = report->config_files_digest;
     }
     if (files_digest == NULL ||
         (current.generation > 0 && is_same_digest(files_digest, current.digest) &&
-         !bundle_consensus_has_conflicting_current(consensus, &current)))
+         !bundle_consensus_has_version_conflict(consensus, &current)))
         return NULL;
     return files_digest;
 }
@@ -256,41 +258,46 @@ bool bundle_consensus_is_auto_publisher(const struct bundle_consensus *consensus
 
 enum bundle_consensus_start_decision
 bundle_consensus_start_decision(const struct bundle_consensus *consensus,
-                                bool majority_wait_expired)
+                                bool has_majority_wait_expired)
 {
-    const struct bundle_consensus_report *own_report = &consensus->reports[consensus->self_index];
+    const struct bundle_consensus_node_report *own_report =
+        &consensus->reports[consensus->self_index];
     const bool has_no_undecided_vote =
         bundle_consensus_undecided_version(consensus).generation == 0;
 
     if (bundle_consensus_has_majority(consensus) && has_no_undecided_vote)
         return bundle_consensus_current_version(consensus).generation > 0
-                   ? BUNDLE_CONSENSUS_START_WITH_CURRENT
+                   ? BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE
                    : BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES;
-    if (!majority_wait_expired)
-        return BUNDLE_CONSENSUS_START_WAIT;
-    return own_report->current.generation > 0 ? BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED
-                                              : BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES;
+    if (!has_majority_wait_expired)
+        return BUNDLE_CONSENSUS_START_WAIT_FOR_MAJORITY;
+    return own_report->current_version.generation > 0
+               ? BUNDLE_CONSENSUS_START_WITH_LAST_KNOWN_BUNDLE
+               : BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES;
 }
 
-bool bundle_consensus_is_idle(const struct bundle_consensus *consensus)
+bool bundle_consensus_are_all_nodes_in_sync(const struct bundle_consensus *consensus)
 {
-    const struct bundle_consensus_report *own_report = &consensus->reports[consensus->self_index];
+    const struct bundle_consensus_node_report *own_report =
+        &consensus->reports[consensus->self_index];
     const char *files_digest = NULL;
 
     for (size_t i = 0; i < consensus->node_count; i++) {
-        const struct bundle_consensus_report *report = &consensus->reports[i];
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
 
         if (!report->is_reachable || report->lacks_vote_record ||
-            !bundle_consensus_is_same_version(&report->last_vote, &own_report->last_vote) ||
-            !bundle_consensus_is_same_version(&report->current, &own_report->current))
+            !bundle_consensus_is_same_version(&report->last_voted_version,
+                                              &own_report->last_voted_version) ||
+            !bundle_consensus_is_same_version(&report->current_version,
+                                              &own_report->current_version))
             return false;
         if (!report->has_config_files)
             continue;
-        if (files_digest != NULL && !is_same_digest(files_digest, report->files_digest))
+        if (files_digest != NULL && !is_same_digest(files_digest, report->config_files_digest))
             return false;
-        files_digest = report->files_digest;
+        files_digest = report->config_files_digest;
     }
-    return bundle_consensus_common_files_digest(consensus) == NULL;
+    return bundle_consensus_config_digest_to_publish(consensus) == NULL;
 }
 
 void bundle_consensus_begin_ballot(struct bundle_consensus_ballot *ballot, size_t count,
@@ -303,13 +310,13 @@ void bundle_consensus_begin_ballot(struct bundle_consensus_ballot *ballot, size_
 }
 
 void bundle_consensus_record_vote(struct bundle_consensus_ballot *ballot, size_t node,
-                                  bool acknowledged)
+                                  bool is_acknowledged)
 {
     assert(node < ballot->node_count);
-    if (acknowledged)
-        ballot->is_acknowledged[node] = true;
+    if (is_acknowledged)
+        ballot->has_node_acknowledged[node] = true;
     else
-        ballot->is_refused[node] = !ballot->is_acknowledged[node];
+        ballot->has_node_refused[node] = !ballot->has_node_acknowledged[node];
 }
 
 enum bundle_consensus_ballot_outcome
@@ -318,8 +325,8 @@ bundle_consensus_ballot_outcome(const struct bundle_consensus_ballot *ballot)
     size_t acknowledged_count = 0, refused_count = 0;
 
     for (size_t i = 0; i < ballot->node_count; i++) {
-        acknowledged_count += ballot->is_acknowledged[i];
-        refused_count += ballot->is_refused[i];
+        acknowledged_count += ballot->has_node_acknowledged[i];
+        refused_count += ballot->has_node_refused[i];
     }
     if (acknowledged_count >= bundle_consensus_majority_size(ballot->node_count))
         return BUNDLE_CONSENSUS_BALLOT_WON;

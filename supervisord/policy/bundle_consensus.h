@@ -41,68 +41,69 @@ struct bundle_consensus_version {
  * new bundle, the bundle is "on trial" and is rolled back if it fails. If nodes report different
  * states, the higher value wins. The rules are in bundle_trial.h.
  */
-enum bundle_consensus_trial_state {
+enum bundle_config_trial_state {
     /* No verification state is known, so the bundle is never rolled back. */
-    BUNDLE_CONSENSUS_TRIAL_NONE,
+    BUNDLE_CONFIG_TRIAL_NONE,
     /*
      * A new bundle with which no registry has worked yet. If it fails, `other_version` is restored.
      */
-    BUNDLE_CONSENSUS_TRIAL_NEW,
+    BUNDLE_CONFIG_TRIAL_IN_PROGRESS,
     /*
      * The new bundle (`other_version`) failed and the previous bundle was restored. No registry has
      * worked with the restored bundle yet.
      */
-    BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK,
+    BUNDLE_CONFIG_TRIAL_ROLLING_BACK,
     /* The previous bundle was restored, and a registry works with it. */
-    BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK,
+    BUNDLE_CONFIG_TRIAL_ROLLED_BACK,
     /*
      * The rollback did not help: the previous bundle (`other_version`) failed too, so the new
      * bundle was made current again.
      */
-    BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED,
+    BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED,
     /* A registry has worked with the bundle, or an operator chose it. */
-    BUNDLE_CONSENSUS_TRIAL_ACCEPTED,
-    BUNDLE_CONSENSUS_TRIAL_STATE_COUNT,
+    BUNDLE_CONFIG_TRIAL_ACCEPTED,
+    BUNDLE_CONFIG_TRIAL_STATE_COUNT,
 };
 
-#define BUNDLE_CONSENSUS_REASON_BYTES 192
+#define BUNDLE_CONSENSUS_FAILURE_REASON_BYTES 192
 
-struct bundle_consensus_trial {
+struct bundle_config_trial {
     /* The generation being verified. This struct is ignored unless that generation is current. */
     uint64_t generation;
     uint8_t state;
     struct bundle_consensus_version other_version;
-    char reason[BUNDLE_CONSENSUS_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
+    char failure_reason
+        [BUNDLE_CONSENSUS_FAILURE_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
 };
 
 /*
  * A node's report of its bundle consensus state. The local node's report reflects what is saved on
  * disk.
  */
-struct bundle_consensus_report {
+struct bundle_consensus_node_report {
     /* A report arrived recently. If false, the other fields are stale and do not count. */
     bool is_reachable;
     bool lacks_vote_record; /* The node has no record of its votes: it is new or lost its disk. */
     /* The node has received the current ID of this node's vote record. */
-    bool has_our_vote_record_id;
+    bool has_received_our_vote_record_id;
     /*
      * The node has registry configuration files, which must match the other nodes' files for
      * automatic publishing. False for a witness, which only votes.
      */
     bool has_config_files;
-    struct bundle_consensus_version last_vote;
-    struct bundle_consensus_version current;
+    struct bundle_consensus_version last_voted_version;
+    struct bundle_consensus_version current_version;
     /* Highest generation that the node has seen from any source. */
     uint64_t highest_seen_generation;
     /*
      * This node must not vote for generations up to this number, because it may have done so before
      * it lost its vote record. Only set in the local node's report.
      */
-    uint64_t vote_generation_floor;
+    uint64_t highest_unvotable_generation;
     /* Digest of the node's local configuration files; empty while unknown. */
-    char files_digest[DIGEST_TEXT_BYTES];
+    char config_files_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node's registry binary; empty while unknown. */
-    char binary_digest[DIGEST_TEXT_BYTES];
+    char registry_binary_digest[DIGEST_TEXT_BYTES];
     /*
      * Random ID of the node's on-disk vote record, regenerated if the record is lost; 0 if not
      * received yet.
@@ -112,19 +113,19 @@ struct bundle_consensus_report {
      * Digest that the local configuration files had when a different bundle became current. These
      * superseded files are not published automatically. Only set in the local node's report.
      */
-    char superseded_files_digest[DIGEST_TEXT_BYTES];
-    struct bundle_consensus_trial trial; /* Verification state of the `current` version. */
+    char superseded_config_files_digest[DIGEST_TEXT_BYTES];
+    struct bundle_config_trial config_trial; /* Verification state of the `current` version. */
 };
 
 struct bundle_consensus {
     size_t node_count; /* Number of nodes in the cluster, including this node. */
     size_t self_index;
-    struct bundle_consensus_report reports[BUNDLE_CONSENSUS_NODES_MAX];
+    struct bundle_consensus_node_report reports[BUNDLE_CONSENSUS_NODES_MAX];
 };
 
 size_t bundle_consensus_majority_size(size_t count);
 /* Counts the reachable nodes, including this node. */
-size_t bundle_consensus_count_reachable(const struct bundle_consensus *consensus);
+size_t bundle_consensus_count_reachable_nodes(const struct bundle_consensus *consensus);
 
 /* Whether the reachable nodes form a majority, not counting nodes that lost their saved votes. */
 bool bundle_consensus_has_majority(const struct bundle_consensus *consensus);
@@ -141,23 +142,23 @@ bool bundle_consensus_may_resume_voting(const struct bundle_consensus *consensus
 /* A node's response to an offered version. */
 enum bundle_consensus_vote {
     BUNDLE_CONSENSUS_VOTE_YES,
-    BUNDLE_CONSENSUS_VOTE_DUPLICATE, /* The node has already acknowledged this version. */
-    BUNDLE_CONSENSUS_VOTE_TOO_OLD,   /* The node has acknowledged a newer generation. */
+    BUNDLE_CONSENSUS_VOTE_DUPLICATE,          /* The node has already acknowledged this version. */
+    BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD, /* The node has acknowledged a newer generation. */
     BUNDLE_CONSENSUS_VOTE_CONFLICT, /* The node has acknowledged another digest in this generation. */
     /* The node lost its saved votes and must first reach all other nodes. */
-    BUNDLE_CONSENSUS_VOTE_NO_RECORD,
-    BUNDLE_CONSENSUS_VOTE_NODES_DIFFER, /* The sender has a different node list. */
+    BUNDLE_CONSENSUS_VOTE_HISTORY_LOST,
+    BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS, /* The sender has a different node list. */
     /* The offer appears to have been sent before its sender lost its vote record. */
-    BUNDLE_CONSENSUS_VOTE_STALE_SENDER,
+    BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL,
     BUNDLE_CONSENSUS_VOTE_COUNT,
 };
 
 enum bundle_consensus_vote
-bundle_consensus_check_offer(const struct bundle_consensus *consensus,
+bundle_consensus_decide_vote(const struct bundle_consensus *consensus,
                              const struct bundle_consensus_version *offered_version);
 /* Returns the name of the vote, for example "nodes-differ". */
 const char *bundle_consensus_vote_name(enum bundle_consensus_vote vote);
-const char *bundle_consensus_vote_text(enum bundle_consensus_vote vote);
+const char *bundle_consensus_vote_description(enum bundle_consensus_vote vote);
 
 /* Returns the highest version known to be current; generation 0 if there is none. */
 struct bundle_consensus_version
@@ -177,7 +178,7 @@ bundle_consensus_undecided_version(const struct bundle_consensus *consensus);
  * conflicting bundle, the same bundle gets a new generation, because votes cannot be withdrawn.
  */
 struct bundle_consensus_version
-bundle_consensus_version_to_reoffer(const struct bundle_consensus *consensus);
+bundle_consensus_version_to_propose_again(const struct bundle_consensus *consensus);
 
 /* Returns the generation to publish next. */
 uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus);
@@ -186,20 +187,20 @@ uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consens
  * Whether another node has a different current bundle in the same generation. This happens when
  * separate clusters are joined, and only a newer generation resolves it.
  */
-bool bundle_consensus_has_conflicting_current(const struct bundle_consensus *consensus,
-                                              const struct bundle_consensus_version *version);
+bool bundle_consensus_has_version_conflict(const struct bundle_consensus *consensus,
+                                           const struct bundle_consensus_version *version);
 
 /*
  * Returns the digest of the local configuration files if all nodes have identical files that differ
  * from some node's current bundle. Returns NULL otherwise, or if a node is unreachable.
  */
-const char *bundle_consensus_common_files_digest(const struct bundle_consensus *consensus);
+const char *bundle_consensus_config_digest_to_publish(const struct bundle_consensus *consensus);
 
 /*
  * Whether there is nothing to agree on: all nodes are reachable, they have the same votes, current
  * bundle and files, and no files await publishing.
  */
-bool bundle_consensus_is_idle(const struct bundle_consensus *consensus);
+bool bundle_consensus_are_all_nodes_in_sync(const struct bundle_consensus *consensus);
 
 /*
  * Whether this node is responsible for publishing automatically when all nodes have the same new
@@ -210,9 +211,9 @@ bool bundle_consensus_is_auto_publisher(const struct bundle_consensus *consensus
 /* Which bundle a registry starts with. */
 enum bundle_consensus_start_decision {
     /* Do not start yet: no majority is reachable, or a vote is still undecided. */
-    BUNDLE_CONSENSUS_START_WAIT,
-    BUNDLE_CONSENSUS_START_WITH_CURRENT,     /* The current bundle, confirmed by a majority. */
-    BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED, /* The last bundle that this node knew to be current. */
+    BUNDLE_CONSENSUS_START_WAIT_FOR_MAJORITY,
+    BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE, /* The current bundle, confirmed by a majority. */
+    BUNDLE_CONSENSUS_START_WITH_LAST_KNOWN_BUNDLE, /* The last bundle that this node knew to be current. */
     BUNDLE_CONSENSUS_START_WITH_LOCAL_FILES, /* This node's local files, because nothing was ever published. */
 };
 
@@ -222,14 +223,14 @@ enum bundle_consensus_start_decision {
  */
 enum bundle_consensus_start_decision
 bundle_consensus_start_decision(const struct bundle_consensus *consensus,
-                                bool majority_wait_expired);
+                                bool has_majority_wait_expired);
 
 /* The votes on one attempt to make a version current. */
 struct bundle_consensus_ballot {
     struct bundle_consensus_version version;
     size_t node_count;
-    bool is_acknowledged[BUNDLE_CONSENSUS_NODES_MAX];
-    bool is_refused[BUNDLE_CONSENSUS_NODES_MAX]; /* The node refused or is unreachable. */
+    bool has_node_acknowledged[BUNDLE_CONSENSUS_NODES_MAX];
+    bool has_node_refused[BUNDLE_CONSENSUS_NODES_MAX]; /* The node refused or is unreachable. */
 };
 
 enum bundle_consensus_ballot_outcome {
@@ -242,7 +243,7 @@ enum bundle_consensus_ballot_outcome {
 void bundle_consensus_begin_ballot(struct bundle_consensus_ballot *ballot, size_t count,
                                    const struct bundle_consensus_version *version);
 void bundle_consensus_record_vote(struct bundle_consensus_ballot *ballot, size_t node,
-                                  bool acknowledged);
+                                  bool is_acknowledged);
 enum bundle_consensus_ballot_outcome
 bundle_consensus_ballot_outcome(const struct bundle_consensus_ballot *ballot);
 

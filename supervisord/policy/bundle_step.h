@@ -20,8 +20,8 @@ struct bundle_step_state {
     /* The reports of all nodes. The local node's entry reflects what is saved on disk. */
     struct bundle_consensus consensus;
     /* This node's report, including changes that are not yet saved to disk. */
-    struct bundle_consensus_report own_report;
-    bool is_saving;
+    struct bundle_consensus_node_report own_report;
+    bool is_saving_to_disk;
     bool has_save_failed; /* The last save failed. */
     /*
      * A version that another node has offered. The reply is delayed until this node's vote is saved
@@ -33,14 +33,14 @@ struct bundle_step_state {
      * This node is trying to make a version current. The members up to `proposed_trial` describe
      * that proposal.
      */
-    bool is_proposing;
+    bool is_proposing_version;
     bool is_offer_sent; /* Our vote is on disk, and the offer was sent to the other nodes. */
-    struct bundle_consensus_ballot ballot;
+    struct bundle_consensus_ballot proposal_ballot;
     struct monotime proposal_deadline; /* Deadline of the proposal. */
-    struct monotime retry_at;          /* No new proposal starts before this time. */
+    struct monotime next_retry_at;     /* No new proposal starts before this time. */
     /* Verification state that the proposed version gets if it becomes current. */
-    struct bundle_consensus_trial proposed_trial;
-    bool is_fetching;
+    struct bundle_config_trial proposed_trial;
+    bool is_fetching_bundle;
 
     /*
      * The bundle version that the local registry is to run with; generation 0 means this node's
@@ -56,8 +56,8 @@ struct bundle_step_state {
      * Digest of unpublished configuration files that are identical on all nodes; empty if there are
      * none.
      */
-    char common_files_digest[DIGEST_TEXT_BYTES];
-    struct monotime common_files_since;
+    char unpublished_files_digest[DIGEST_TEXT_BYTES];
+    struct monotime unpublished_files_since;
     /* The version that the registry must be restarted with. */
     struct bundle_consensus_version pending_restart_version;
     struct monotime restart_due_since;
@@ -68,7 +68,7 @@ struct bundle_step_state {
     struct bundle_consensus_version last_restart_version;
 
     /* Monitors whether the local registry works with the current bundle. */
-    struct bundle_trial_watch trial_monitor;
+    struct bundle_trial_monitor trial_monitor;
     bool has_registry_failed; /* The local registry does not work with the current bundle. */
 };
 
@@ -78,9 +78,9 @@ struct bundle_step_inputs {
     bool majority_wait_expired;
     bool is_standalone; /* There is no cluster key, or this host is not in the node list. */
     /* The files of the bundle that this node last voted for are stored locally. */
-    bool is_voted_bundle_stored;
+    bool has_files_of_last_vote;
     /* Changed configuration files are published automatically once all nodes have them. */
-    bool auto_publish;
+    bool is_auto_publish_enabled;
     bool is_paused;           /* An operator has paused all automatic changes. */
     bool has_config_error;    /* The registry's local configuration files are invalid. */
     bool should_run_registry; /* The registry should run on this node. */
@@ -95,20 +95,20 @@ struct bundle_step_inputs {
      * How much later than the first node this node restarts its registry, so that restarts are
      * staggered.
      */
-    int64_t restart_delay_ns;
-    struct bundle_trial_inputs trial;
+    int64_t restart_stagger_ns;
+    struct bundle_trial_inputs trial_inputs;
 };
 
 enum bundle_step {
     BUNDLE_STEP_SAVE_STATE, /* Write pending changes to disk. */
     BUNDLE_STEP_REPLY_TO_OFFER, /* Reply to another node's offer, now that saving our vote has finished. */
-    BUNDLE_STEP_SEND_OFFER, /* Offer our version to the other nodes. */
-    BUNDLE_STEP_COMMIT,     /* Make our proposal current, because a majority has acknowledged it. */
-    BUNDLE_STEP_ABORT_PROPOSAL, /* Give up our proposal, which has failed. */
-    BUNDLE_STEP_ADOPT_CURRENT,  /* Adopt the version that the nodes report as current. */
+    BUNDLE_STEP_SEND_OFFER,      /* Offer our version to the other nodes. */
+    BUNDLE_STEP_COMMIT_PROPOSAL, /* Make our proposal current, because a majority has acknowledged it. */
+    BUNDLE_STEP_ABORT_PROPOSAL,        /* Give up our proposal, which has failed. */
+    BUNDLE_STEP_ADOPT_CLUSTER_VERSION, /* Adopt the version that the nodes report as current. */
     /* Resume voting, which was suspended because this node lost its vote record. */
     BUNDLE_STEP_RESUME_VOTING,
-    BUNDLE_STEP_PROPOSE,          /* Propose the version from bundle_step_version_to_propose(). */
+    BUNDLE_STEP_PROPOSE_VERSION,  /* Propose the version from bundle_step_version_to_propose(). */
     BUNDLE_STEP_RESTART_REGISTRY, /* Restart the registry with the active bundle. */
     BUNDLE_STEP_NONE,
 };
@@ -118,9 +118,9 @@ enum bundle_step {
  * not repeated immediately. Also updates the active version, its flags and the timestamps in
  * `state`.
  */
-enum bundle_step bundle_step_next(struct bundle_step_state *state,
-                                  const struct bundle_step_inputs *inputs, unsigned done_steps_mask,
-                                  struct monotime now);
+enum bundle_step bundle_step_choose_next(struct bundle_step_state *state,
+                                         const struct bundle_step_inputs *inputs,
+                                         unsigned done_steps_mask, struct monotime now);
 
 /*
  * Returns the version to propose. In order of precedence:
@@ -132,8 +132,9 @@ struct bundle_consensus_version
 bundle_step_version_to_propose(const struct bundle_step_state *state);
 
 /* Returns why a pending publication, rollback or registry restart is being delayed, or NULL. */
-const char *bundle_step_delay_reason(const struct bundle_step_state *state,
-                                     const struct bundle_step_inputs *inputs, struct monotime now);
+const char *bundle_step_get_delay_reason(const struct bundle_step_state *state,
+                                         const struct bundle_step_inputs *inputs,
+                                         struct monotime now);
 
 /* Whether the registry runs with a bundle other than the active one and still needs a restart. */
 bool bundle_step_is_restart_pending(const struct bundle_step_state *state,

@@ -26,48 +26,48 @@
 #define BUNDLE_TRIAL_MAX_ERROR_DURATION_NS (5 * NS_PER_S)
 
 /* What caused a bundle to be published. */
-enum bundle_trial_cause {
-    BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH,
-    BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH, /* An operator ran "bundle publish". */
-    BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK,
+enum bundle_publish_cause {
+    BUNDLE_PUBLISH_CAUSE_AUTOMATIC,
+    BUNDLE_PUBLISH_CAUSE_MANUAL, /* An operator ran "bundle publish". */
+    BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK,
 };
 
 /*
  * Returns the initial verification state for the bundle `next_version`, which is about to replace
  * `report->current`.
  */
-struct bundle_consensus_trial
-bundle_trial_begin(const struct bundle_consensus_report *report,
-                   const struct bundle_consensus_version *next_version,
-                   enum bundle_trial_cause cause);
+struct bundle_config_trial bundle_trial_begin(const struct bundle_consensus_node_report *report,
+                                              const struct bundle_consensus_version *next_version,
+                                              enum bundle_publish_cause cause);
 
 /*
  * Guesses the verification state of the bundle `next_version`, which another node has published.
  * The publisher's status report later replaces the guess, unless the publisher is down or its regha
  * is too old to report that state.
  */
-struct bundle_consensus_trial
-bundle_trial_guess_state(const struct bundle_consensus_report *report,
+struct bundle_config_trial
+bundle_trial_guess_state(const struct bundle_consensus_node_report *report,
                          const struct bundle_consensus_version *next_version);
 
 /* Returns the verification state of the current configuration bundle, as far as it is known. */
-enum bundle_consensus_trial_state bundle_trial_state(const struct bundle_consensus_report *report);
+enum bundle_config_trial_state
+bundle_trial_state(const struct bundle_consensus_node_report *report);
 
 /*
  * Whether the current configuration bundle is still being verified: no registry has become ready
  * with it yet, and it may be rolled back.
  */
-bool bundle_trial_is_in_progress(const struct bundle_consensus_report *report);
+bool bundle_trial_is_in_progress(const struct bundle_consensus_node_report *report);
 
 /* Whether the bundle with this digest failed and was rolled back. */
-bool bundle_trial_has_failed(const struct bundle_consensus_report *report, const char *digest);
+bool bundle_trial_has_failed(const struct bundle_consensus_node_report *report, const char *digest);
 
 /*
  * Copies the bundle's verification state into `own_report` from any reachable node that has newer
  * information on the same bundle version.
  */
-void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
-                                     struct bundle_consensus_report *own_report);
+void bundle_trial_merge_peer_reports(const struct bundle_consensus *consensus,
+                                     struct bundle_consensus_node_report *own_report);
 
 /*
  * The local registry's health, from its readiness probe and regha-launcher. If the readiness probe
@@ -75,34 +75,36 @@ void bundle_trial_merge_peer_reports(const struct bundle_consensus *order,
  */
 struct bundle_trial_inputs {
     bool is_registry_state_known; /* The launcher has reported the registry's state. */
-    bool has_become_ready; /* The registry has passed its readiness probe since it started. */
-    bool has_probe_error;  /* The last probe reply was an error. */
+    bool
+        has_registry_become_ready; /* The registry has passed its readiness probe since it started. */
+    bool has_probe_error;          /* The last probe reply was an error. */
     /* The readiness probe is inconclusive; only the registry's process is known to be running. */
     bool is_probe_inconclusive;
-    bool is_crashing; /* The registry's process exited unexpectedly, and its restart is pending. */
+    bool
+        has_registry_crashed; /* The registry's process exited unexpectedly, and its restart is pending. */
     bool is_probe_down; /* The readiness probe has failed long enough to count as down. */
     /* Total number of registry starts. Used to count the starts with the new bundle. */
-    uint32_t start_count;
+    uint32_t registry_start_count;
     int64_t start_timeout_ns;
 };
 
 /* Progress of verifying a new configuration bundle on this node. Initially all zero. */
-struct bundle_trial_watch {
+struct bundle_trial_monitor {
     struct bundle_consensus_version version; /* The bundle being verified; generation 0 if none. */
     struct monotime started_at;
     uint32_t initial_start_count; /* Number of registry starts before the verification began. */
     /*
      * Since when the readiness probe has returned only errors; 0 if its last result was no error.
      */
-    struct monotime errors_since;
+    struct monotime probe_errors_since;
 };
 
 /*
  * Monitors the local registry while the current configuration bundle is being verified. Returns
  * true if the bundle has failed. Accepts the bundle once the registry is ready.
  */
-bool bundle_trial_watch(struct bundle_trial_watch *watch,
-                        struct bundle_consensus_report *own_report,
-                        const struct bundle_trial_inputs *inputs, struct monotime now);
+bool bundle_trial_monitor(struct bundle_trial_monitor *monitor,
+                          struct bundle_consensus_node_report *own_report,
+                          const struct bundle_trial_inputs *inputs, struct monotime now);
 
 #endif

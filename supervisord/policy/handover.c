@@ -7,7 +7,7 @@
 
 #define VRRP_PRIORITY_RANGE 256
 
-static const char no_active_message[] = "no other node is Active";
+static const char no_active_node_message[] = "no other node is Active";
 
 static const struct handover_peer *find_peer(const struct handover_inputs *inputs, int node)
 {
@@ -22,19 +22,20 @@ static uint32_t node_bit(int node)
     return UINT32_C(1) << node;
 }
 
-static bool is_eligible(const struct handover *handover, const struct handover_peer *peer)
+static bool is_eligible_successor(const struct handover *handover, const struct handover_peer *peer)
 {
-    return peer && (handover->is_forced ? peer->is_available : peer->can_take_over);
+    return peer && (handover->is_forced ? peer->allows_forced_takeover : peer->can_take_over);
 }
 
 /*
  * Ranks a candidate by priority. A node that failed in the previous handover ranks below all
  * others.
  */
-static int rank_peer(const struct handover *handover, const struct handover_peer *peer)
+static int compute_successor_rank(const struct handover *handover, const struct handover_peer *peer)
 {
-    return handover->avoided_node_mask & node_bit(peer->node) ? peer->priority - VRRP_PRIORITY_RANGE
-                                                              : peer->priority;
+    return handover->previously_failed_node_mask & node_bit(peer->node)
+               ? peer->priority - VRRP_PRIORITY_RANGE
+               : peer->priority;
 }
 
 static int choose_successor(const struct handover *handover, const struct handover_inputs *inputs)
@@ -45,17 +46,19 @@ static int choose_successor(const struct handover *handover, const struct handov
         const struct handover_peer *peer = &inputs->peers[i];
 
         if ((handover->target_node != HANDOVER_ANY_NODE && peer->node != handover->target_node) ||
-            !is_eligible(handover, peer) || (handover->failed_node_mask & node_bit(peer->node)))
+            !is_eligible_successor(handover, peer) ||
+            (handover->failed_node_mask & node_bit(peer->node)))
             continue;
-        if (!best_peer || rank_peer(handover, peer) > rank_peer(handover, best_peer))
+        if (!best_peer ||
+            compute_successor_rank(handover, peer) > compute_successor_rank(handover, best_peer))
             best_peer = peer;
     }
     return best_peer ? best_peer->node : -1;
 }
 
-int handover_choose_successor(const struct handover_inputs *inputs, int target)
+int handover_choose_successor(const struct handover_inputs *inputs, int target_node)
 {
-    const struct handover handover = {.target_node = target};
+    const struct handover handover = {.target_node = target_node};
 
     return choose_successor(&handover, inputs);
 }
@@ -67,7 +70,8 @@ static void enter_phase(struct handover *handover, enum handover_phase phase, st
     if (phase == HANDOVER_FAILED && handover->successor_node >= 0)
         handover->failed_node_mask |= node_bit(handover->successor_node);
     /* If the handover is aborted or reverted, the local registries keep serving. */
-    handover->must_stop_registries = handover->must_stop_registries && phase == HANDOVER_RELEASING;
+    handover->must_stop_registries =
+        handover->must_stop_registries && phase == HANDOVER_RELEASING_VIPS;
 }
 
 static void fail_handover(struct handover *handover, const char *reason, struct monotime now)
@@ -100,19 +104,20 @@ static void fail_no_candidate(struct handover *handover, const struct handover_i
 {
     const struct handover_peer *peer = find_peer(inputs, handover_destination_node(handover));
 
-    if (peer && peer->blocked_reason)
-        fail_with_detail(handover, "the successor cannot take over: ", peer->blocked_reason, now);
+    if (peer && peer->ineligible_reason)
+        fail_with_detail(handover, "the successor cannot take over: ", peer->ineligible_reason,
+                         now);
     else
         fail_handover(handover, "no other node could take over", now);
 }
 
-void handover_begin(struct handover *handover, int target, int64_t prepare_timeout_ns,
+void handover_begin(struct handover *handover, int target_node, int64_t prepare_timeout_ns,
                     int64_t drain_timeout_ns, struct monotime now)
 {
     const struct handover previous_handover = *handover;
 
     *handover = (struct handover){
-        .target_node = target,
+        .target_node = target_node,
         .successor_node = -1,
         .started_at = now,
         .prepare_timeout_ns = prepare_timeout_ns,
@@ -120,9 +125,9 @@ void handover_begin(struct handover *handover, int target, int64_t prepare_timeo
     };
     if (previous_handover.phase == HANDOVER_FAILED) {
         handover->revert_count = previous_handover.revert_count;
-        handover->avoided_node_mask = previous_handover.failed_node_mask != 0
-                                          ? previous_handover.failed_node_mask
-                                          : previous_handover.avoided_node_mask;
+        handover->previously_failed_node_mask = previous_handover.failed_node_mask != 0
+                                                    ? previous_handover.failed_node_mask
+                                                    : previous_handover.previously_failed_node_mask;
     }
     enter_phase(handover, HANDOVER_PREPARING, now);
 }
@@ -150,8 +155,8 @@ static bool try_next_successor(struct handover *handover, const struct handover_
     return true;
 }
 
-static void step_preparing(struct handover *handover, const struct handover_inputs *inputs,
-                           struct monotime now)
+static void handle_preparing_phase(struct handover *handover, const struct handover_inputs *inputs,
+                                   struct monotime now)
 {
     const struct handover_peer *peer = find_peer(inputs, handover->successor_node);
 
@@ -161,12 +166,15 @@ static void step_preparing(struct handover *handover, const struct handover_inpu
     }
     handover->was_vip_reachable =
         handover->was_vip_reachable || inputs->vip_probe_result == HANDOVER_VIP_PROBE_SUCCEEDED;
-    if (!is_eligible(handover, peer)) { /* No successor chosen yet, or it is no longer eligible. */
+    if (!is_eligible_successor(handover,
+                               peer)) { /* No successor chosen yet, or it is no longer eligible. */
         if (!try_next_successor(handover, inputs, now))
             fail_no_candidate(handover, inputs, now);
     } else if ((peer->is_ready || handover->is_forced) &&
-               has_phase_lasted(handover, HANDOVER_SUCCESSOR_NOTICE_NS, now)) {
-        enter_phase(handover, handover->syn_hold_ns > 0 ? HANDOVER_QUIESCING : HANDOVER_RELEASING,
+               has_phase_lasted(handover, HANDOVER_MIN_ANNOUNCEMENT_NS, now)) {
+        enter_phase(handover,
+                    handover->max_syn_drop_ns > 0 ? HANDOVER_FINISHING_REQUESTS
+                                                  : HANDOVER_RELEASING_VIPS,
                     now);
     } else if (has_phase_lasted(handover, handover->prepare_timeout_ns, now) &&
                !try_next_successor(handover, inputs, now)) {
@@ -175,70 +183,72 @@ static void step_preparing(struct handover *handover, const struct handover_inpu
 }
 
 /* Returns when the handover proceeds even if requests are still in flight. */
-static struct monotime quiesce_deadline(const struct handover *handover)
+static struct monotime in_flight_requests_deadline(const struct handover *handover)
 {
-    return handover->syn_hold_since.ns == 0
-               ? monotime_add(handover->phase_started_at, HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS)
-               : monotime_add(handover->syn_hold_since, handover->syn_hold_ns);
+    return handover->syn_drop_since.ns == 0
+               ? monotime_add(handover->phase_started_at, HANDOVER_SYN_DROP_SETUP_TIMEOUT_NS)
+               : monotime_add(handover->syn_drop_since, handover->max_syn_drop_ns);
 }
 
 /* Whether all local requests have finished and clients have received all responses. */
-static bool has_quiesced(const struct handover *handover, const struct handover_syn_hold *syn_hold,
-                         struct monotime now)
+static bool have_requests_finished(const struct handover *handover,
+                                   const struct handover_syn_drop_state *syn_drop,
+                                   struct monotime now)
 {
     const struct monotime grace_end =
-        monotime_add(handover->syn_hold_since, HANDOVER_IN_FLIGHT_GRACE_NS);
+        monotime_add(handover->syn_drop_since, HANDOVER_IN_FLIGHT_GRACE_NS);
 
-    if (!syn_hold->is_dropping_syns || syn_hold->has_unsent_data)
+    if (!syn_drop->is_dropping_syns || syn_drop->has_unsent_data)
         return false;
-    if (!syn_hold->registry_stops_gracefully)
+    if (!syn_drop->registry_stops_gracefully)
         return monotime_is_deadline_reached(grace_end, now);
     /*
      * The check for unsent data must be newer than the registry's exit, or it could miss the last
      * responses.
      */
-    return handover->quiesced_since.ns != 0 &&
-           syn_hold->queried_at.ns > handover->quiesced_since.ns;
+    return handover->registries_stopped_at.ns != 0 &&
+           syn_drop->unsent_data_checked_at.ns > handover->registries_stopped_at.ns;
 }
 
-static void step_quiescing(struct handover *handover, const struct handover_inputs *inputs,
-                           struct monotime now)
+static void handle_finishing_requests_phase(struct handover *handover,
+                                            const struct handover_inputs *inputs,
+                                            struct monotime now)
 {
-    const struct handover_syn_hold *syn_hold = &inputs->syn_hold;
+    const struct handover_syn_drop_state *syn_drop = &inputs->syn_drop;
 
     if (!inputs->is_active) {
         enter_phase(handover, HANDOVER_VERIFYING, now);
         return;
     }
-    if (!is_eligible(handover, find_peer(inputs, handover->successor_node))) {
+    if (!is_eligible_successor(handover, find_peer(inputs, handover->successor_node))) {
         fail_no_candidate(handover, inputs, now);
         return;
     }
-    if (syn_hold->is_dropping_syns && handover->syn_hold_since.ns == 0)
-        handover->syn_hold_since = now;
-    if (handover->syn_hold_since.ns != 0 && syn_hold->registry_stops_gracefully &&
+    if (syn_drop->is_dropping_syns && handover->syn_drop_since.ns == 0)
+        handover->syn_drop_since = now;
+    if (handover->syn_drop_since.ns != 0 && syn_drop->registry_stops_gracefully &&
         monotime_is_deadline_reached(
-            monotime_add(handover->syn_hold_since, HANDOVER_REGISTRY_STOP_DELAY_NS), now))
+            monotime_add(handover->syn_drop_since, HANDOVER_REGISTRY_STOP_DELAY_NS), now))
         handover->must_stop_registries = true;
     if (handover->must_stop_registries && inputs->are_registries_stopped &&
-        handover->quiesced_since.ns == 0)
-        handover->quiesced_since = now;
-    if (has_quiesced(handover, syn_hold, now)) {
-        enter_phase(handover, HANDOVER_RELEASING, now);
-    } else if (monotime_is_deadline_reached(quiesce_deadline(handover), now)) {
-        handover->interrupted_requests = true;
-        enter_phase(handover, HANDOVER_RELEASING, now);
+        handover->registries_stopped_at.ns == 0)
+        handover->registries_stopped_at = now;
+    if (have_requests_finished(handover, syn_drop, now)) {
+        enter_phase(handover, HANDOVER_RELEASING_VIPS, now);
+    } else if (monotime_is_deadline_reached(in_flight_requests_deadline(handover), now)) {
+        handover->were_requests_interrupted = true;
+        enter_phase(handover, HANDOVER_RELEASING_VIPS, now);
     }
 }
 
-static void step_releasing(struct handover *handover, const struct handover_inputs *inputs,
-                           struct monotime now)
+static void handle_releasing_phase(struct handover *handover, const struct handover_inputs *inputs,
+                                   struct monotime now)
 {
     const struct handover_peer *peer = find_peer(inputs, handover->successor_node);
 
     if (!inputs->is_active)
         enter_phase(handover, HANDOVER_VERIFYING, now);
-    else if (!is_eligible(handover, peer))
+    else if (!is_eligible_successor(handover, peer))
         fail_no_candidate(handover, inputs, now);
     else if (has_phase_lasted(handover, HANDOVER_RELEASE_TIMEOUT_NS, now))
         fail_handover(handover, "the successor did not take over", now);
@@ -263,10 +273,11 @@ static bool is_successor_working(const struct handover *handover,
 }
 
 /* A forced handover does not wait for a successful probe through the VIP. */
-static void step_verifying(struct handover *handover, const struct handover_inputs *inputs,
-                           struct monotime now)
+static void handle_verifying_phase(struct handover *handover, const struct handover_inputs *inputs,
+                                   struct monotime now)
 {
-    handover->is_verified = handover->was_vip_reachable && is_successor_working(handover, inputs);
+    handover->is_successor_verified =
+        handover->was_vip_reachable && is_successor_working(handover, inputs);
     if (inputs->is_active) {
         fail_because_vips_returned(handover, now);
     } else if (is_successor_working(handover, inputs) || handover->is_forced) {
@@ -275,9 +286,10 @@ static void step_verifying(struct handover *handover, const struct handover_inpu
         handover->revert_count++;
         if (inputs->is_other_node_active)
             fail_with_detail(handover,
-                             "no read through the address worked: ", inputs->vip_probe_text, now);
+                             "no read through the address worked: ", inputs->vip_probe_result_text,
+                             now);
         else
-            fail_handover(handover, no_active_message, now);
+            fail_handover(handover, no_active_node_message, now);
         enter_phase(handover, HANDOVER_REVERTING, now);
     }
 }
@@ -286,23 +298,23 @@ static void step_verifying(struct handover *handover, const struct handover_inpu
  * Tries to get the virtual router back, until this node is Active again or the successor starts to
  * answer at the VIP.
  */
-static void step_reverting(struct handover *handover, const struct handover_inputs *inputs,
-                           struct monotime now)
+static void handle_reverting_phase(struct handover *handover, const struct handover_inputs *inputs,
+                                   struct monotime now)
 {
-    handover->requests_failback = inputs->are_local_registries_ready;
+    handover->is_requesting_failback = inputs->are_local_registries_ready;
     /* The successor now answers at the VIP, so it keeps the virtual router. */
     if (is_successor_working(handover, inputs)) {
-        handover->requests_failback = false;
+        handover->is_requesting_failback = false;
         handover->failure_reason[0] = '\0';
         enter_phase(handover, HANDOVER_DRAINING, now);
     } else if (inputs->is_active || has_phase_lasted(handover, handover->prepare_timeout_ns, now)) {
-        handover->requests_failback = false;
+        handover->is_requesting_failback = false;
         enter_phase(handover, HANDOVER_FAILED, now);
     }
 }
 
-static void step_draining(struct handover *handover, const struct handover_inputs *inputs,
-                          struct monotime now)
+static void handle_draining_phase(struct handover *handover, const struct handover_inputs *inputs,
+                                  struct monotime now)
 {
     if (inputs->is_active)
         fail_because_vips_returned(handover, now);
@@ -311,33 +323,33 @@ static void step_draining(struct handover *handover, const struct handover_input
     else if (has_phase_lasted(handover, handover->drain_timeout_ns, now))
         fail_handover(handover,
                       inputs->is_other_node_active ? "what served here did not end in time"
-                                                   : no_active_message,
+                                                   : no_active_node_message,
                       now);
 }
 
-bool handover_step(struct handover *handover, const struct handover_inputs *inputs,
-                   struct monotime now)
+bool handover_advance(struct handover *handover, const struct handover_inputs *inputs,
+                      struct monotime now)
 {
     const enum handover_phase previous_phase = handover->phase;
 
     switch (handover->phase) {
     case HANDOVER_PREPARING:
-        step_preparing(handover, inputs, now);
+        handle_preparing_phase(handover, inputs, now);
         break;
-    case HANDOVER_QUIESCING:
-        step_quiescing(handover, inputs, now);
+    case HANDOVER_FINISHING_REQUESTS:
+        handle_finishing_requests_phase(handover, inputs, now);
         break;
-    case HANDOVER_RELEASING:
-        step_releasing(handover, inputs, now);
+    case HANDOVER_RELEASING_VIPS:
+        handle_releasing_phase(handover, inputs, now);
         break;
     case HANDOVER_VERIFYING:
-        step_verifying(handover, inputs, now);
+        handle_verifying_phase(handover, inputs, now);
         break;
     case HANDOVER_REVERTING:
-        step_reverting(handover, inputs, now);
+        handle_reverting_phase(handover, inputs, now);
         break;
     case HANDOVER_DRAINING:
-        step_draining(handover, inputs, now);
+        handle_draining_phase(handover, inputs, now);
         break;
     case HANDOVER_NONE:
     case HANDOVER_DONE:
@@ -348,13 +360,14 @@ bool handover_step(struct handover *handover, const struct handover_inputs *inpu
     return handover->phase != previous_phase;
 }
 
-static struct monotime next_quiesce_check_time(const struct handover *handover, struct monotime now)
+static struct monotime next_in_flight_check_time(const struct handover *handover,
+                                                 struct monotime now)
 {
     const int64_t delays_ns[] = {HANDOVER_REGISTRY_STOP_DELAY_NS, HANDOVER_IN_FLIGHT_GRACE_NS};
-    struct monotime next_check_at = quiesce_deadline(handover);
+    struct monotime next_check_at = in_flight_requests_deadline(handover);
 
-    for (size_t i = 0; i < ARRAY_SIZE(delays_ns) && handover->syn_hold_since.ns != 0; i++) {
-        const struct monotime due_at = monotime_add(handover->syn_hold_since, delays_ns[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(delays_ns) && handover->syn_drop_since.ns != 0; i++) {
+        const struct monotime due_at = monotime_add(handover->syn_drop_since, delays_ns[i]);
 
         if (!monotime_is_deadline_reached(due_at, now))
             next_check_at = monotime_min(next_check_at, due_at);
@@ -364,19 +377,19 @@ static struct monotime next_quiesce_check_time(const struct handover *handover, 
 
 struct monotime handover_next_check_time(const struct handover *handover, struct monotime now)
 {
-    const struct monotime notice_ends_at =
-        monotime_add(handover->phase_started_at, HANDOVER_SUCCESSOR_NOTICE_NS);
+    const struct monotime announcement_ends_at =
+        monotime_add(handover->phase_started_at, HANDOVER_MIN_ANNOUNCEMENT_NS);
     const struct monotime prepare_deadline =
         monotime_add(handover->phase_started_at, handover->prepare_timeout_ns);
 
     switch (handover->phase) {
     case HANDOVER_PREPARING:
-        return monotime_is_deadline_reached(notice_ends_at, now)
+        return monotime_is_deadline_reached(announcement_ends_at, now)
                    ? prepare_deadline
-                   : monotime_min(notice_ends_at, prepare_deadline);
-    case HANDOVER_QUIESCING:
-        return next_quiesce_check_time(handover, now);
-    case HANDOVER_RELEASING:
+                   : monotime_min(announcement_ends_at, prepare_deadline);
+    case HANDOVER_FINISHING_REQUESTS:
+        return next_in_flight_check_time(handover, now);
+    case HANDOVER_RELEASING_VIPS:
         return monotime_add(handover->phase_started_at, HANDOVER_RELEASE_TIMEOUT_NS);
     case HANDOVER_REVERTING:
         return prepare_deadline;
@@ -397,7 +410,7 @@ struct monotime handover_retry_time(const struct handover *handover)
 {
     int64_t wait_ns = HANDOVER_RETRY_DELAY_NS;
 
-    for (unsigned i = 0; i < handover->revert_count && wait_ns < HANDOVER_RETRY_MAX_NS; i++)
+    for (unsigned i = 0; i < handover->revert_count && wait_ns < HANDOVER_RETRY_DELAY_MAX_NS; i++)
         wait_ns *= 2;
     return monotime_add(handover->phase_started_at, wait_ns);
 }

@@ -36,12 +36,12 @@
  * Minimum time between announcing the successor and moving the VIPs, so that all nodes receive the
  * announcement.
  */
-#define HANDOVER_SUCCESSOR_NOTICE_NS (400 * NS_PER_MS)
+#define HANDOVER_MIN_ANNOUNCEMENT_NS (400 * NS_PER_MS)
 /*
  * Timeout for the kernel to start dropping the SYNs of new connections. If it expires, the handover
  * proceeds and interrupts requests in flight.
  */
-#define HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS NS_PER_S
+#define HANDOVER_SYN_DROP_SETUP_TIMEOUT_NS NS_PER_S
 /*
  * Delay between starting to drop new SYNs and stopping the registry, so that the registry can still
  * accept the connections in its listen queue.
@@ -60,8 +60,8 @@
  */
 #define HANDOVER_VERIFY_TIMEOUT_NS (5 * NS_PER_S)
 /* Delay before retrying a failed handover. It doubles each time the VIPs moved and came back. */
-#define HANDOVER_RETRY_DELAY_NS (10 * NS_PER_S)
-#define HANDOVER_RETRY_MAX_NS   (640 * NS_PER_S)
+#define HANDOVER_RETRY_DELAY_NS     (10 * NS_PER_S)
+#define HANDOVER_RETRY_DELAY_MAX_NS (640 * NS_PER_S)
 
 enum handover_phase {
     HANDOVER_NONE,
@@ -69,8 +69,8 @@ enum handover_phase {
     /*
      * The successor is ready. SYNs of new connections are dropped while requests in flight finish.
      */
-    HANDOVER_QUIESCING,
-    HANDOVER_RELEASING, /* This node removes the VIPs and then gives up the Active state. */
+    HANDOVER_FINISHING_REQUESTS,
+    HANDOVER_RELEASING_VIPS, /* This node removes the VIPs and then gives up the Active state. */
     /* This node is no longer Active and checks that the successor answers requests at the VIPs. */
     HANDOVER_VERIFYING,
     HANDOVER_REVERTING, /* Verification failed, so this node tries to become Active again. */
@@ -86,22 +86,23 @@ struct handover {
     int successor_node; /* The node chosen to take over; -1 if none. */
     bool is_forced;     /* Hand over to `target` even if it is not healthy and ready. */
     /* Maximum time for which SYNs are dropped to delay new connections; 0 disables this. */
-    int64_t syn_hold_ns;
+    int64_t max_syn_drop_ns;
     /* When the kernel began to drop new SYNs; 0 if it has not begun. */
-    struct monotime syn_hold_since;
+    struct monotime syn_drop_since;
     /* When the local registries stopped serving; 0 while they serve. */
-    struct monotime quiesced_since;
+    struct monotime registries_stopped_at;
     bool must_stop_registries; /* The local registries must stop now, before the addresses move. */
-    bool interrupted_requests; /* Draining timed out, and responses in flight were interrupted. */
-    bool was_vip_reachable;    /* A probe through the VIP succeeded before the move. */
-    bool is_verified;          /* A probe through the VIP succeeded after the move. */
+    bool
+        were_requests_interrupted; /* Draining timed out, and responses in flight were interrupted. */
+    bool was_vip_reachable;        /* A probe through the VIP succeeded before the move. */
+    bool is_successor_verified;    /* A probe through the VIP succeeded after the move. */
     /* This node announces that it is ready to take the virtual router back. */
-    bool requests_failback;
+    bool is_requesting_failback;
     /* Number of consecutive handovers after which the virtual router came back to this node. */
     unsigned revert_count;
     uint32_t failed_node_mask; /* Bit mask of the nodes already tried without success. */
     /* Bit mask of the nodes that failed in the previous handover; others are preferred. */
-    uint32_t avoided_node_mask;
+    uint32_t previously_failed_node_mask;
     struct monotime phase_started_at;
     struct monotime started_at; /* Start of the handover. */
     /*
@@ -118,20 +119,20 @@ struct handover_peer {
     int priority;
     bool can_take_over; /* Reachable, eligible, and neither drained nor in maintenance. */
     /* Reachable and neither drained nor in maintenance, which suffices for a forced handover. */
-    bool is_available;
+    bool allows_forced_takeover;
     /* All registries of the virtual router are already running and ready on this peer. */
     bool is_ready;
-    const char *blocked_reason; /* Why the node cannot take over; NULL if it can. */
+    const char *ineligible_reason; /* Why the node cannot take over; NULL if it can. */
 };
 
 /*
  * State of the SYN hold: the kernel drops the SYNs of new connections to the VIPs, so that clients
  * retransmit them after the move.
  */
-struct handover_syn_hold {
+struct handover_syn_drop_state {
     bool is_dropping_syns; /* The kernel is dropping the SYNs. */
     bool has_unsent_data;  /* Some client has not yet received all data written to its socket. */
-    struct monotime queried_at; /* When the kernel was queried for has_unsent_data. */
+    struct monotime unsent_data_checked_at; /* When the kernel was queried for has_unsent_data. */
     /* The local registry finishes its requests in flight when it is stopped. */
     bool registry_stops_gracefully;
 };
@@ -151,26 +152,26 @@ struct handover_inputs {
         are_registries_stopped; /* All local registries that may run only on the Active node have stopped. */
     /* All registries of the virtual router are running and ready on this node. */
     bool are_local_registries_ready;
-    struct handover_syn_hold syn_hold;
+    struct handover_syn_drop_state syn_drop;
     enum handover_vip_probe_result vip_probe_result;
-    const char *vip_probe_text; /* Description of the VIP probe's result. */
+    const char *vip_probe_result_text; /* Description of the VIP probe's result. */
     size_t peer_count;
     struct handover_peer peers[HANDOVER_PEERS_MAX];
 };
 
 /* Returns the node that would take over: `target` or the best candidate; -1 if none can. */
-int handover_choose_successor(const struct handover_inputs *inputs, int target);
+int handover_choose_successor(const struct handover_inputs *inputs, int target_node);
 
 /*
  * Starts a handover. If the previous handover failed, the nodes that failed in it are tried last.
  * `handover` must be zeroed before its first use.
  */
-void handover_begin(struct handover *handover, int target, int64_t prepare_timeout_ns,
+void handover_begin(struct handover *handover, int target_node, int64_t prepare_timeout_ns,
                     int64_t drain_timeout_ns, struct monotime now);
 
 /* Advances the state machine by one step. Returns whether the phase changed. */
-bool handover_step(struct handover *handover, const struct handover_inputs *inputs,
-                   struct monotime now);
+bool handover_advance(struct handover *handover, const struct handover_inputs *inputs,
+                      struct monotime now);
 
 /*
  * Returns when to call handover_step() again if no event occurs. The result is always after `now`,

@@ -19,7 +19,7 @@
 struct hook_state {
     uint8_t state; /* An enum registry_hook_state. */
     uint8_t previous_state;
-    int64_t since_ns; /* Together with `state`, uniquely identifies the transition. */
+    int64_t changed_at_ns; /* Together with `state`, uniquely identifies the transition. */
 };
 
 /*
@@ -27,7 +27,7 @@ struct hook_state {
  * that regha-vrrp has determined its state after starting.
  */
 void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,
-                              int64_t since_ns, bool is_state_known);
+                              int64_t changed_at_ns, bool is_state_known);
 
 /*
  * Records a registry's state. `started_ns` is the start time of its process, or 0 if a restarted

@@ -10,40 +10,42 @@ enum lb_node_state lb_evaluate_node(const struct lb_node_inputs *inputs)
     if (inputs->forwarding_path_state != VRRP_LB_PATH_WORKING && !inputs->is_reachable)
         return LB_NODE_UNREACHABLE;
     if (inputs->forwarding_path_state == VRRP_LB_PATH_BROKEN)
-        return LB_NODE_PATH_DOWN;
+        return LB_NODE_FORWARDING_PATH_DOWN;
     if (inputs->is_supervisor_down)
         return LB_NODE_NOT_PARTICIPATING;
     if (inputs->forwarding_path_state == VRRP_LB_PATH_REPLY_OVERDUE || !inputs->is_reachable ||
         inputs->is_heartbeat_late || inputs->has_just_reconnected)
         return LB_NODE_SUSPECT;
-    return inputs->reports_ready && !inputs->is_excluded ? LB_NODE_TAKING_CONNECTIONS
-                                                         : LB_NODE_STANDBY;
+    return inputs->is_reported_ready && !inputs->is_excluded_from_new_connections
+               ? LB_NODE_TAKING_CONNECTIONS
+               : LB_NODE_STANDBY;
 }
 
-struct monotime lb_drain_deadline(const struct lb_drain *drain)
+struct monotime lb_drain_deadline(const struct lb_drain_state *drain)
 {
-    const struct monotime last_activity_at = monotime_max(drain->last_busy_at, drain->started_at);
+    const struct monotime last_activity_at =
+        monotime_max(drain->last_traffic_at, drain->started_at);
 
     if (drain->started_at.ns == 0)
         return drain->started_at;
-    return monotime_min(monotime_add(last_activity_at, LB_DRAIN_IDLE_NS),
+    return monotime_min(monotime_add(last_activity_at, LB_DRAIN_IDLE_TIMEOUT_NS),
                         monotime_add(drain->started_at, drain->timeout_ns));
 }
 
 bool lb_syn_backoff_update(struct lb_syn_backoff *backoff, uint64_t unanswered_syns,
                            struct monotime now)
 {
-    if (unanswered_syns < backoff->counted_syns)
-        *backoff = (struct lb_syn_backoff){.counted_syns = 0};
+    if (unanswered_syns < backoff->last_unanswered_syn_count)
+        *backoff = (struct lb_syn_backoff){.last_unanswered_syn_count = 0};
     if (!monotime_is_deadline_reached(backoff->ends_at, now))
-        backoff->counted_syns = unanswered_syns;
-    if (unanswered_syns - backoff->counted_syns < LB_SYN_BACKOFF_THRESHOLD)
+        backoff->last_unanswered_syn_count = unanswered_syns;
+    if (unanswered_syns - backoff->last_unanswered_syn_count < LB_SYN_BACKOFF_THRESHOLD)
         return false;
     if (backoff->backoff_ns < LB_SYN_BACKOFF_MAX_NS)
         backoff->backoff_ns =
-            backoff->backoff_ns == 0 ? LB_SYN_BACKOFF_NS : 2 * backoff->backoff_ns;
+            backoff->backoff_ns == 0 ? LB_SYN_BACKOFF_INITIAL_NS : 2 * backoff->backoff_ns;
     backoff->ends_at = monotime_add(now, backoff->backoff_ns);
-    backoff->counted_syns = unanswered_syns;
+    backoff->last_unanswered_syn_count = unanswered_syns;
     return true;
 }
 

@@ -28,7 +28,7 @@ enum lb_node_state {
     /*
      * The node's heartbeats arrive, but packets that test the forwarding path to it get no reply.
      */
-    LB_NODE_PATH_DOWN,
+    LB_NODE_FORWARDING_PATH_DOWN,
     /* Neither heartbeats nor replies to forwarding test packets arrive from the node. */
     LB_NODE_UNREACHABLE,
     /*
@@ -46,12 +46,12 @@ struct lb_node_inputs {
     bool
         has_forwarding_address; /* The node has recently announced its address for forwarded packets. */
     /* The node's last status reports that it accepts connections on the port. */
-    bool reports_ready;
+    bool is_reported_ready;
     /*
      * The node gets no new connections, because its VIPs differ, or because it is only a fallback
      * and a preferred node is available.
      */
-    bool is_excluded;
+    bool is_excluded_from_new_connections;
     bool is_reachable;      /* The node's heartbeats arrive. */
     bool is_heartbeat_late; /* A heartbeat or advert is missing, or the node's status is stale. */
     bool
@@ -79,26 +79,26 @@ static inline bool lb_is_forwarding_target(enum lb_node_state state)
 /*
  * Drain state of this node after it has stopped accepting new connections on a load-balanced port.
  */
-struct lb_drain {
+struct lb_drain_state {
     /* When the node stopped taking new connections; 0 if it is not draining. */
     struct monotime started_at;
-    struct monotime last_busy_at; /* When data was last transferred or queued. */
+    struct monotime last_traffic_at; /* When data was last transferred or queued. */
     int64_t timeout_ns;
 };
 
 /* Traffic below this many bytes per second comes from probes and idle clients. */
-#define LB_BUSY_BYTES_PER_S 16384
+#define LB_BUSY_THRESHOLD_BYTES_PER_S 16384
 /*
  * A draining node is done after this long without traffic. The margin is needed because traffic
  * counters arrive once per second, and a client may pause between requests.
  */
-#define LB_DRAIN_IDLE_NS (2500 * NS_PER_MS)
+#define LB_DRAIN_IDLE_TIMEOUT_NS (2500 * NS_PER_MS)
 
 /*
  * Returns until when the registry keeps running for its existing connections; 0 if the node is not
  * draining.
  */
-struct monotime lb_drain_deadline(const struct lb_drain *drain);
+struct monotime lb_drain_deadline(const struct lb_drain_state *drain);
 
 /*
  * Backoff for a node that does not answer forwarded SYNs, for example because its firewall drops
@@ -106,15 +106,15 @@ struct monotime lb_drain_deadline(const struct lb_drain *drain);
  * connections for a while, and the period doubles if the next SYNs also go unanswered.
  */
 struct lb_syn_backoff {
-    uint64_t counted_syns; /* Unanswered SYNs already accounted for. */
+    uint64_t last_unanswered_syn_count; /* Unanswered SYNs already accounted for. */
     struct monotime ends_at;
     int64_t backoff_ns;
 };
 
 /* Unanswered SYNs that start a backoff. A single client sends this many in three seconds. */
-#define LB_SYN_BACKOFF_THRESHOLD 3
-#define LB_SYN_BACKOFF_NS        (60 * NS_PER_S)
-#define LB_SYN_BACKOFF_MAX_NS    (64 * LB_SYN_BACKOFF_NS)
+#define LB_SYN_BACKOFF_THRESHOLD  3
+#define LB_SYN_BACKOFF_INITIAL_NS (60 * NS_PER_S)
+#define LB_SYN_BACKOFF_MAX_NS     (64 * LB_SYN_BACKOFF_INITIAL_NS)
 
 /*
  * Updates the backoff. `unanswered_syns` is the number of SYNs since the last answered SYN. Returns

@@ -56,14 +56,14 @@ struct operator_registry_override {
     enum operator_run_override run_override;
     enum operator_write_override write_override;
     int64_t set_at_wall_ns;
-    uid_t uid;
+    uid_t set_by_uid;
 };
 
 /* A disabled probe: it is not run and affects no decision. */
 struct operator_probe_override {
     char name[OPERATOR_NAME_BYTES];
     int64_t disabled_at_wall_ns;
-    uid_t uid;
+    uid_t disabled_by_uid;
 };
 
 struct operator_overrides {
@@ -79,37 +79,37 @@ struct operator_overrides {
     int64_t paused_until_wall_ns;
     int64_t paused_at_wall_ns;
     uid_t paused_by_uid;
-    size_t registry_count; /* Number of registries that have an override. */
-    struct operator_registry_override registries[OPERATOR_REGISTRY_OVERRIDES_MAX];
+    size_t registry_override_count; /* Number of registries that have an override. */
+    struct operator_registry_override registry_overrides[OPERATOR_REGISTRY_OVERRIDES_MAX];
     size_t disabled_probe_count; /* Number of disabled probes. */
     struct operator_probe_override disabled_probes[OPERATOR_DISABLED_PROBES_MAX];
 };
 
-bool operator_is_paused(const struct operator_overrides *state, int64_t wall_ns);
+bool operator_is_paused(const struct operator_overrides *overrides, int64_t now_wall_ns);
 
 /* Returns the override for this registry, or NULL if there is none. */
 const struct operator_registry_override *
-operator_registry_override(const struct operator_overrides *state, const char *name);
+operator_registry_override(const struct operator_overrides *overrides, const char *name);
 
 /* Whether an operator has stopped this registry on this node. */
-bool operator_has_stopped_registry(const struct operator_overrides *state, const char *name);
+bool operator_has_stopped_registry(const struct operator_overrides *overrides, const char *name);
 
 /*
  * Returns the registry's entry for modification, creating it if needed; NULL if the table is full.
  * operator_prune_overrides() removes entries that no longer override anything.
  */
-struct operator_registry_override *operator_add_registry_override(struct operator_overrides *state,
-                                                                  const char *name);
-void operator_prune_overrides(struct operator_overrides *state);
+struct operator_registry_override *
+operator_add_registry_override(struct operator_overrides *overrides, const char *name);
+void operator_prune_overrides(struct operator_overrides *overrides);
 
 /* Returns the override that disables this probe, or NULL if it is enabled. */
 const struct operator_probe_override *
-operator_probe_override(const struct operator_overrides *state, const char *name);
+operator_probe_override(const struct operator_overrides *overrides, const char *name);
 
 /* Disables or re-enables a probe. Disabling returns false if the table is full. */
-bool operator_disable_probe(struct operator_overrides *state,
+bool operator_disable_probe(struct operator_overrides *overrides,
                             const struct operator_probe_override *probe);
-void operator_enable_probe(struct operator_overrides *state, const char *name);
+void operator_enable_probe(struct operator_overrides *overrides, const char *name);
 
 const char *operator_mode_name(enum operator_mode mode); /* "ready", "drained" or "maintenance". */
 

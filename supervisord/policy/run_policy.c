@@ -9,10 +9,10 @@ static bool should_run(const struct run_policy_inputs *inputs)
 }
 
 /* Returns why the decision is deferred, or RUN_REASON_FOLLOWS_VRRP_STATE if nothing is pending. */
-static enum run_decision_reason find_deferral_reason(const struct run_policy_inputs *inputs)
+static enum registry_run_reason find_deferral_reason(const struct run_policy_inputs *inputs)
 {
     const bool is_active_active = inputs->mode == RUN_MODE_ACTIVE_ACTIVE;
-    const bool is_up = inputs->was_run_desired || inputs->was_already_started;
+    const bool is_up = inputs->previous_should_run || inputs->was_already_started;
 
     if (!inputs->is_router_state_known || (is_active_active && inputs->is_in_startup_wait))
         return RUN_REASON_UNCHANGED_DURING_STARTUP;
@@ -24,7 +24,7 @@ static enum run_decision_reason find_deferral_reason(const struct run_policy_inp
      */
     if (is_active_active && inputs->is_election_pending && !is_up)
         return RUN_REASON_WAITING_FOR_ELECTION;
-    if (!should_run(inputs) && inputs->is_draining_connections && inputs->was_run_desired)
+    if (!should_run(inputs) && inputs->is_draining_connections && inputs->previous_should_run)
         return RUN_REASON_DRAINING_CONNECTIONS;
     if (!should_run(inputs))
         return inputs->was_recently_active ? RUN_REASON_RECENTLY_ACTIVE
@@ -33,39 +33,39 @@ static enum run_decision_reason find_deferral_reason(const struct run_policy_inp
                                                    : RUN_REASON_FOLLOWS_VRRP_STATE;
 }
 
-struct run_decision run_policy_evaluate(const struct run_policy_inputs *inputs)
+struct registry_run_decision run_policy_evaluate(const struct run_policy_inputs *inputs)
 {
     if (inputs->is_stopped_for_gc)
-        return (struct run_decision){false, RUN_REASON_STOPPED_FOR_GC};
+        return (struct registry_run_decision){false, RUN_REASON_STOPPED_FOR_GC};
     if (inputs->is_stopped_by_operator)
-        return (struct run_decision){false, RUN_REASON_STOPPED_BY_OPERATOR};
+        return (struct registry_run_decision){false, RUN_REASON_STOPPED_BY_OPERATOR};
     if (inputs->must_stop_for_handover)
-        return (struct run_decision){false, RUN_REASON_STOPPED_FOR_HANDOVER};
-    const enum run_decision_reason reason = find_deferral_reason(inputs);
+        return (struct registry_run_decision){false, RUN_REASON_STOPPED_FOR_HANDOVER};
+    const enum registry_run_reason reason = find_deferral_reason(inputs);
     if (reason == RUN_REASON_FOLLOWS_VRRP_STATE)
-        return (struct run_decision){should_run(inputs), reason};
-    return (struct run_decision){
-        inputs->was_run_desired ||
+        return (struct registry_run_decision){should_run(inputs), reason};
+    return (struct registry_run_decision){
+        inputs->previous_should_run ||
             (reason == RUN_REASON_UNCHANGED_DURING_STARTUP && inputs->was_already_started),
         reason};
 }
 
-bool run_policy_must_disable_purging(enum run_mode mode, bool is_active)
+bool run_policy_must_disable_upload_purge(enum registry_run_mode mode, bool is_active)
 {
     return mode == RUN_MODE_ACTIVE_ACTIVE && !is_active;
 }
 
-bool run_policy_needs_purging_restart(const struct run_policy_upload_purge_inputs *inputs,
-                                      struct monotime now, struct monotime *ret_next_check)
+bool run_policy_needs_restart_for_upload_purge(const struct run_policy_upload_purge_inputs *inputs,
+                                               struct monotime now, struct monotime *ret_next_check)
 {
     const struct monotime stable_at =
-        monotime_add(inputs->router_state_since, RUN_POLICY_PURGING_SWITCH_DELAY_NS);
+        monotime_add(inputs->router_state_since, UPLOAD_PURGE_TOGGLE_DELAY_NS);
 
     *ret_next_check = MONOTIME_NEVER;
     if (inputs->mode != RUN_MODE_ACTIVE_ACTIVE || !inputs->is_running ||
         !inputs->restarts_gracefully || inputs->is_paused ||
-        inputs->is_purging_disabled ==
-            run_policy_must_disable_purging(inputs->mode, inputs->is_active))
+        inputs->is_upload_purge_disabled ==
+            run_policy_must_disable_upload_purge(inputs->mode, inputs->is_active))
         return false;
     if (!monotime_is_deadline_reached(stable_at, now))
         *ret_next_check = stable_at;

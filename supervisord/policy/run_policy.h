@@ -19,16 +19,16 @@
  * Only the Active node's registry purges stale uploads. Turning purging on or off requires a
  * registry restart, so the VRRP state must first be stable for this long.
  */
-#define RUN_POLICY_PURGING_SWITCH_DELAY_NS (10 * 60 * NS_PER_S)
+#define UPLOAD_PURGE_TOGGLE_DELAY_NS (10 * 60 * NS_PER_S)
 
 /* A registry's `mode`: which nodes run it. */
-enum run_mode {
+enum registry_run_mode {
     RUN_MODE_ACTIVE_STANDBY,
     RUN_MODE_ACTIVE_ACTIVE,
 };
 
 struct run_policy_inputs {
-    enum run_mode mode;
+    enum registry_run_mode mode;
     bool is_router_state_known; /* regha-vrrp has determined the virtual router's state. */
     bool is_election_pending;   /* No node is known to be Active. */
     /* reghad has just started and is waiting for the first probe results. */
@@ -50,13 +50,13 @@ struct run_policy_inputs {
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
     bool must_stop_for_handover;
-    bool was_run_desired; /* The previous decision was that the registry should run. */
+    bool previous_should_run; /* The previous decision was that the registry should run. */
     /* regha-launcher was already instructed to run the registry, by this or a previous reghad. */
     bool was_already_started;
 };
 
 /* Why the registry runs or does not. The first reason that applies wins. */
-enum run_decision_reason {
+enum registry_run_reason {
     RUN_REASON_STOPPED_FOR_GC,
     RUN_REASON_STOPPED_BY_OPERATOR,
     RUN_REASON_STOPPED_FOR_HANDOVER,
@@ -76,20 +76,20 @@ enum run_decision_reason {
     RUN_REASON_FOLLOWS_VRRP_STATE,
 };
 
-struct run_decision {
+struct registry_run_decision {
     bool should_run;
-    enum run_decision_reason reason;
+    enum registry_run_reason reason;
 };
 
-struct run_decision run_policy_evaluate(const struct run_policy_inputs *inputs);
+struct registry_run_decision run_policy_evaluate(const struct run_policy_inputs *inputs);
 
 /* Inputs for deciding whether a registry must be restarted to switch upload purging on or off. */
 struct run_policy_upload_purge_inputs {
-    enum run_mode mode;
+    enum registry_run_mode mode;
     bool is_active;
     bool is_running;
-    bool is_purging_disabled; /* The registry was started with upload purging disabled. */
-    bool restarts_gracefully; /* The registry can be restarted without interrupting clients. */
+    bool is_upload_purge_disabled; /* The registry was started with upload purging disabled. */
+    bool restarts_gracefully;      /* The registry can be restarted without interrupting clients. */
     /*
      * Transfers are in progress on the registry's load-balanced port, and a restart might cut them
      * off.
@@ -103,13 +103,14 @@ struct run_policy_upload_purge_inputs {
  * Whether a registry started now must have upload purging disabled, because the Active node's
  * registry purges.
  */
-bool run_policy_must_disable_purging(enum run_mode mode, bool is_active);
+bool run_policy_must_disable_upload_purge(enum registry_run_mode mode, bool is_active);
 
 /*
  * Whether to restart the registry now to change its upload purging. `ret_next_check` is when to
  * call again, or MONOTIME_NEVER.
  */
-bool run_policy_needs_purging_restart(const struct run_policy_upload_purge_inputs *inputs,
-                                      struct monotime now, struct monotime *ret_next_check);
+bool run_policy_needs_restart_for_upload_purge(const struct run_policy_upload_purge_inputs *inputs,
+                                               struct monotime now,
+                                               struct monotime *ret_next_check);
 
 #endif

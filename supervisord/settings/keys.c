@@ -5,7 +5,7 @@
 
 #include "base/monotime.h"
 #include "probes/params.h"
-#include "supervisord/policy/role.h"
+#include "supervisord/policy/failover.h"
 #include "supervisord/settings/model/model.h"
 
 /* Names of the probe types in regha.conf. */
@@ -478,9 +478,9 @@ static const struct config_key self_fencing_keys[] = {
 };
 
 static const char *const storage_readonly_action_names[] = {
-    [ROLE_ON_STORAGE_FAILURE_READONLY] = "readonly",
-    [ROLE_ON_STORAGE_FAILURE_KEEP] = "keep",
-    [ROLE_ON_STORAGE_FAILURE_STOP] = "stop",
+    [ON_STORAGE_FAILURE_GO_READONLY] = "readonly",
+    [ON_STORAGE_FAILURE_KEEP_RUNNING] = "keep",
+    [ON_STORAGE_FAILURE_STOP_REGISTRY] = "stop",
 };
 
 /*
@@ -497,9 +497,9 @@ static const char *const storage_down_action_names[] = {
  * storage allows registries on both sides of a partition to write.
  */
 static const char *const isolation_action_names[] = {
-    [ROLE_ISOLATED_KEEP_VIPS_IF_GATEWAY_UP] = "hold-if-gateway",
-    [ROLE_ISOLATED_RELEASE_VIPS] = "release",
-    [ROLE_ISOLATED_KEEP_VIPS] = "hold",
+    [ON_ISOLATION_KEEP_VIPS_IF_GATEWAY_UP] = "hold-if-gateway",
+    [ON_ISOLATION_RELEASE_VIPS] = "release",
+    [ON_ISOLATION_KEEP_VIPS] = "hold",
 };
 
 static const struct config_key policy_keys[] = {

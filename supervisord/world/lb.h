@@ -54,7 +54,7 @@ struct world_lb_port {
     uint32_t orphan_reset_count;
     struct address active_address; /* Address of the last known Active router. */
     uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
-    struct lb_drain drain;
+    struct lb_drain_state drain;
     struct lb_syn_backoff syn_backoff;
     bool
         is_finishing_connections; /* This node accepts no new connections but still has some to finish. */

@@ -8,9 +8,9 @@
 #include "base/monotime.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
+#include "supervisord/policy/failover.h"
 #include "supervisord/policy/handover.h"
 #include "supervisord/policy/hook_state.h"
-#include "supervisord/policy/role.h"
 #include "supervisord/settings/settings.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
@@ -66,9 +66,9 @@ struct world_router {
     struct kernel_status kernel_status;
     /* Address conflicts with other hosts, in no particular order. */
     struct world_address_conflict conflicts[WORLD_CONFLICTS_MAX];
-    bool is_eligible;                  /* This node may become Active for this virtual router. */
-    enum role_cause eligibility_cause; /* Why this node may or may not become Active. */
-    char ineligible_reason[128];       /* Why the node is not eligible; empty if it is. */
+    bool is_eligible; /* This node may become Active for this virtual router. */
+    enum failover_reason eligibility_cause; /* Why this node may or may not become Active. */
+    char ineligible_reason[128];            /* Why the node is not eligible; empty if it is. */
     /* Results of the virtual router's hook scripts; the name is empty until a result arrives. */
     struct registry_hook_status hook_status;
     struct handover handover; /* The last handover from this node. */
@@ -81,8 +81,8 @@ struct world_router {
     struct histogram failover_durations;
 
     /* State that role_evaluate() keeps between its decisions whether this node may be Active. */
-    struct role_history role_memory;
-    struct role_verdict role_verdict;
+    struct failover_history role_memory;
+    struct failover_decision role_verdict;
     struct monotime verdict_changed_at; /* When `role_verdict` last changed; 0 means never. */
     /*
      * After an operator forced the virtual router onto this node, it stays here until this time,

@@ -40,7 +40,7 @@ struct breaker_view_peer {
     char label[BREAKER_VIEW_LABEL_BYTES]; /* For example "10.0.0.12:9000". */
     /* Name of the regha node that runs this storage peer; empty if none does. */
     char node_name[BREAKER_VIEW_NODE_BYTES];
-    struct breaker_peer_verdict verdict;
+    struct breaker_peer_decision verdict;
     enum breaker_host_reachability host_reachability;
     /*
      * The last connection was refused, so the storage process is down. MinIO detects this without
@@ -167,7 +167,7 @@ struct world_bundle {
     bool is_dir_unwritable; /* The bundle directory is not writable; see `replication_issue`. */
     /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
     char replication_issue[160];
-    struct bundle_consensus_trial
+    struct bundle_config_trial
         verification; /* Whether the registry has proven to work with the current bundle. */
     struct world_bundle_publish_attempt publish_attempt;
     uint64_t offer_result_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
@@ -225,7 +225,7 @@ struct world_registry {
     char config_error[192];
 
     /* When the registry was last retried or restarted after a failure. */
-    struct role_recovery_attempts recovery;
+    struct registry_recovery_attempts recovery;
     uint32_t restart_serial;
     /* PID of the registry that is being restarted to switch its blob descriptor cache on or off. */
     int64_t cache_restart_pid;

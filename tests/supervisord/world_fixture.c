@@ -330,9 +330,9 @@ static void init_breakers(struct world_fixture *fixture)
         peer->has_seen_connection = i < 2;
     }
     view->open_breaker_count = 1;
-    view->peers[1].verdict = (struct breaker_peer_verdict){
+    view->peers[1].verdict = (struct breaker_peer_decision){
         .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT, .is_suspect = true};
-    view->peers[1].host_reachability = BREAKER_HOST_SILENT;
+    view->peers[1].host_reachability = BREAKER_HOST_HEARTBEATS_MISSING;
     view->peers[1].state_entered_at = AGO(74);
     view->peers[1].unanswered_since = AGO(74);
     view->peers[1].last_reply_at = AGO(75);
@@ -431,7 +431,7 @@ void world_fixture_init_healthy(struct world_fixture *fixture)
 {
     world_fixture_init(fixture);
     fixture->peers[2].is_reachable = true;
-    fixture->world.breakers.peers[1].verdict = (struct breaker_peer_verdict){.reason = 0};
+    fixture->world.breakers.peers[1].verdict = (struct breaker_peer_decision){.reason = 0};
     fixture->world.breakers.peers[1].unanswered_since.ns = 0;
     fixture->world.breakers.peers[2].has_seen_connection = true;
     fixture->probes.states[1].health = PROBE_HEALTH_UP;
@@ -444,7 +444,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     struct world *world = &fixture->world;
 
     world_fixture_init(fixture);
-    world->lb_ports[0].nodes[0].state = LB_NODE_PATH_DOWN;
+    world->lb_ports[0].nodes[0].state = LB_NODE_FORWARDING_PATH_DOWN;
     world->lb_ports[0].nodes[3].state = LB_NODE_NOT_PARTICIPATING;
     world->reload.failure_count = 1;
     world->reload.last_succeeded = false;
@@ -457,7 +457,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].kernel_status.error = 1; /* EPERM */
     fixture->routers[0].kernel_status.has_self_fencing = false;
     fixture->routers[0].is_eligible = false;
-    fixture->routers[0].eligibility_cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN;
+    fixture->routers[0].eligibility_cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
     fixture->routers[0].status.is_reghad_lost = true;
     fixture->routers[0].status.priority = 1;

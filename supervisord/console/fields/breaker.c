@@ -22,7 +22,7 @@ static const char *get_host_reachability_name(int host)
     static const char *const names[] = {
         [BREAKER_HOST_UNKNOWN] = "unknown",
         [BREAKER_HOST_REACHABLE] = "heard",
-        [BREAKER_HOST_SILENT] = "silent",
+        [BREAKER_HOST_HEARTBEATS_MISSING] = "silent",
     };
 
     return names[host];
@@ -87,7 +87,7 @@ static const struct field breaker_fields[] = {
      .help = "Time since the peer last answered a probe."},
     {"host", "HOST",
      FIELD_FROM_STATE_MEMBER(breaker_view_peer, host_reachability, get_host_reachability_name,
-                             BREAKER_HOST_SILENT + 1),
+                             BREAKER_HOST_HEARTBEATS_MISSING + 1),
      .help = "Whether regha hears the peer's host: heard, silent or unknown."},
     {"reason", "REASON", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_breaker_reason),
      .help = "Why the peer is cut off, or why a silent peer is not."},

@@ -13,8 +13,8 @@ FIELD_DEFINE_NUMBER_GETTER(is_confirmed_by_majority, world_registry,
 FIELD_DEFINE_NUMBER_GETTER(
     was_rolled_back, world_registry,
     object->bundle.differs_from_local_files &&
-        (object->bundle.verification.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
-         object->bundle.verification.state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK))
+        (object->bundle.verification.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK ||
+         object->bundle.verification.state == BUNDLE_CONFIG_TRIAL_ROLLED_BACK))
 FIELD_DEFINE_NUMBER_GETTER(can_vote_in_config_consensus, world_registry,
                            object->bundle.is_consensus_possible &&
                                !object->bundle.lacks_vote_record)
@@ -37,20 +37,19 @@ static void write_last_publish_result(const struct field_context *ctx, FILE *out
 
 static void write_config_trial_state(const struct field_context *ctx, FILE *out)
 {
-    static const char *const state_texts[BUNDLE_CONSENSUS_TRIAL_STATE_COUNT] = {
-        [BUNDLE_CONSENSUS_TRIAL_NEW] = "has not served yet; else comes back",
-        [BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK] = "came back, has not served yet; did not serve",
-        [BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK] = "came back; did not serve",
-        [BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED] = "has not served; nor did",
+    static const char *const state_texts[BUNDLE_CONFIG_TRIAL_STATE_COUNT] = {
+        [BUNDLE_CONFIG_TRIAL_IN_PROGRESS] = "has not served yet; else comes back",
+        [BUNDLE_CONFIG_TRIAL_ROLLING_BACK] = "came back, has not served yet; did not serve",
+        [BUNDLE_CONFIG_TRIAL_ROLLED_BACK] = "came back; did not serve",
+        [BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED] = "has not served; nor did",
     };
-    const struct bundle_consensus_trial *config_trial =
+    const struct bundle_config_trial *config_trial =
         &((const struct world_registry *)ctx->object)->bundle.verification;
 
-    if (config_trial->state < BUNDLE_CONSENSUS_TRIAL_STATE_COUNT &&
-        state_texts[config_trial->state])
+    if (config_trial->state < BUNDLE_CONFIG_TRIAL_STATE_COUNT && state_texts[config_trial->state])
         fprintf(out, "%s generation %llu%s%s", state_texts[config_trial->state],
                 (unsigned long long)config_trial->other_version.generation,
-                config_trial->reason[0] != '\0' ? ": " : "", config_trial->reason);
+                config_trial->failure_reason[0] != '\0' ? ": " : "", config_trial->failure_reason);
 }
 
 static const char *get_bundle_offer_result_name(int result)

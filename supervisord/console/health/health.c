@@ -47,7 +47,7 @@ static void check_operator_overrides(struct health_report *report)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl enable probe",
             "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
-            state->disabled_probes[i].name, (unsigned)state->disabled_probes[i].uid,
+            state->disabled_probes[i].name, (unsigned)state->disabled_probes[i].disabled_by_uid,
             display_format_duration(report->world->wall_ns -
                                         state->disabled_probes[i].disabled_at_wall_ns,
                                     duration_text));

@@ -281,7 +281,7 @@ static void check_registry_operator_override(struct health_report *report, const
         override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY    ? " readonly"
         : override->write_override == OPERATOR_WRITE_OVERRIDE_READWRITE ? " readwrite"
                                                                         : "",
-        (unsigned) override->uid);
+        (unsigned) override->set_by_uid);
 }
 
 /*
@@ -291,9 +291,9 @@ static void check_registry_operator_override(struct health_report *report, const
 static void check_for_failed_config_trial(struct health_report *report,
                                           const struct world_registry *registry)
 {
-    const struct bundle_consensus_trial *config_trial = &registry->bundle.verification;
-    const bool is_rolled_back = config_trial->state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK ||
-                                config_trial->state == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
+    const struct bundle_config_trial *config_trial = &registry->bundle.verification;
+    const bool is_rolled_back = config_trial->state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK ||
+                                config_trial->state == BUNDLE_CONFIG_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
 
     if (is_rolled_back && registry->bundle.differs_from_local_files)
@@ -301,13 +301,14 @@ static void check_for_failed_config_trial(struct health_report *report,
             report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
             "registry %s did not serve with generation %llu of its configuration, and "
             "has the former one back: %s",
-            name, (unsigned long long)config_trial->other_version.generation, config_trial->reason);
-    if (config_trial->state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED)
+            name, (unsigned long long)config_trial->other_version.generation,
+            config_trial->failure_reason);
+    if (config_trial->state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl bundle history",
             "registry %s serves neither with generation %llu of its configuration nor "
             "with the former one: %s",
-            name, (unsigned long long)config_trial->generation, config_trial->reason);
+            name, (unsigned long long)config_trial->generation, config_trial->failure_reason);
 }
 
 /*

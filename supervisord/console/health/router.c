@@ -234,26 +234,26 @@ static void check_discarded_adverts(struct health_report *report, const struct w
 }
 
 /* Hints for the operator, indexed by the reason why this node may not become Active. */
-static const char *const ineligibility_hints[ROLE_CAUSE_COUNT] = {
-    [ROLE_CAUSE_HEALTHY] = "reghactl show history",
-    [ROLE_CAUSE_WITNESS] = "witness in regha.conf(5)",
-    [ROLE_CAUSE_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
-    [ROLE_CAUSE_STARTING] = "reghactl show probes",
-    [ROLE_CAUSE_REQUIRED_PROBE_DOWN] = "reghactl show probes",
-    [ROLE_CAUSE_LOCAL_STORAGE_DOWN] = "reghactl show probes",
-    [ROLE_CAUSE_STORAGE_UNREACHABLE] = "reghactl show probes",
-    [ROLE_CAUSE_REGISTRY_FAILED] = "reghactl show registries",
-    [ROLE_CAUSE_FAILED_ON_ALL_NODES] = "reghactl show registries on every node",
-    [ROLE_CAUSE_LAUNCHER_UNAVAILABLE] = "journalctl -u regha-launcher",
-    [ROLE_CAUSE_CONFIG_UNREADABLE] = "journalctl -u regha-launcher",
-    [ROLE_CAUSE_REGISTRY_STOPPED] = "reghactl show registries",
-    [ROLE_CAUSE_ISOLATED] = "reghactl show nodes; the network",
-    [ROLE_CAUSE_WRONG_NETWORK] = "ip address; interface in regha.conf(5)",
-    [ROLE_CAUSE_DRAINED] = "reghactl ready",
-    [ROLE_CAUSE_MAINTENANCE] = "reghactl ready",
-    [ROLE_CAUSE_HANDING_OVER] = "reghactl show history",
-    [ROLE_CAUSE_OTHER_NODES_HANDOVER] = "reghactl show history",
-    [ROLE_CAUSE_DEPENDENCY_FAILED] = "reghactl show probes",
+static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
+    [FAILOVER_REASON_HEALTHY] = "reghactl show history",
+    [FAILOVER_REASON_WITNESS] = "witness in regha.conf(5)",
+    [FAILOVER_REASON_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
+    [FAILOVER_REASON_STARTING] = "reghactl show probes",
+    [FAILOVER_REASON_REQUIRED_PROBE_DOWN] = "reghactl show probes",
+    [FAILOVER_REASON_LOCAL_STORAGE_DOWN] = "reghactl show probes",
+    [FAILOVER_REASON_STORAGE_UNREACHABLE] = "reghactl show probes",
+    [FAILOVER_REASON_REGISTRY_FAILED] = "reghactl show registries",
+    [FAILOVER_REASON_FAILED_ON_ALL_NODES] = "reghactl show registries on every node",
+    [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] = "journalctl -u regha-launcher",
+    [FAILOVER_REASON_CONFIG_UNREADABLE] = "journalctl -u regha-launcher",
+    [FAILOVER_REASON_REGISTRY_STOPPED] = "reghactl show registries",
+    [FAILOVER_REASON_ISOLATED] = "reghactl show nodes; the network",
+    [FAILOVER_REASON_WRONG_NETWORK] = "ip address; interface in regha.conf(5)",
+    [FAILOVER_REASON_DRAINED] = "reghactl ready",
+    [FAILOVER_REASON_MAINTENANCE] = "reghactl ready",
+    [FAILOVER_REASON_HANDING_OVER] = "reghactl show history",
+    [FAILOVER_REASON_PEER_HANDOVER] = "reghactl show history",
+    [FAILOVER_REASON_DEPENDENCY_FAILED] = "reghactl show probes",
 };
 
 /*
@@ -282,7 +282,8 @@ static void check_eligibility_to_be_active(struct health_report *report,
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
 
-    if (router->eligibility_cause == ROLE_CAUSE_DEPENDENCY_FAILED && status->state == VRRP_ACTIVE)
+    if (router->eligibility_cause == FAILOVER_REASON_DEPENDENCY_FAILED &&
+        status->state == VRRP_ACTIVE)
         health_report_add_issue(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
                                 "virtual router %s stays here: %s", name,
                                 router->ineligible_reason);
@@ -369,7 +370,7 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
     if (peer->is_local || peer->settings.is_witness || !peer->is_reachable ||
         monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
         return;
-    if (node->state == LB_NODE_PATH_DOWN)
+    if (node->state == LB_NODE_FORWARDING_PATH_DOWN)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
             "checks of source addresses in switches or the cloud; output rules of "

@@ -41,17 +41,17 @@ static void log_breaker_opened(struct world *world, const struct breaker_inputs 
                                struct monotime now)
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[i];
-    const struct breaker_peer *peer_inputs = &inputs->peers[i];
+    const struct breaker_peer_probe_status *peer_inputs = &inputs->peers[i];
     const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label,
                                         "closed", breaker_state_name(BREAKER_OPEN)};
     char host_text[64] = "";
 
-    if (peer_inputs->host_reachability == BREAKER_HOST_SILENT &&
+    if (peer_inputs->host_reachability == BREAKER_HOST_HEARTBEATS_MISSING &&
         peer_inputs->heartbeat_missed_at.ns != 0)
         snprintf(host_text, sizeof(host_text), ", %s silent for %lld ms", peer->node_name,
                  ms_since(peer_inputs->heartbeat_missed_at, now));
     journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
-                breaker_reason_name(peer->verdict.reason), peer_inputs->attempt_count,
+                breaker_reason_name(peer->verdict.reason), peer_inputs->connect_attempt_count,
                 ms_since(peer_inputs->unanswered_since, now),
                 peer_inputs->connected_at.ns != 0 ? "connected and not answered" : "no connection",
                 host_text, count_answering_peers(world, i), world->breakers.peer_count - 1);
@@ -82,7 +82,7 @@ static void log_why_breaker_stays_closed(struct world *world, const struct break
 {
     static const char *const messages[BREAKER_REASON_COUNT] = {
         [BREAKER_REASON_NO_PEER_ANSWERS] = "silent, as all are: nothing is cut off",
-        [BREAKER_REASON_TOO_MANY_UNAVAILABLE] =
+        [BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE] =
             "silent, and not cut off: the store may not spare one more",
         [BREAKER_REASON_BACKOFF] = "silent again, and not cut off yet",
         [BREAKER_REASON_DISABLED] = "silent, and nothing may be cut off",
@@ -109,10 +109,10 @@ static void log_why_breaker_stays_closed(struct world *world, const struct break
 static void log_breaker_change(struct world *world, const struct breaker_inputs *inputs,
                                const struct breaker_log_context *context, struct monotime now)
 {
-    const struct breaker_peer_verdict *verdict =
+    const struct breaker_peer_decision *verdict =
         &world->breakers.peers[context->peer_index].verdict;
 
-    if (!verdict->has_changed)
+    if (!verdict->has_state_changed)
         log_why_breaker_stays_closed(world, inputs, context, now);
     else if (verdict->state == BREAKER_OPEN)
         log_breaker_opened(world, inputs, context->peer_index, now);
@@ -172,7 +172,7 @@ struct breakers {
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
                    (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
                "all peers of the settings are watched and can be cut off");
-_Static_assert(BREAKER_KERNEL_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS, "one life");
+_Static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS, "one life");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
 static void schedule_breaker_evaluation(struct breakers *breakers, struct monotime now)
@@ -219,21 +219,22 @@ static void record_response_time(struct monitored_storage_peer *peer,
                            now);
 }
 
-static struct breaker_peer collect_peer_inputs(const struct monitored_storage_peer *peer)
+static struct breaker_peer_probe_status
+collect_peer_inputs(const struct monitored_storage_peer *peer)
 {
     const struct breaker_probe_results *results = &peer->probe.results;
 
-    return (struct breaker_peer){
+    return (struct breaker_peer_probe_status){
         .host_reachability = peer->host_reachability,
         .heartbeat_missed_at = peer->heartbeat_missed_at,
         .unanswered_since = results->unanswered_since,
-        .attempt_count = results->unanswered_attempt_count,
-        .second_attempt_at = results->second_attempt_at,
-        .last_attempt_at = peer->probe.last_attempt_at,
+        .connect_attempt_count = results->unanswered_attempt_count,
+        .second_connect_attempt_at = results->second_attempt_at,
+        .last_connect_attempt_at = peer->probe.last_attempt_at,
         .connected_at = results->connected_at,
-        .answered_probe_start = results->answered_attempt_started_at,
+        .answered_probe_started_at = results->answered_attempt_started_at,
         .answered_at = results->answered_at,
-        .refused_probe_start = results->refused_attempt_started_at,
+        .refused_probe_started_at = results->refused_attempt_started_at,
         .refused_at = results->refused_at,
         .slowest_response_ns = breaker_max_recent_latency_ns(&peer->response_times),
     };
@@ -253,7 +254,7 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
         .host_silence_timeout_ns = settings->min_host_silence_ns,
         .max_open_breakers = (unsigned)settings->max_blocked_peers,
         .drives_per_node = (unsigned)settings->drives_per_node,
-        .drives_per_set = (unsigned)settings->drives_per_set,
+        .drives_per_erasure_set = (unsigned)settings->drives_per_set,
         .read_quorum = update_read_quorum(breakers),
     };
     inputs->is_disabled = breakers->core->world.breakers.is_disabled;
@@ -267,10 +268,10 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
 /* Scheduling the probes of the storage peers. */
 
 static int64_t choose_probe_interval_ns(const struct monitored_storage_peer *peer,
-                                        const struct breaker_verdict *verdict, size_t i,
+                                        const struct breaker_decision *verdict, size_t i,
                                         struct monotime now)
 {
-    const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
+    const struct breaker_peer_decision *peer_verdict = &verdict->peers[i];
     const struct breaker_probe_results *results = &peer->probe.results;
     const bool needs_fast_probing =
         results->unanswered_since.ns == 0 ||
@@ -281,15 +282,17 @@ static int64_t choose_probe_interval_ns(const struct monitored_storage_peer *pee
     if (peer_verdict->is_suspect)
         return results->unanswered_attempt_count == 1 ? SECOND_PROBE_ATTEMPT_DELAY_NS
                                                       : SUSPECT_PEER_PROBE_INTERVAL_NS;
-    return verdict->may_open_soon ? SUSPECT_PEER_PROBE_INTERVAL_NS : HEALTHY_PEER_PROBE_INTERVAL_NS;
+    return verdict->may_open_breaker_soon ? SUSPECT_PEER_PROBE_INTERVAL_NS
+                                          : HEALTHY_PEER_PROBE_INTERVAL_NS;
 }
 
 static bool is_probe_due(const struct monitored_storage_peer *peer,
-                         const struct breaker_verdict *verdict, size_t i, struct monotime now)
+                         const struct breaker_decision *verdict, size_t i, struct monotime now)
 {
     const struct monotime last_attempt_at = peer->probe.last_attempt_at;
 
-    return last_attempt_at.ns == 0 || verdict->peers[i].probe_now || verdict->has_reghad_stalled ||
+    return last_attempt_at.ns == 0 || verdict->peers[i].should_probe_now ||
+           verdict->has_reghad_stalled ||
            (peer->heartbeat_missed_at.ns != 0 &&
             last_attempt_at.ns < peer->heartbeat_missed_at.ns) ||
            monotime_is_deadline_reached(
@@ -301,12 +304,12 @@ static bool is_probe_due(const struct monitored_storage_peer *peer,
  * of the breaker's state no longer count.
  */
 static bool should_restart_probe(const struct monitored_storage_peer *peer,
-                                 const struct breaker_verdict *verdict, size_t i)
+                                 const struct breaker_decision *verdict, size_t i)
 {
-    return verdict->peers[i].has_changed && peer->probe.results.unanswered_since.ns != 0;
+    return verdict->peers[i].has_state_changed && peer->probe.results.unanswered_since.ns != 0;
 }
 
-static void probe_storage_peers(struct breakers *breakers, const struct breaker_verdict *verdict,
+static void probe_storage_peers(struct breakers *breakers, const struct breaker_decision *verdict,
                                 struct monotime now)
 {
     for (size_t i = 0; i < breakers->peer_count; i++) {
@@ -326,7 +329,7 @@ static void probe_storage_peers(struct breakers *breakers, const struct breaker_
  * or whether it has begun or ceased to be unresponsive or to refuse connections.
  */
 static bool update_displayed_peer_status(struct breakers *breakers,
-                                         const struct breaker_verdict *verdict, size_t i,
+                                         const struct breaker_decision *verdict, size_t i,
                                          struct monotime now)
 {
     struct monitored_storage_peer *peer = breakers->peers[i];
@@ -335,7 +338,7 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     const bool refuses_connections =
         peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
     const bool was_suspect = display_status->verdict.is_suspect;
-    const bool has_changed = verdict->peers[i].has_changed ||
+    const bool has_changed = verdict->peers[i].has_state_changed ||
                              display_status->is_refusing_connections != refuses_connections ||
                              was_suspect != verdict->peers[i].is_suspect;
 
@@ -365,14 +368,14 @@ static bool may_storage_be_stalled(const struct breakers *breakers, struct monot
 
 static void update_displayed_breaker_status(struct breakers *breakers,
                                             const struct breaker_inputs *inputs,
-                                            const struct breaker_verdict *verdict,
+                                            const struct breaker_decision *verdict,
                                             struct monotime now)
 {
     struct breaker_view *display_status = &breakers->core->world.breakers;
     bool has_changed = false;
 
     display_status->max_unavailable_peers = verdict->max_unavailable_peers;
-    display_status->open_breaker_count = verdict->open_count;
+    display_status->open_breaker_count = verdict->open_breaker_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         const enum breaker_state previous_state = display_status->peers[i].verdict.state;
 
@@ -436,14 +439,14 @@ static void evaluate_breakers(struct breakers *breakers, struct monotime now)
     struct breaker_inputs inputs;
 
     collect_breaker_inputs(breakers, &inputs, now);
-    const struct breaker_verdict verdict = breaker_evaluate(&breakers->policy_state, &inputs, now);
+    const struct breaker_decision verdict = breaker_evaluate(&breakers->policy_state, &inputs, now);
     for (size_t i = 0; i < breakers->peer_count; i++)
-        breakers->has_unsent_states |= verdict.peers[i].has_changed;
+        breakers->has_unsent_states |= verdict.peers[i].has_state_changed;
     /*
      * Notify regha-net before anything else, because stalled storage reads continue only once the
      * peer is cut off.
      */
-    send_breaker_states(breakers, verdict.open_count, now);
+    send_breaker_states(breakers, verdict.open_breaker_count, now);
     update_displayed_breaker_status(breakers, &inputs, &verdict, now);
     probe_storage_peers(breakers, &verdict, now);
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_evaluation_at);
@@ -600,7 +603,7 @@ void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_p
             settings->self_index == SETTINGS_NO_NODE)
             continue;
         peer->host_reachability =
-            state->is_presumed_down && !state->is_shutting_down             ? BREAKER_HOST_SILENT
+            state->is_presumed_down && !state->is_shutting_down ? BREAKER_HOST_HEARTBEATS_MISSING
             : state->last_heartbeat_ns != 0 || state->overdue_since_ns != 0 ? BREAKER_HOST_REACHABLE
                                                                             : BREAKER_HOST_UNKNOWN;
         peer->heartbeat_missed_at.ns = state->is_shutting_down ? 0 : state->overdue_since_ns;

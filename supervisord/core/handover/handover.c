@@ -66,9 +66,9 @@ static struct handover_peer collect_handover_candidate(const struct world *world
         .node = (int)i,
         .priority = *router_family_node_priority(&router->settings, &node->settings),
         .can_take_over = !blocked_reason,
-        .is_available = !world_candidate_blocked_reason(world, router, node, true, now),
+        .allows_forced_takeover = !world_candidate_blocked_reason(world, router, node, true, now),
         .is_ready = world_candidate_has_ready_registries(world, router, node),
-        .blocked_reason = blocked_reason,
+        .ineligible_reason = blocked_reason,
     };
 }
 
@@ -83,10 +83,10 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
             router->status.state == VRRP_BACKUP && router->status.active_address.family != 0,
         .are_registries_stopped = are_local_registries_stopped(world, router),
         .are_local_registries_ready = are_local_registries_ready(world, router),
-        .syn_hold = syn_hold_get_state(core, router),
+        .syn_drop = syn_hold_get_state(core, router),
     };
 
-    inputs.vip_probe_result = vip_probe_get_result(router, &inputs.vip_probe_text);
+    inputs.vip_probe_result = vip_probe_get_result(router, &inputs.vip_probe_result_text);
     for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
         if (!world->nodes[i]->is_local && !world->nodes[i]->settings.is_witness)
             inputs.peers[inputs.peer_count++] = collect_handover_candidate(world, router, i, now);
@@ -173,9 +173,9 @@ static void log_handover_phase_change(struct core *core, struct world_router *ro
     const char *reason = handover->failure_reason;
 
     if (previous_phase == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
-        reason = handover->is_verified ? "it answers a read through the address"
-                                       : "not verified by a read through the address";
-    if (previous_phase == HANDOVER_QUIESCING && handover->interrupted_requests)
+        reason = handover->is_successor_verified ? "it answers a read through the address"
+                                                 : "not verified by a read through the address";
+    if (previous_phase == HANDOVER_FINISHING_REQUESTS && handover->were_requests_interrupted)
         reason = "what is under way did not end in time and is cut";
     if (has_failed && router->drain_handover_started)
         (void)display_format_duration(monotime_since(now, handover_retry_time(handover)),
@@ -227,11 +227,11 @@ static void advance_handover(struct core *core, struct world_router *router, str
      * which may still change in this phase. A forced handover never delays them.
      */
     if (handover->phase == HANDOVER_PREPARING)
-        handover->syn_hold_ns =
+        handover->max_syn_drop_ns =
             !handover->is_forced && syn_hold_is_needed_for_handover(core, router)
                 ? core->world.settings->policy.handover_syn_hold_ns
                 : 0;
-    if (handover_step(handover, &inputs, now)) {
+    if (handover_advance(handover, &inputs, now)) {
         log_handover_phase_change(core, router, previous_handover.phase,
                                   previous_handover.phase_started_at, now);
         update_vip_probes(core, router);
@@ -274,10 +274,10 @@ static void hand_over_if_out_of_service(struct core *core, struct world_router *
  * Checks whether another node has announced a handover of the router, and returns whether this node
  * receives the router, must give it up, or is uninvolved.
  */
-static enum role_handover_part find_local_part_in_peer_handover(const struct world *world,
-                                                                const struct world_router *router,
-                                                                struct monotime now,
-                                                                bool *ret_is_forced)
+static enum handover_involvement find_local_part_in_peer_handover(const struct world *world,
+                                                                  const struct world_router *router,
+                                                                  struct monotime now,
+                                                                  bool *ret_is_forced)
 {
     const int self_index = world->settings->self_index;
 
@@ -296,14 +296,14 @@ static enum role_handover_part find_local_part_in_peer_handover(const struct wor
          */
         if (router->status.state == VRRP_ACTIVE &&
             peer_router->handover_target_hash == peer_status_hash_name(node->settings.name))
-            return ROLE_HANDOVER_OUTGOING;
+            return HANDOVER_FROM_THIS_NODE;
         return self_index != SETTINGS_NO_NODE &&
                        peer_router->handover_target_hash ==
                            peer_status_hash_name(world->settings->nodes[self_index].name)
-                   ? ROLE_HANDOVER_INCOMING
-                   : ROLE_HANDOVER_BETWEEN_OTHER_NODES;
+                   ? HANDOVER_TO_THIS_NODE
+                   : HANDOVER_BETWEEN_OTHER_NODES;
     }
-    return ROLE_HANDOVER_NONE;
+    return HANDOVER_INVOLVEMENT_NONE;
 }
 
 /*
@@ -317,10 +317,10 @@ static void pin_router_after_forced_handover(struct core *core, struct world_rou
 {
     struct world_router *group_leader = router;
 
-    if (failover_inputs->inputs.handover == ROLE_HANDOVER_INCOMING && is_forced)
+    if (failover_inputs->inputs.handover == HANDOVER_TO_THIS_NODE && is_forced)
         group_leader->pinned_until =
             monotime_add(now, core->world.settings->policy.failure_lifetime_ns);
-    else if (failover_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
+    else if (failover_inputs->inputs.handover == HANDOVER_FROM_THIS_NODE)
         group_leader->pinned_until = (struct monotime){0};
     failover_inputs->inputs.is_forced_active =
         !monotime_is_deadline_reached(group_leader->pinned_until, now);
@@ -338,10 +338,10 @@ void core_handover_advance(struct core *core, struct world_router *router,
     hand_over_if_out_of_service(core, router, now);
     if (handover_is_in_progress(&router->handover))
         advance_handover(core, router, now);
-    if (router->handover.phase == HANDOVER_RELEASING)
-        failover_inputs->inputs.handover = ROLE_HANDOVER_OUTGOING;
+    if (router->handover.phase == HANDOVER_RELEASING_VIPS)
+        failover_inputs->inputs.handover = HANDOVER_FROM_THIS_NODE;
     else if (router->handover.phase == HANDOVER_REVERTING)
-        failover_inputs->inputs.handover = ROLE_HANDOVER_REVERTING;
+        failover_inputs->inputs.handover = HANDOVER_BACK_TO_THIS_NODE;
     else
         failover_inputs->inputs.handover =
             find_local_part_in_peer_handover(&core->world, router, now, &is_forced);

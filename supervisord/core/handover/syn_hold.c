@@ -60,8 +60,8 @@ static bool should_drop_syns_for_handover(const struct world_router *router)
 {
     const struct handover *handover = &router->group_leader->handover;
 
-    return handover->syn_hold_ns > 0 &&
-           (handover->phase == HANDOVER_QUIESCING || handover->phase == HANDOVER_RELEASING);
+    return handover->max_syn_drop_ns > 0 && (handover->phase == HANDOVER_FINISHING_REQUESTS ||
+                                             handover->phase == HANDOVER_RELEASING_VIPS);
 }
 
 static void add_endpoints(struct kernel_syn_hold_goal *goal, const struct vrrp_params *params,
@@ -132,8 +132,8 @@ static struct monotime compute_next_send_time(const struct core *core)
     const bool is_request_answered = syn_hold->status.serial == syn_hold->sent_request.serial;
 
     for (size_t i = 0; i < core->world.router_count && is_request_answered; i++)
-        if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
-            core->world.routers[i]->handover.quiesced_since.ns >= syn_hold->sent_at.ns)
+        if (core->world.routers[i]->handover.phase == HANDOVER_FINISHING_REQUESTS &&
+            core->world.routers[i]->handover.registries_stopped_at.ns >= syn_hold->sent_at.ns)
             return syn_hold->sent_at;
     /*
      * While the registry is stopped for garbage collection, the request only has to be renewed;
@@ -205,17 +205,17 @@ static bool do_all_registries_stop_gracefully(const struct core *core,
     return true;
 }
 
-struct handover_syn_hold syn_hold_get_state(const struct core *core,
-                                            const struct world_router *router)
+struct handover_syn_drop_state syn_hold_get_state(const struct core *core,
+                                                  const struct world_router *router)
 {
     const struct syn_hold_state *syn_hold = &core->syn_hold;
     const bool is_syn_drop_confirmed =
         syn_hold->answered_request_sent_at.ns != 0 && syn_hold->status.is_installed;
 
-    return (struct handover_syn_hold){
+    return (struct handover_syn_drop_state){
         .is_dropping_syns = is_syn_drop_confirmed && should_drop_syns_for_handover(router),
         .has_unsent_data = syn_hold->status.unacked_connections > 0,
-        .queried_at = syn_hold->answered_request_sent_at,
+        .unsent_data_checked_at = syn_hold->answered_request_sent_at,
         .registry_stops_gracefully = do_all_registries_stop_gracefully(core, router),
     };
 }

@@ -27,8 +27,8 @@ void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_stat
  * Returns whether new connections to the router's addresses are being delayed and whether clients
  * still wait for data, according to regha-net's last reply.
  */
-struct handover_syn_hold syn_hold_get_state(const struct core *core,
-                                            const struct world_router *router);
+struct handover_syn_drop_state syn_hold_get_state(const struct core *core,
+                                                  const struct world_router *router);
 
 /*
  * Collects the IPv4 and IPv6 addresses and ports whose new connections must be delayed now (SYN

@@ -52,7 +52,7 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
         const struct vrrp_params *registry_router = find_router_of_registry(world, registry);
 
         if (world_sync_group_has_registry(router, world->registries[i]) && registry_router &&
-            readiness_probe && count < ROLE_REGISTRIES_MAX &&
+            readiness_probe && count < FAILOVER_REGISTRIES_MAX &&
             probe_retarget_to_address(&readiness_probe->params,
                                       vrrp_params_client_address(registry_router), &params[count]))
             count++;
@@ -62,7 +62,7 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
 
 static int create_vip_probes(struct core *core, struct world_router *router, struct err *err)
 {
-    struct probe_params *params = calloc(ROLE_REGISTRIES_MAX, sizeof(*params));
+    struct probe_params *params = calloc(FAILOVER_REGISTRIES_MAX, sizeof(*params));
 
     if (!params)
         return err_set(err, ENOMEM, "no memory");

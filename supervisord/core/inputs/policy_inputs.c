@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "supervisord/console/format/display.h"
-#include "supervisord/policy/role_storage.h"
+#include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
@@ -25,19 +25,19 @@
 
 #define GATEWAY_PROBE_NAME "gateway"
 
-_Static_assert(ROLE_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
-_Static_assert(ROLE_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRED_PROBES_MAX,
+_Static_assert(FAILOVER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
+_Static_assert(FAILOVER_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRED_PROBES_MAX,
                "of a group all are judged");
-_Static_assert(ROLE_PEERS_MAX >= SETTINGS_NODES_MAX, "all may be peers");
-_Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_MODE_DRAINED &&
-                   (int)ROLE_MODE_MAINTENANCE == OPERATOR_MODE_MAINTENANCE,
+_Static_assert(FAILOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "all may be peers");
+_Static_assert((int)FAILOVER_NODE_DRAINED == OPERATOR_MODE_DRAINED &&
+                   (int)FAILOVER_NODE_IN_MAINTENANCE == OPERATOR_MODE_MAINTENANCE,
                "what people say means the same in both");
 
 /*
  * Checks whether `probe` succeeds on other nodes. If it fails on this node, also records since when
  * another node has had successes that are newer than the local failure.
  */
-static void add_peer_probe_results(struct role_cluster_probe_state *cluster_probe,
+static void add_peer_probe_results(struct cluster_wide_probe_state *cluster_probe,
                                    const struct world *world, const char *probe,
                                    struct monotime now)
 {
@@ -56,18 +56,18 @@ static void add_peer_probe_results(struct role_cluster_probe_state *cluster_prob
 
         cluster_probe->is_up_on_other_node = true;
         if (peer_succeeding_since.ns != 0 &&
-            role_storage_is_peer_success_newer(peer_success_at, cluster_probe->failing_since) &&
-            (cluster_probe->peer_succeeded_since.ns == 0 ||
-             peer_succeeding_since.ns < cluster_probe->peer_succeeded_since.ns))
-            cluster_probe->peer_succeeded_since = peer_succeeding_since;
+            storage_policy_is_peer_success_newer(peer_success_at, cluster_probe->failing_since) &&
+            (cluster_probe->peer_success_seen_at.ns == 0 ||
+             peer_succeeding_since.ns < cluster_probe->peer_success_seen_at.ns))
+            cluster_probe->peer_success_seen_at = peer_succeeding_since;
     }
 }
 
-static struct role_cluster_probe_state
+static struct cluster_wide_probe_state
 collect_cluster_wide_probe_state(const struct core *core, const struct probe_state *state,
                                  struct monotime now)
 {
-    struct role_cluster_probe_state cluster_probe = {
+    struct cluster_wide_probe_state cluster_probe = {
         .health = state->health,
         .changed_at = state->health_changed_at,
         .failing_since = state->first_failure_started_at,
@@ -112,8 +112,8 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
 static int64_t get_registry_start_timeout_ns(const struct world_registry *registry)
 {
     const uint8_t config_trial_state = registry->bundle.verification.state;
-    const bool is_config_on_trial = config_trial_state == BUNDLE_CONSENSUS_TRIAL_NEW ||
-                                    config_trial_state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+    const bool is_config_on_trial = config_trial_state == BUNDLE_CONFIG_TRIAL_IN_PROGRESS ||
+                                    config_trial_state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK;
 
     return registry->settings.start_timeout_ns +
            (is_config_on_trial ? CONFIG_ROLLBACK_DELAY_NS : 0);
@@ -123,17 +123,17 @@ static void gather_registry_inputs(const struct core *core, const struct world_r
                                    struct monotime now,
                                    struct collected_failover_inputs *collected_failover_inputs)
 {
-    struct role_inputs *inputs = &collected_failover_inputs->inputs;
+    struct failover_inputs *inputs = &collected_failover_inputs->inputs;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
         if (!world_sync_group_has_registry(router, registry) ||
-            inputs->registry_count == ROLE_REGISTRIES_MAX)
+            inputs->registry_count == FAILOVER_REGISTRIES_MAX)
             continue;
         collected_failover_inputs->registries[inputs->registry_count] = registry;
-        inputs->registries[inputs->registry_count++] = (struct role_registry){
-            .recovery = &registry->recovery,
+        inputs->registries[inputs->registry_count++] = (struct failover_registry_status){
+            .recovery_attempts = &registry->recovery,
             .is_state_known = registry->has_launcher_status &&
                               core->world.processes[WORLD_PROCESS_LAUNCHER].is_connected,
             .is_down_without_launcher = world_readiness_is_unstartable(&core->world, registry, now),
@@ -158,7 +158,7 @@ static int find_registry_by_probe(const struct collected_failover_inputs *collec
         if (strcmp(registry->settings.readiness_probe, probe) == 0)
             return (int)i;
     }
-    return ROLE_NO_REGISTRY;
+    return FAILOVER_NO_REGISTRY;
 }
 
 /*
@@ -167,15 +167,15 @@ static int find_registry_by_probe(const struct collected_failover_inputs *collec
  */
 static void infer_storage_health_from_peers(const struct core *core,
                                             const struct probe_state *state, struct monotime now,
-                                            struct role_storage_read_state *storage)
+                                            struct storage_read_probe_state *storage)
 {
-    struct role_cluster_probe_state cluster_probe = {.failing_since =
+    struct cluster_wide_probe_state cluster_probe = {.failing_since =
                                                          state->first_failure_started_at};
 
     add_peer_probe_results(&cluster_probe, &core->world, state->params.storage_probe_name, now);
     storage->health =
-        cluster_probe.peer_succeeded_since.ns != 0 ? PROBE_HEALTH_UP : PROBE_HEALTH_UNKNOWN;
-    storage->changed_at = storage->success_started_at = cluster_probe.peer_succeeded_since;
+        cluster_probe.peer_success_seen_at.ns != 0 ? PROBE_HEALTH_UP : PROBE_HEALTH_UNKNOWN;
+    storage->changed_at = storage->success_started_at = cluster_probe.peer_success_seen_at;
 }
 
 /* Whether a probe's failure may be caused by the storage that the probed service depends on. */
@@ -190,15 +190,15 @@ static bool may_storage_have_caused_failure(const struct core *core,
 
     if (!storage_probe)
         return false;
-    struct role_storage_read_state storage = {
+    struct storage_read_probe_state storage = {
         storage_probe->health, storage_probe->health_changed_at,
         storage_probe->last_success_started_at, core->storage_probe_failed_at};
     if (storage_probe->health == PROBE_HEALTH_NOT_APPLICABLE)
         infer_storage_health_from_peers(core, state, now, &storage);
     const int64_t recovery_time_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_storage_may_explain_failure(&storage, state->first_failure_started_at,
-                                            recovery_time_ns, now);
+    return storage_policy_may_be_storage_fault(&storage, state->first_failure_started_at,
+                                               recovery_time_ns, now);
 }
 
 static bool
@@ -215,25 +215,25 @@ static void gather_required_probes(const struct core *core, const struct world_r
                                    struct collected_failover_inputs *collected_failover_inputs,
                                    struct monotime now)
 {
-    struct role_inputs *inputs = &collected_failover_inputs->inputs;
+    struct failover_inputs *inputs = &collected_failover_inputs->inputs;
 
     for (size_t i = 0; i < router->settings.required_probe_count; i++) {
         const char *name = router->settings.required_probes[i];
         const struct probe_state *state = probe_set_find_state(core->world.probes, name);
 
-        if (!state || inputs->required_probe_count == ROLE_REQUIRED_PROBES_MAX ||
+        if (!state || inputs->required_probe_count == FAILOVER_REQUIRED_PROBES_MAX ||
             is_required_probe_listed(collected_failover_inputs, name))
             continue;
         collected_failover_inputs->required_probe_names[inputs->required_probe_count] = name;
-        inputs->required_probes[inputs->required_probe_count++] = (struct role_required_probe){
+        inputs->required_probes[inputs->required_probe_count++] = (struct required_probe_status){
             .health = state->health,
             .scope = state->params.failure_scope,
             .is_storage_probe = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.storage_probe_name[0] != '\0',
-            .is_storage_suspected = may_storage_have_caused_failure(core, state, now),
+            .may_be_storage_failure = may_storage_have_caused_failure(core, state, now),
             .registry_index = find_registry_by_probe(collected_failover_inputs, name),
-            .cluster_state = collect_cluster_wide_probe_state(core, state, now),
-            .fault = state->failure_origin,
+            .cluster_wide_state = collect_cluster_wide_probe_state(core, state, now),
+            .failure_origin = state->failure_origin,
         };
     }
 }
@@ -241,29 +241,28 @@ static void gather_required_probes(const struct core *core, const struct world_r
 static unsigned get_tested_storage_operations(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_FILE)
-        return ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE;
+        return STORAGE_OPERATION_READ | STORAGE_OPERATION_WRITE;
     if (params->type == PROBE_TYPE_S3)
-        return params->bucket.write_key[0]
-                   ? ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE
-                   : ROLE_STORAGE_OPERATION_READ;
+        return params->bucket.write_key[0] ? STORAGE_OPERATION_READ | STORAGE_OPERATION_WRITE
+                                           : STORAGE_OPERATION_READ;
     if (params->type != PROBE_TYPE_MINIO)
         return 0;
     if (params->minio_check == PROBE_MINIO_CHECK_CLUSTER)
-        return ROLE_STORAGE_OPERATION_WRITE;
-    return params->minio_check == PROBE_MINIO_CHECK_CLUSTER_READ ? ROLE_STORAGE_OPERATION_READ : 0;
+        return STORAGE_OPERATION_WRITE;
+    return params->minio_check == PROBE_MINIO_CHECK_CLUSTER_READ ? STORAGE_OPERATION_READ : 0;
 }
 
 static void add_storage_probe(struct collected_failover_inputs *collected_failover_inputs,
                               const char *name, unsigned tested_operations,
-                              const struct role_cluster_probe_state *cluster_probe)
+                              const struct cluster_wide_probe_state *cluster_probe)
 {
-    struct role_inputs *inputs = &collected_failover_inputs->inputs;
+    struct failover_inputs *inputs = &collected_failover_inputs->inputs;
 
-    if (inputs->storage_probe_count == ROLE_STORAGE_PROBES_MAX)
+    if (inputs->storage_probe_count == FAILOVER_STORAGE_PROBES_MAX)
         return;
     collected_failover_inputs->storage_probe_names[inputs->storage_probe_count] = name;
     inputs->storage_probes[inputs->storage_probe_count++] =
-        (struct role_storage_probe){tested_operations, *cluster_probe};
+        (struct storage_probe_status){tested_operations, *cluster_probe};
 }
 
 /*
@@ -278,24 +277,24 @@ static void gather_storage_probe(const struct core *core,
                                  const struct probe_state *state, struct monotime now)
 {
     const unsigned tested_operations = get_tested_storage_operations(&state->params);
-    struct role_cluster_probe_state cluster_probe =
+    struct cluster_wide_probe_state cluster_probe =
         collect_cluster_wide_probe_state(core, state, now);
 
-    if (tested_operations != (ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE) ||
+    if (tested_operations != (STORAGE_OPERATION_READ | STORAGE_OPERATION_WRITE) ||
         state->health != PROBE_HEALTH_DOWN || state->read_access == PROBE_STORAGE_ACCESS_UNKNOWN) {
         add_storage_probe(collected_failover_inputs, state->params.name, tested_operations,
                           &cluster_probe);
         return;
     }
     add_storage_probe(collected_failover_inputs, state->params.name,
-                      state->is_storage_full ? 0 : ROLE_STORAGE_OPERATION_WRITE, &cluster_probe);
+                      state->is_storage_full ? 0 : STORAGE_OPERATION_WRITE, &cluster_probe);
     cluster_probe.health = PROBE_HEALTH_DOWN;
     cluster_probe.changed_at = cluster_probe.failing_since = state->read_access_changed_at;
     if (state->read_access == PROBE_STORAGE_ACCESS_WORKS) {
         cluster_probe.health = PROBE_HEALTH_UP;
         cluster_probe.failing_since = (struct monotime){0};
     }
-    add_storage_probe(collected_failover_inputs, state->params.name, ROLE_STORAGE_OPERATION_READ,
+    add_storage_probe(collected_failover_inputs, state->params.name, STORAGE_OPERATION_READ,
                       &cluster_probe);
 }
 
@@ -320,7 +319,7 @@ static void gather_storage_probes(const struct core *core,
  */
 static void gather_peer_registry_states(
     const struct core *core, const struct collected_failover_inputs *collected_failover_inputs,
-    const struct world_node *node, struct monotime now, struct role_peer *peer)
+    const struct world_node *node, struct monotime now, struct failover_peer_status *peer)
 {
     const int64_t status_age_ns = monotime_since(node->status_received_at, now);
 
@@ -374,7 +373,7 @@ static void gather_peer_node_inputs(const struct core *core, const struct world_
                                     struct collected_failover_inputs *collected_failover_inputs)
 {
     const struct world *world = &core->world;
-    struct role_inputs *inputs = &collected_failover_inputs->inputs;
+    struct failover_inputs *inputs = &collected_failover_inputs->inputs;
     size_t unresponsive_count = 0;
 
     inputs->is_storage_unstable = world->breakers.has_recent_peer_failure;
@@ -388,11 +387,11 @@ static void gather_peer_node_inputs(const struct core *core, const struct world_
         const bool is_unresponsive =
             !node->is_reachable && !node->is_shutting_down && node->last_seen_at.ns != 0;
         unresponsive_count += is_unresponsive;
-        if (node->settings.is_witness || inputs->peer_count == ROLE_PEERS_MAX)
+        if (node->settings.is_witness || inputs->peer_count == FAILOVER_PEERS_MAX)
             continue;
-        struct role_peer *peer = &inputs->peers[inputs->peer_count++];
+        struct failover_peer_status *peer = &inputs->peers[inputs->peer_count++];
         const bool is_active = is_node_vrrp_active(router, node);
-        *peer = (struct role_peer){
+        *peer = (struct failover_peer_status){
             .is_reachable = world_node_has_recent_status(node, now),
             .is_active = is_active,
             .is_out_of_service = node->status.operator_mode != OPERATOR_MODE_READY && !is_active,
@@ -417,16 +416,16 @@ static size_t count_higher_priority_nodes(const struct settings *settings,
     return count;
 }
 
-static struct role_failover_policy convert_policy_settings(const struct settings_policy *policy)
+static struct failover_policy convert_policy_settings(const struct settings_policy *policy)
 {
-    return (struct role_failover_policy){
+    return (struct failover_policy){
         .startup_wait_ns = policy->startup_wait_ns,
-        .failure_lifetime_ns = policy->failure_lifetime_ns,
+        .failure_expiry_ns = policy->failure_lifetime_ns,
         .readonly_delay_ns = policy->readonly_delay_ns,
         .on_storage_readonly = policy->on_storage_readonly,
         .on_storage_down = policy->on_storage_down == SETTINGS_STORAGE_DOWN_STOP_REGISTRY
-                               ? ROLE_ON_STORAGE_FAILURE_STOP
-                               : ROLE_ON_STORAGE_FAILURE_KEEP,
+                               ? ON_STORAGE_FAILURE_STOP_REGISTRY
+                               : ON_STORAGE_FAILURE_KEEP_RUNNING,
         .on_isolated = policy->on_isolated,
     };
 }
@@ -464,17 +463,18 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
             {
                 .state = router->status.state,
                 .priority = router->settings.params.priority,
-                .higher_priority_count = count_higher_priority_nodes(settings, &router->settings),
+                .higher_priority_node_count =
+                    count_higher_priority_nodes(settings, &router->settings),
                 .is_witness = settings->self_index != SETTINGS_NO_NODE &&
                               settings->nodes[settings->self_index].is_witness,
                 .is_interface_guessed = router->settings.is_interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active_address.family != 0,
                 .gateway_health = gateway_probe ? gateway_probe->health : PROBE_HEALTH_UNKNOWN,
-                .mode = (enum role_operator_mode)overrides->mode,
-                .is_mode_forced = core->world.is_override_forced,
+                .mode = (enum failover_node_mode)overrides->mode,
+                .is_drain_forced = core->world.is_override_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
-                .probing_since = core->probes_started_at,
+                .probes_started_at = core->probes_started_at,
                 .policy = convert_policy_settings(&settings->policy),
             },
     };
@@ -489,20 +489,20 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
 
 const char *policy_inputs_get_decision_cause_name(
     const struct collected_failover_inputs *collected_failover_inputs,
-    const struct role_verdict *verdict)
+    const struct failover_decision *verdict)
 {
     const size_t cause_index = (size_t)verdict->cause_index,
                  storage_probe_count = collected_failover_inputs->inputs.storage_probe_count;
 
     if (verdict->cause_index < 0)
         return "";
-    if (verdict->cause == ROLE_CAUSE_STORAGE_UNREACHABLE)
+    if (verdict->cause == FAILOVER_REASON_STORAGE_UNREACHABLE)
         return cause_index < storage_probe_count
                    ? collected_failover_inputs->storage_probe_names[cause_index]
                    : collected_failover_inputs
                          ->required_probe_names[cause_index - storage_probe_count];
-    if (verdict->cause == ROLE_CAUSE_REQUIRED_PROBE_DOWN ||
-        verdict->cause == ROLE_CAUSE_LOCAL_STORAGE_DOWN)
+    if (verdict->cause == FAILOVER_REASON_REQUIRED_PROBE_DOWN ||
+        verdict->cause == FAILOVER_REASON_LOCAL_STORAGE_DOWN)
         return collected_failover_inputs->required_probe_names[cause_index];
     return collected_failover_inputs->registries[cause_index]->settings.params.name;
 }
@@ -528,9 +528,9 @@ __attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer
 }
 
 static void append_probe_health(struct text_buffer *buffer, const char *name,
-                                const struct role_cluster_probe_state *probe, struct monotime now)
+                                const struct cluster_wide_probe_state *probe, struct monotime now)
 {
-    const struct monotime since = role_storage_probe_state_since(probe);
+    const struct monotime since = storage_policy_get_state_start_time(probe);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE)
@@ -547,7 +547,8 @@ append_registry_states(struct text_buffer *buffer,
                        const struct collected_failover_inputs *collected_failover_inputs)
 {
     for (size_t i = 0; i < collected_failover_inputs->inputs.registry_count; i++) {
-        const struct role_registry *registry = &collected_failover_inputs->inputs.registries[i];
+        const struct failover_registry_status *registry =
+            &collected_failover_inputs->inputs.registries[i];
 
         append_text(
             buffer, " %s=%s", collected_failover_inputs->registries[i]->settings.params.name,
@@ -558,17 +559,17 @@ append_registry_states(struct text_buffer *buffer,
 void policy_inputs_describe(const struct collected_failover_inputs *collected_failover_inputs,
                             struct monotime now, char *text, size_t size_bytes)
 {
-    const struct role_inputs *inputs = &collected_failover_inputs->inputs;
+    const struct failover_inputs *inputs = &collected_failover_inputs->inputs;
     struct text_buffer buffer = {text, 0, size_bytes};
 
     text[0] = '\0';
     append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
     for (size_t i = 0; i < inputs->required_probe_count; i++)
         append_probe_health(&buffer, collected_failover_inputs->required_probe_names[i],
-                            &inputs->required_probes[i].cluster_state, now);
+                            &inputs->required_probes[i].cluster_wide_state, now);
     for (size_t i = 0; i < inputs->storage_probe_count; i++)
         append_probe_health(&buffer, collected_failover_inputs->storage_probe_names[i],
-                            &inputs->storage_probes[i].cluster_state, now);
+                            &inputs->storage_probes[i].cluster_wide_state, now);
     append_registry_states(&buffer, collected_failover_inputs);
     append_text(&buffer, " nodes=%zu/%zu", collected_failover_inputs->reachable_node_count,
                 collected_failover_inputs->other_node_count);
@@ -576,6 +577,6 @@ void policy_inputs_describe(const struct collected_failover_inputs *collected_fa
         append_text(&buffer, " store=unsettled");
     if (inputs->are_all_peers_lost)
         append_text(&buffer, " gateway=%s", probe_health_name(inputs->gateway_health));
-    if (inputs->mode != ROLE_MODE_READY)
+    if (inputs->mode != FAILOVER_NODE_READY)
         append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)inputs->mode));
 }

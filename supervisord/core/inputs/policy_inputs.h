@@ -17,10 +17,11 @@
  * they refer to.
  */
 struct collected_failover_inputs {
-    struct role_inputs inputs;
-    struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Same order as inputs.registries. */
-    const char *required_probe_names[ROLE_REQUIRED_PROBES_MAX];
-    const char *storage_probe_names[ROLE_STORAGE_PROBES_MAX];
+    struct failover_inputs inputs;
+    struct world_registry
+        *registries[FAILOVER_REGISTRIES_MAX]; /* Same order as inputs.registries. */
+    const char *required_probe_names[FAILOVER_REQUIRED_PROBES_MAX];
+    const char *storage_probe_names[FAILOVER_STORAGE_PROBES_MAX];
     /* Number of other nodes, and how many of them are reachable. */
     size_t other_node_count, reachable_node_count;
 };
@@ -38,7 +39,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
  */
 const char *policy_inputs_get_decision_cause_name(
     const struct collected_failover_inputs *collected_failover_inputs,
-    const struct role_verdict *verdict);
+    const struct failover_decision *verdict);
 
 /*
  * Describes the policy inputs for the log: probes that are not UP and for how long, registry states

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/inputs/storage_watch.h"
 
-#include "supervisord/policy/role_storage.h"
+#include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/readiness.h"
 
 #define FAILED_BUCKET_PROBE_INTERVAL_NS (2 * NS_PER_S)
@@ -111,9 +111,8 @@ bool storage_watch_should_reprobe_for_peer(const struct world *world,
 
         if (!peer_probe || peer_probe->failure_streak_age_ns < 0)
             continue;
-        const struct monotime peer_failed_at_latest =
-            monotime_add(node->status_received_at,
-                         ROLE_PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_streak_age_ns);
+        const struct monotime peer_failed_at_latest = monotime_add(
+            node->status_received_at, PEER_STATUS_DELAY_MAX_NS - peer_probe->failure_streak_age_ns);
         should_run_probe |= monotime_since(peer_failed_at_latest, now) > 0 &&
                             state->last_success_started_at.ns <= peer_failed_at_latest.ns;
     }

@@ -205,8 +205,8 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
     const bool is_self = node->node->is_local;
     const struct lb_node_inputs inputs = {
         .has_forwarding_address = node->report.address.family != 0,
-        .reports_ready = node->report.is_serving && node->node->settings.lb_weight > 0,
-        .is_excluded =
+        .is_reported_ready = node->report.is_serving && node->node->settings.lb_weight > 0,
+        .is_excluded_from_new_connections =
             (node->report.is_fallback_only && has_non_fallback_lb_node(lb_port)) ||
             node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
         .has_just_reconnected =
@@ -394,7 +394,8 @@ static void build_lb_port(struct core *core, const struct settings_lb_port *sett
     lb_port->id = router ? compute_lb_port_id(router, settings) : 0;
     lb_port->settings = *settings;
     lb_port->router = router;
-    lb_port->syn_backoff = (struct lb_syn_backoff){.counted_syns = lb_port->status.unanswered_syns};
+    lb_port->syn_backoff =
+        (struct lb_syn_backoff){.last_unanswered_syn_count = lb_port->status.unanswered_syns};
     lb_port->registry = world_find_registry(world, settings->registry);
     lb_port->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -445,8 +446,8 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
-            LB_BUSY_BYTES_PER_S)
-        lb_port->drain.last_busy_at = now;
+            LB_BUSY_THRESHOLD_BYTES_PER_S)
+        lb_port->drain.last_traffic_at = now;
     core->needs_reconcile |= status->state != lb_port->status.state ||
                              !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
@@ -619,7 +620,8 @@ bool lb_ports_have_recent_traffic(const struct world *world, const struct world_
 {
     for (size_t i = 0; i < world->lb_count; i++)
         if (world->lb_ports[i].registry == registry &&
-            monotime_since(world->lb_ports[i].drain.last_busy_at, now) < LB_DRAIN_IDLE_NS)
+            monotime_since(world->lb_ports[i].drain.last_traffic_at, now) <
+                LB_DRAIN_IDLE_TIMEOUT_NS)
             return true;
     return false;
 }

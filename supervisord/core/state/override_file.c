@@ -101,7 +101,7 @@ static bool parse_registry_line(const struct line *line, struct operator_overrid
     registry->run_override = (enum operator_run_override)run_override;
     registry->write_override = (enum operator_write_override)write_override;
     return parse_number(line->tokens[4], INT64_MAX, &registry->set_at_wall_ns) &&
-           parse_uid(line->tokens[5], &registry->uid);
+           parse_uid(line->tokens[5], &registry->set_by_uid);
 }
 
 /* Parses the line "probe NAME TIMESTAMP UID", which records a disabled probe. */
@@ -111,7 +111,7 @@ static bool parse_disabled_probe_line(const struct line *line, struct operator_o
 
     if (line->token_count != 4 || strlen(line->tokens[1]) >= sizeof(probe.name) ||
         !parse_number(line->tokens[2], INT64_MAX, &probe.disabled_at_wall_ns) ||
-        !parse_uid(line->tokens[3], &probe.uid))
+        !parse_uid(line->tokens[3], &probe.disabled_by_uid))
         return false;
     memcpy(probe.name, line->tokens[1], strlen(line->tokens[1]));
     return operator_disable_probe(overrides, &probe);
@@ -181,18 +181,19 @@ static size_t format_overrides(const struct operator_overrides *overrides, char 
         (long long)overrides->paused_until_wall_ns, (long long)overrides->paused_at_wall_ns,
         (unsigned long)overrides->paused_by_uid);
 
-    for (size_t i = 0; i < overrides->registry_count; i++) {
-        const struct operator_registry_override *registry = &overrides->registries[i];
+    for (size_t i = 0; i < overrides->registry_override_count; i++) {
+        const struct operator_registry_override *registry = &overrides->registry_overrides[i];
         used_bytes += (size_t)snprintf(
             text + used_bytes, size_bytes - used_bytes, "registry %s %d %d %lld %lu\n",
             registry->name, (int)registry->run_override, (int)registry->write_override,
-            (long long)registry->set_at_wall_ns, (unsigned long)registry->uid);
+            (long long)registry->set_at_wall_ns, (unsigned long)registry->set_by_uid);
     }
     for (size_t i = 0; i < overrides->disabled_probe_count; i++)
-        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes,
-                                       "probe %s %lld %lu\n", overrides->disabled_probes[i].name,
-                                       (long long)overrides->disabled_probes[i].disabled_at_wall_ns,
-                                       (unsigned long)overrides->disabled_probes[i].uid);
+        used_bytes +=
+            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "probe %s %lld %lu\n",
+                             overrides->disabled_probes[i].name,
+                             (long long)overrides->disabled_probes[i].disabled_at_wall_ns,
+                             (unsigned long)overrides->disabled_probes[i].disabled_by_uid);
     return used_bytes +
            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, FILE_TRAILER "\n");
 }

@@ -17,7 +17,7 @@
 #include "supervisord/cluster/request_transport.h"
 #include "supervisord/core/state/maintenance_query.h"
 #include "supervisord/core/state/override_file.h"
-#include "supervisord/policy/role.h"
+#include "supervisord/policy/failover.h"
 #include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/world.h"
 #include "vrrp/kernel/message.h"

@@ -26,18 +26,19 @@ static struct bundle_state_message make_state(size_t count)
     memcpy(state.node_list_digest, digest, sizeof(digest));
     for (size_t i = 0; i < count; i++) {
         struct bundle_state_message_entry *registry = &state.registries[i];
-        struct bundle_consensus_report *report = &registry->report;
+        struct bundle_consensus_node_report *report = &registry->report;
 
         memset(registry->name, 'r', sizeof(registry->name) - 1);
         report->vote_record_id = registry->requester_vote_record_id = UINT64_MAX;
-        report->last_vote.generation = report->current.generation = 7;
-        report->trial.generation = 7;
-        report->trial.state = BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
-        report->trial.other_version.generation = 6;
-        memcpy(report->last_vote.digest, digest, sizeof(digest));
-        memcpy(report->current.digest, digest, sizeof(digest));
-        memcpy(report->trial.other_version.digest, digest, sizeof(digest));
-        memset(report->trial.reason, 'w', sizeof(report->trial.reason) - 1);
+        report->last_voted_version.generation = report->current_version.generation = 7;
+        report->config_trial.generation = 7;
+        report->config_trial.state = BUNDLE_CONFIG_TRIAL_ROLLING_BACK;
+        report->config_trial.other_version.generation = 6;
+        memcpy(report->last_voted_version.digest, digest, sizeof(digest));
+        memcpy(report->current_version.digest, digest, sizeof(digest));
+        memcpy(report->config_trial.other_version.digest, digest, sizeof(digest));
+        memset(report->config_trial.failure_reason, 'w',
+               sizeof(report->config_trial.failure_reason) - 1);
     }
     return state;
 }
@@ -70,7 +71,7 @@ static void test_state_and_trials_round_trip(void **test_state)
         assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), 0);
         assert_memory_equal(&got, &state, sizeof(got));
         assert_int_equal(bundle_message_decode_state(bytes, state_length, &got), 0);
-        assert_int_equal(got.registries[0].report.trial.state, BUNDLE_CONSENSUS_TRIAL_NONE);
+        assert_int_equal(got.registries[0].report.config_trial.state, BUNDLE_CONFIG_TRIAL_NONE);
         for (size_t cut = state_length + 1; cut < total_length; cut++)
             assert_int_equal(bundle_message_decode_state(bytes, cut, &got), -EPROTO);
     }
@@ -84,11 +85,11 @@ static void test_rejects_invalid_reason_or_digest(void **test_state)
     size_t state_length, total_length;
 
     (void)test_state;
-    state.registries[0].report.trial.reason[3] = '\x1b';
+    state.registries[0].report.config_trial.failure_reason[3] = '\x1b';
     encode(&state, bytes, &state_length, &total_length);
     assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), -EPROTO);
     state = make_state(1);
-    state.registries[0].report.trial.other_version.digest[0] = 'x';
+    state.registries[0].report.config_trial.other_version.digest[0] = 'x';
     encode(&state, bytes, &state_length, &total_length);
     assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), -EPROTO);
 }

@@ -90,10 +90,11 @@ static void test_bucket_probe_is_trial_inputs(void **state)
         set_bucket_probe(row->bucket);
         const struct bundle_trial_inputs got =
             bundle_rollback_gather_registry_health(&agreement, fixture.now);
-        if (got.has_become_ready != row->serves || got.has_probe_error != row->has_errors ||
+        if (got.has_registry_become_ready != row->serves ||
+            got.has_probe_error != row->has_errors ||
             got.is_probe_inconclusive != row->is_unproven || got.is_probe_down != row->is_down)
             fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule,
-                     got.has_become_ready, got.has_probe_error, got.is_probe_inconclusive,
+                     got.has_registry_become_ready, got.has_probe_error, got.is_probe_inconclusive,
                      got.is_probe_down);
     }
 }

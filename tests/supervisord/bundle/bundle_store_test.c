@@ -41,11 +41,11 @@ static void write_generation(struct fixture *fixture, uint64_t generation)
     assert_non_null(fixture->blob);
     fixture->job.bundles[0] = fixture->job.bundles[1] = fixture->blob;
     state->own_report.vote_record_id = 7;
-    state->own_report.vote_generation_floor = 3;
-    state->own_report.last_vote.generation = generation;
-    memcpy(state->own_report.last_vote.digest, fixture->blob->digest,
+    state->own_report.highest_unvotable_generation = 3;
+    state->own_report.last_voted_version.generation = generation;
+    memcpy(state->own_report.last_voted_version.digest, fixture->blob->digest,
            sizeof(fixture->blob->digest));
-    state->own_report.current = state->own_report.last_vote;
+    state->own_report.current_version = state->own_report.last_voted_version;
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
     state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
     memcpy(state->history[0].digest, fixture->blob->digest, sizeof(fixture->blob->digest));
@@ -98,7 +98,7 @@ static void test_state_and_bundle_round_trip(void **test_state)
     assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
     assert_memory_equal(&state, &fixture->job.state, sizeof(state));
     struct blob *blob =
-        bundle_store_read_bundle(fixture->job.dir, state.own_report.current.digest, &err);
+        bundle_store_read_bundle(fixture->job.dir, state.own_report.current_version.digest, &err);
     assert_non_null(blob);
     assert_int_equal(blob->length_bytes, strlen("bundle 1"));
     assert_memory_equal(blob->bytes, "bundle 1", blob->length_bytes);
@@ -121,10 +121,10 @@ static void test_reads_state_of_older_version(void **test_state)
         WIRE_END_OF_FIELDS,
     };
     static const struct wire_field fields[] = {
-        WIRE_INT_FIELD(bundle_store_state, own_report.last_vote.generation),
-        WIRE_TEXT_FIELD(bundle_store_state, own_report.last_vote.digest),
-        WIRE_INT_FIELD(bundle_store_state, own_report.current.generation),
-        WIRE_TEXT_FIELD(bundle_store_state, own_report.current.digest),
+        WIRE_INT_FIELD(bundle_store_state, own_report.last_voted_version.generation),
+        WIRE_TEXT_FIELD(bundle_store_state, own_report.last_voted_version.digest),
+        WIRE_INT_FIELD(bundle_store_state, own_report.current_version.generation),
+        WIRE_TEXT_FIELD(bundle_store_state, own_report.current_version.digest),
         WIRE_ARRAY_FIELD(bundle_store_state, history, history_count, entry_fields),
         WIRE_INT_FIELD(bundle_store_state, own_report.vote_record_id),
         WIRE_END_OF_FIELDS,
@@ -147,8 +147,8 @@ static void test_reads_state_of_older_version(void **test_state)
     assert_int_equal(fclose(file), 0);
     assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
     assert_true(state.own_report.vote_record_id != 0 && !state.own_report.lacks_vote_record &&
-                state.own_report.vote_generation_floor == 0);
-    assert_int_equal(state.own_report.current.generation, 1);
+                state.own_report.highest_unvotable_generation == 0);
+    assert_int_equal(state.own_report.current_version.generation, 1);
 }
 
 static void test_keeps_last_three_bundles(void **test_state)
@@ -201,7 +201,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     for (off_t i = 0; i < 200; i += 11) {
         corrupt_file(fixture, "state", i, false);
         assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -EPROTO);
-        assert_int_equal(state.own_report.current.generation, 1); /* The previous state. */
+        assert_int_equal(state.own_report.current_version.generation, 1); /* The previous state. */
         corrupt_file(fixture, "state", i, false);
     }
     assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
@@ -210,7 +210,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -EPROTO);
-    assert_int_equal(state.own_report.current.generation, 1);
+    assert_int_equal(state.own_report.current_version.generation, 1);
 }
 
 /* The state directory is missing, or its parent is not a directory. */

@@ -286,8 +286,8 @@ static int tear_down(void **state)
     return 0;
 }
 
-static const struct bundle_consensus_report *stored_report(const struct fixture *fixture,
-                                                           int node_index)
+static const struct bundle_consensus_node_report *stored_report(const struct fixture *fixture,
+                                                                int node_index)
 {
     const struct bundle_consensus *order = &agreement_of(fixture, node_index)->state.consensus;
 
@@ -300,12 +300,13 @@ static bool generation_is_current_everywhere(struct fixture *fixture)
     for (int i = 0; i < NODES; i++) {
         const struct agreement *agreement = agreement_of(fixture, i);
 
-        if (agreement && (!bundle_status(fixture, i)->is_confirmed_by_majority ||
-                          bundle_status(fixture, i)->lacks_vote_record ||
-                          stored_report(fixture, i)->lacks_vote_record ||
-                          stored_report(fixture, i)->current.generation != fixture->generation ||
-                          bundle_status(fixture, i)->generation != fixture->generation ||
-                          agreement->state.is_proposing))
+        if (agreement &&
+            (!bundle_status(fixture, i)->is_confirmed_by_majority ||
+             bundle_status(fixture, i)->lacks_vote_record ||
+             stored_report(fixture, i)->lacks_vote_record ||
+             stored_report(fixture, i)->current_version.generation != fixture->generation ||
+             bundle_status(fixture, i)->generation != fixture->generation ||
+             agreement->state.is_proposing_version))
             return false;
     }
     return true;
@@ -378,12 +379,12 @@ static void rolled_back_files_are_not_republished(void **state)
 static bool all_reached_trial_state(struct fixture *fixture)
 {
     for (int i = 0; i < NODES; i++)
-        if (stored_report(fixture, i)->trial.state != (uint8_t)fixture->result)
+        if (stored_report(fixture, i)->config_trial.state != (uint8_t)fixture->result)
             return false;
     return true;
 }
 
-static void await_trial(struct fixture *fixture, enum bundle_consensus_trial_state state)
+static void await_trial(struct fixture *fixture, enum bundle_config_trial_state state)
 {
     fixture->result = (int)state;
     await(fixture, "all nodes to know how the trial goes", all_reached_trial_state);
@@ -482,7 +483,7 @@ static void active_active_registries_restart_one_by_one(void **state)
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_NEW);
+    await_trial(fixture, BUNDLE_CONFIG_TRIAL_IN_PROGRESS);
     assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
     assert_non_null(strstr(bundle_status(fixture, 1)->replication_issue, "this node's turn"));
@@ -543,17 +544,17 @@ static void failing_bundle_is_rolled_back(void **state)
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_NEW);
+    await_trial(fixture, BUNDLE_CONFIG_TRIAL_IN_PROGRESS);
     stop_node(fixture, 0);
     start_node(fixture, 0);
     capture(fixture, 0, "version: 0.2");
     memcpy(fixture->broken_digests[0], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
     fixture->has_launcher = true;
     await_generation(fixture, 3);
-    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK);
+    await_trial(fixture, BUNDLE_CONFIG_TRIAL_ROLLED_BACK);
     for (int i = 0; i < NODES; i++) {
         assert_int_equal(bundle_status(fixture, i)->verification.other_version.generation, 2);
-        assert_string_equal(bundle_status(fixture, i)->verification.reason,
+        assert_string_equal(bundle_status(fixture, i)->verification.failure_reason,
                             "/etc/config.yml: exited with status 1");
     }
     for (int pass = 0; pass < 2; pass++) /* The faulty files are copied again. */
@@ -565,7 +566,7 @@ static void failing_bundle_is_rolled_back(void **state)
     /* An operator can still publish them manually. */
     assert_int_equal(publish(fixture, 2, 0, &err), 0);
     await_generation(fixture, 4);
-    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ACCEPTED);
+    await_trial(fixture, BUNDLE_CONFIG_TRIAL_ACCEPTED);
 }
 
 /* If neither bundle works, the new one stays current and no further rollback happens. */
@@ -581,11 +582,11 @@ static void new_bundle_stays_if_previous_also_fails(void **state)
     memcpy(fixture->broken_digests[1], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
     fixture->has_launcher = true;
     await_generation(fixture, 4);
-    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED);
+    await_trial(fixture, BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED);
     assert_string_equal(bundle_status(fixture, 1)->digest,
                         bundle_status(fixture, 1)->local_files_digest);
     memset(fixture->broken_digests, 0, sizeof(fixture->broken_digests));
-    await_trial(fixture, BUNDLE_CONSENSUS_TRIAL_ACCEPTED);
+    await_trial(fixture, BUNDLE_CONFIG_TRIAL_ACCEPTED);
 }
 
 static void handle_answer(void *owner, const struct request_reply *reply, struct monotime now)
@@ -645,7 +646,7 @@ static void corrupt_offer_is_rejected(void **state)
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
     assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_DAMAGE_IN_OFFER], 2);
     await_generation(fixture, 1);
-    assert_int_equal(agreement_of(fixture, 1)->state.own_report.last_vote.generation, 1);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.last_voted_version.generation, 1);
 }
 
 /*
@@ -659,11 +660,11 @@ static void commit_with_other_node_list_is_rejected(void **state)
     publish_first_generation(fixture);
     digest_compute("others", 6, other);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0, other,
-                        BUNDLE_CONSENSUS_VOTE_NODES_DIFFER);
-    assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 1);
+                        BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.current_version.generation, 1);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0,
                         fixture->nodes[0].bundles->node_list_digest, 0);
-    assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 9);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.current_version.generation, 9);
 }
 
 static bool third_node_list_differs(struct fixture *fixture)
@@ -700,7 +701,7 @@ static bool second_node_is_unreachable(struct fixture *fixture)
 {
     return bundle_status(fixture, 0)->reachable_count == 2 &&
            bundle_status(fixture, 2)->reachable_count == 2 &&
-           stored_report(fixture, 2)->current.generation == 1;
+           stored_report(fixture, 2)->current_version.generation == 1;
 }
 
 /* n3 loses its disk while n2 is down. It adopts the current bundle but must not vote. */

@@ -489,7 +489,7 @@ static void test_failed_drain_restores_previous_mode(void **state)
     /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
     world->overrides.mode = OPERATOR_MODE_MAINTENANCE;
     /* Its handover is still in progress. */
-    fixture->routers[0].handover.phase = HANDOVER_QUIESCING;
+    fixture->routers[0].handover.phase = HANDOVER_FINISHING_REQUESTS;
     expect("drain --once", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();

@@ -174,18 +174,18 @@ static void test_reports_failed_bundle_trial(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    bundle->verification = (struct bundle_consensus_trial){
-        9, BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
+    bundle->verification = (struct bundle_config_trial){
+        9, BUNDLE_CONFIG_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_issue(0, NULL);
     bundle->differs_from_local_files = true;
     expect_issue(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
-    bundle->verification.state = BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
+    bundle->verification.state = BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED;
     expect_issue(1,
                  "registry registry serves neither with generation 9 of its configuration nor with "
                  "the former one: /etc/config.yml: 503 in 2 ms");
-    bundle->verification.state = BUNDLE_CONSENSUS_TRIAL_ACCEPTED;
+    bundle->verification.state = BUNDLE_CONFIG_TRIAL_ACCEPTED;
     expect_issue(0, NULL);
 }
 
@@ -254,15 +254,15 @@ static void test_reports_ineligible_router(void **state)
     struct world_router *router = &fixture.routers[1];
 
     (void)state;
-    for (int cause = 0; cause < ROLE_CAUSE_COUNT; cause++) {
+    for (int cause = 0; cause < FAILOVER_REASON_COUNT; cause++) {
         world_fixture_init_healthy(&fixture);
         router->is_eligible = false;
-        router->eligibility_cause = (enum role_cause)cause;
+        router->eligibility_cause = (enum failover_reason)cause;
         snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s",
-                 role_cause_text(router->eligibility_cause));
+                 failover_reason_text(router->eligibility_cause));
         expect_issue(1, "virtual router storage may not become Active here");
     }
-    router->eligibility_cause = ROLE_CAUSE_REGISTRY_FAILED;
+    router->eligibility_cause = FAILOVER_REASON_REGISTRY_FAILED;
     expect_issue(1, "look at: reghactl show registries\n");
 }
 

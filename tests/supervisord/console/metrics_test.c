@@ -163,7 +163,7 @@ DEFINE_CHANGE(binary,
               (REGISTRY.bundle.binary_digest[0] = 'e', REGISTRY.bundle.binary_digest[1] = 0))
 DEFINE_CHANGE(binary_differs, REGISTRY.bundle.binary_mismatch_count++)
 DEFINE_CHANGE(returned, REGISTRY.bundle.differs_from_local_files = true;
-              REGISTRY.bundle.verification.state = BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK)
+              REGISTRY.bundle.verification.state = BUNDLE_CONFIG_TRIAL_ROLLED_BACK)
 DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                               .stored.bytes = 900,
                                                               .garbage.bytes = 300,

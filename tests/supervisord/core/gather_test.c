@@ -14,7 +14,7 @@
 #include "supervisord/core/inputs/policy_inputs.h"
 #include "tests/supervisord/world_fixture.h"
 
-#define READ_AND_WRITE (ROLE_STORAGE_OPERATION_READ | ROLE_STORAGE_OPERATION_WRITE)
+#define READ_AND_WRITE (STORAGE_OPERATION_READ | STORAGE_OPERATION_WRITE)
 
 static const struct row {
     const char *rule;
@@ -38,15 +38,13 @@ static const struct row {
      PROBE_HEALTH_DOWN,
      PROBE_STORAGE_ACCESS_WORKS,
      2,
-     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_HEALTH_DOWN},
-      {ROLE_STORAGE_OPERATION_READ, PROBE_HEALTH_UP}}},
+     {{STORAGE_OPERATION_WRITE, PROBE_HEALTH_DOWN}, {STORAGE_OPERATION_READ, PROBE_HEALTH_UP}}},
     {"nothing works",
      true,
      PROBE_HEALTH_DOWN,
      PROBE_STORAGE_ACCESS_FAILS,
      2,
-     {{ROLE_STORAGE_OPERATION_WRITE, PROBE_HEALTH_DOWN},
-      {ROLE_STORAGE_OPERATION_READ, PROBE_HEALTH_DOWN}}},
+     {{STORAGE_OPERATION_WRITE, PROBE_HEALTH_DOWN}, {STORAGE_OPERATION_READ, PROBE_HEALTH_DOWN}}},
     {"of reads nothing is known",
      true,
      PROBE_HEALTH_DOWN,
@@ -64,7 +62,7 @@ static const struct row {
      PROBE_HEALTH_DOWN,
      PROBE_STORAGE_ACCESS_FAILS,
      1,
-     {{ROLE_STORAGE_OPERATION_READ, PROBE_HEALTH_DOWN}}},
+     {{STORAGE_OPERATION_READ, PROBE_HEALTH_DOWN}}},
 };
 
 /*
@@ -97,12 +95,12 @@ static void test_read_state_has_own_change_time(void **unused)
     bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
     bucket->read_access_changed_at.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[2].cluster_state.changed_at.ns,
+    assert_int_equal(got.inputs.storage_probes[2].cluster_wide_state.changed_at.ns,
                      bucket->health_changed_at.ns);
-    assert_int_equal(got.inputs.storage_probes[3].cluster_state.changed_at.ns,
+    assert_int_equal(got.inputs.storage_probes[3].cluster_wide_state.changed_at.ns,
                      bucket->read_access_changed_at.ns);
     gather(&rows[2], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[3].cluster_state.failing_since.ns,
+    assert_int_equal(got.inputs.storage_probes[3].cluster_wide_state.failing_since.ns,
                      bucket->read_access_changed_at.ns);
 }
 
@@ -116,7 +114,7 @@ static void test_full_storage_is_not_write_inputs(void **unused)
     fixture.probes.states[fixture.probes.count - 1].is_storage_full = true;
     gather(&rows[1], &fixture, &got);
     assert_int_equal(got.inputs.storage_probes[2].operation_mask, 0);
-    assert_int_equal(got.inputs.storage_probes[3].operation_mask, ROLE_STORAGE_OPERATION_READ);
+    assert_int_equal(got.inputs.storage_probes[3].operation_mask, STORAGE_OPERATION_READ);
 }
 
 /* A registry counts as recovered once it has served for some time without a failure. */
@@ -156,7 +154,7 @@ static void test_bundle_trial_extends_start_timeout(void **unused)
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.registries[0].start_timeout_ns, usual_ns);
-    fixture.registries[0].bundle.verification.state = BUNDLE_CONSENSUS_TRIAL_NEW;
+    fixture.registries[0].bundle.verification.state = BUNDLE_CONFIG_TRIAL_IN_PROGRESS;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }
@@ -173,15 +171,15 @@ static void test_bucket_probe_yields_read_and_write_inputs(void **unused)
         /* Two of the MinIO probes are shared: the write quorum and the read quorum. */
         if (got.inputs.storage_probe_count != 2 + rows[i].count)
             fail_msg("%s: %zu stores", rows[i].rule, got.inputs.storage_probe_count);
-        assert_int_equal(got.inputs.storage_probes[0].operation_mask, ROLE_STORAGE_OPERATION_WRITE);
-        assert_int_equal(got.inputs.storage_probes[1].operation_mask, ROLE_STORAGE_OPERATION_READ);
+        assert_int_equal(got.inputs.storage_probes[0].operation_mask, STORAGE_OPERATION_WRITE);
+        assert_int_equal(got.inputs.storage_probes[1].operation_mask, STORAGE_OPERATION_READ);
         for (size_t store_index = 0; store_index < rows[i].count; store_index++) {
-            const struct role_storage_probe *store = &got.inputs.storage_probes[2 + store_index];
+            const struct storage_probe_status *store = &got.inputs.storage_probes[2 + store_index];
 
             if (store->operation_mask != rows[i].wanted[store_index].uses ||
-                store->cluster_state.health != rows[i].wanted[store_index].health)
+                store->cluster_wide_state.health != rows[i].wanted[store_index].health)
                 fail_msg("%s: store %zu: uses %u, health %d", rows[i].rule, store_index,
-                         store->operation_mask, (int)store->cluster_state.health);
+                         store->operation_mask, (int)store->cluster_wide_state.health);
         }
     }
 }
@@ -297,10 +295,10 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     read_probe->first_failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_HEALTH_UNKNOWN;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.inputs.required_probes[0].is_storage_suspected);
+    assert_true(got.inputs.required_probes[0].may_be_storage_failure);
     storage_probe->health = PROBE_HEALTH_NOT_APPLICABLE;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.inputs.required_probes[0].is_storage_suspected); /* No node has a result. */
+    assert_true(got.inputs.required_probes[0].may_be_storage_failure); /* No node has a result. */
     other->status_received_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
@@ -309,10 +307,10 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     other->probe_ok_on_peer_since[0] = fixture.now;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
-    assert_true(got.inputs.required_probes[0].is_storage_suspected);
+    assert_true(got.inputs.required_probes[0].may_be_storage_failure);
     other->probe_ok_on_peer_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.inputs.required_probes[0].is_storage_suspected);
+    assert_false(got.inputs.required_probes[0].may_be_storage_failure);
 }
 
 int main(void)

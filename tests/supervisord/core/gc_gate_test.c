@@ -169,7 +169,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(world->nodes[2]->is_reachable, false, "n3 is not heard");
     EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.is_witness, true, "list of nodes");
     EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].is_connected, false, "is away");
-    EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
+    EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING_VIPS, "handed over");
     EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
     EXPECT_PAUSE_REFUSED(registry->settings.has_drain_timeout, false, "draintimeout");

@@ -52,7 +52,7 @@ static void set_handover_phase(struct fixture *fixture, size_t router_index,
                                enum handover_phase phase)
 {
     fixture->routers[router_index].handover =
-        (struct handover){.phase = phase, .syn_hold_ns = NS_PER_S};
+        (struct handover){.phase = phase, .max_syn_drop_ns = NS_PER_S};
 }
 
 static void fixture_init(struct fixture *fixture)
@@ -79,8 +79,8 @@ static void holds_both_families_during_handover(void **state)
         enum handover_phase phase;
         size_t count;
     } rows[] = {{HANDOVER_PREPARING, 0},
-                {HANDOVER_QUIESCING, 2},
-                {HANDOVER_RELEASING, 2},
+                {HANDOVER_FINISHING_REQUESTS, 2},
+                {HANDOVER_RELEASING_VIPS, 2},
                 {HANDOVER_VERIFYING, 0}};
     struct kernel_syn_hold_goal goal;
     struct fixture fixture;
@@ -92,7 +92,7 @@ static void holds_both_families_during_handover(void **state)
         syn_hold_collect_endpoints(&fixture.world, &goal);
         assert_int_equal(goal.endpoint_count, rows[i].count);
     }
-    set_handover_phase(&fixture, 0, HANDOVER_QUIESCING);
+    set_handover_phase(&fixture, 0, HANDOVER_FINISHING_REQUESTS);
     syn_hold_collect_endpoints(&fixture.world, &goal);
     assert_int_equal(goal.endpoints[0].address.family, AF_INET);
     assert_int_equal(goal.endpoints[1].address.family, AF_INET6);
@@ -110,11 +110,11 @@ static void goals_of_different_routers_differ(void **state)
     (void)state;
     fixture_init(&fixture);
     fixture.world.routers[1]->settings.params.address_count = 0;
-    set_handover_phase(&fixture, 0, HANDOVER_RELEASING);
+    set_handover_phase(&fixture, 0, HANDOVER_RELEASING_VIPS);
     syn_hold_collect_endpoints(&fixture.world, &one);
     assert_true(syn_hold_requests_have_same_endpoints(&one, &one));
     set_handover_phase(&fixture, 0, HANDOVER_VERIFYING);
-    set_handover_phase(&fixture, 2, HANDOVER_QUIESCING);
+    set_handover_phase(&fixture, 2, HANDOVER_FINISHING_REQUESTS);
     syn_hold_collect_endpoints(&fixture.world, &other);
     assert_int_equal(one.endpoint_count, other.endpoint_count);
     assert_false(syn_hold_requests_have_same_endpoints(&one, &other));

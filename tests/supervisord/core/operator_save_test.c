@@ -66,11 +66,11 @@ static struct operator_overrides make_full_state(void)
         registry->write_override =
             i % 2 ? OPERATOR_WRITE_OVERRIDE_READONLY : OPERATOR_WRITE_OVERRIDE_READWRITE;
         registry->set_at_wall_ns = INT64_MAX;
-        registry->uid = UINT32_MAX;
+        registry->set_by_uid = UINT32_MAX;
     }
     for (int i = 0; i < OPERATOR_DISABLED_PROBES_MAX; i++) {
         struct operator_probe_override probe = {.disabled_at_wall_ns = INT64_MAX,
-                                                .uid = UINT32_MAX};
+                                                .disabled_by_uid = UINT32_MAX};
         snprintf(probe.name, sizeof(probe.name), "probe-with-a-rather-long-name-%c", 'a' + i);
         assert_true(operator_disable_probe(&state, &probe));
     }
@@ -206,10 +206,10 @@ static void tidy_frees_entries_without_override(void **unused)
 
     (void)unused;
     assert_null(operator_add_registry_override(&state, "one-more"));
-    state.registries[3].run_override = OPERATOR_RUN_OVERRIDE_AUTO;
+    state.registry_overrides[3].run_override = OPERATOR_RUN_OVERRIDE_AUTO;
     operator_prune_overrides(&state);
     assert_non_null(operator_registry_override(&state, "registry-of-a-rather-long-named"));
-    state.registries[3].write_override = OPERATOR_WRITE_OVERRIDE_AUTO;
+    state.registry_overrides[3].write_override = OPERATOR_WRITE_OVERRIDE_AUTO;
     operator_prune_overrides(&state);
     assert_null(operator_registry_override(&state, "registry-of-a-rather-long-named"));
     assert_non_null(operator_registry_override(&state, "registry-of-a-rather-long-namee"));

@@ -343,7 +343,7 @@ static void status_covers_max_routers_and_registries(void **unused)
             PEER_STATUS_REGISTRY_READY);
     for (size_t i = 0; i < n1->core.world.router_count; i += 2)
         n1_config->routers[i].handover =
-            (struct handover){.phase = HANDOVER_RELEASING, .successor_node = 1};
+            (struct handover){.phase = HANDOVER_RELEASING_VIPS, .successor_node = 1};
     deliver_heartbeat(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
         assert_int_equal(n2->nodes[0].status.routers[vrid].handover_target_hash,

@@ -427,7 +427,7 @@ static void override_affects_only_its_registry(void **state)
     fixture->core.world.registries = pointers;
     fixture->core.world.registry_count = 2;
     reconcile_run(&fixture->core, monotime_now());
-    assert_int_equal(overrides->registry_count, 1);
+    assert_int_equal(overrides->registry_override_count, 1);
     assert_false(registries[0].should_be_readonly);
     assert_true(registries[1].should_be_readonly);
     fixture->core.world.registry_count = 0;
@@ -467,7 +467,7 @@ static void node_that_steps_aside_stays_eligible(void **state)
     fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
     fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
     reconcile_run(&fixture->core, now);
-    assert_int_equal(fixture->router.role_verdict.cause, ROLE_CAUSE_OTHER_NODES_HANDOVER);
+    assert_int_equal(fixture->router.role_verdict.cause, FAILOVER_REASON_PEER_HANDOVER);
     assert_true(fixture->router.is_eligible);
     fixture->core.world.node_count = 0;
 }

@@ -60,7 +60,7 @@ struct row {
     .host = BREAKER_HOST_REACHABLE, .answered_ago = 400 * MS, .others_answered = 30 * MS,          \
     .max_open = 1
 #define SILENT_HOST                                                                                \
-    .host = BREAKER_HOST_SILENT, .missed_ago = 515 * MS, .first_probe_ago = 490 * MS,              \
+    .host = BREAKER_HOST_HEARTBEATS_MISSING, .missed_ago = 515 * MS, .first_probe_ago = 490 * MS,  \
     .second_probe_ago = 415 * MS, .last_probe_ago = 6 * MS, .probe_count = 5,                      \
     .answered_ago = 900 * MS, .others_answered = 30 * MS, .max_open = 1
 #define FROZEN_HOST SILENT_HOST, .connected_ago = 489 * MS
@@ -85,59 +85,59 @@ static const struct row rows[] = {
     {"fast: host silent and no SYN-ACK", SILENT_HOST, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"fast: the host is heard: wait for the slow path", SILENT_HOST, .host = BREAKER_HOST_REACHABLE,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: nobody listens for the host: wait for the slow path", SILENT_HOST,
-     .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: never without our own failing probe", SILENT_HOST, .first_probe_ago = 0,
      .probe_count = 0, .second_probe_ago = 0},
     {"fast: a connection has 150 ms", SILENT_HOST, .first_probe_ago = 149 * MS,
      .second_probe_ago = 75 * MS, .probe_count = 2},
     {"fast: one early repeat", SILENT_HOST, .probe_count = 1, .second_probe_ago = 0,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: the repeat has its time, too", SILENT_HOST, .probe_count = 2,
-     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: a link that is away for half a second is no silence", SILENT_HOST,
-     .missed_ago = 490 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .missed_ago = 490 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: its regha was stopped long ago, so the probes tell how long", SILENT_HOST,
-     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: its regha was stopped long ago, and half a second without answer", SILENT_HOST,
      .missed_ago = 60000 * MS, .first_probe_ago = 515 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"fast: the last question decides", SILENT_HOST, .last_probe_ago = 40 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: which is asked twice", SILENT_HOST, .last_probe_ago = 12 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: and has its time", SILENT_HOST, .last_probe_ago = 4 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: a silent host whose frames were never missed is not known to be silent", SILENT_HOST,
-     .missed_ago = 0, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .missed_ago = 0, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: a probe answered within the last two intervals is a veto", SILENT_HOST,
-     .answered_ago = 190 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .answered_ago = 190 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: connected and not answered: frozen with all that is on it", FROZEN_HOST,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_FROZEN},
     {"fast: back this moment: it connects at once, and answers a little later", FROZEN_HOST,
-     .connected_ago = 5 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .connected_ago = 5 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: an answer has twice the time of a connection", FROZEN_HOST, .first_probe_ago = 290 * MS,
      .second_probe_ago = 200 * MS, .connected_ago = 289 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"fast: a peer that has never answered", SILENT_HOST, .answered_ago = 0,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
 
     {"slow: connected, no answer", HUNG_SERVER, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: not before its time", HUNG_SERVER, .first_probe_ago = 1490 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: a probe answered within the last two intervals is a veto", HUNG_SERVER,
-     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: of a host that nobody listens to", HUNG_SERVER, .host = BREAKER_HOST_UNKNOWN,
      .connected_ago = 0, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: others are busy, so it may be: eight times what they took", HUNG_SERVER,
-     .others_slow = 200 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .others_slow = 200 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: eight times that are over", HUNG_SERVER, .first_probe_ago = 1601 * MS,
      .others_slow = 200 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: it was busy itself before", HUNG_SERVER, .slow = 1000 * MS,
      .first_probe_ago = 7900 * MS, .answered_ago = 8200 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: no longer than six times the answer_timeout", HUNG_SERVER, .slow = 60000 * MS,
      .first_probe_ago = 9000 * MS, .answered_ago = 9500 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
@@ -158,26 +158,27 @@ static const struct row rows[] = {
      .second_probe_ago = 600 * MS, .answered_ago = 900 * MS, .others_answered = 520 * MS,
      .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"while all were silent it may have been us: what counts begins after that", SILENT_HOST,
-     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: the same", HUNG_SERVER, .all_silent_ago = 200 * MS,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"all were silent a while ago", SILENT_HOST, .first_probe_ago = 700 * MS,
      .missed_ago = 800 * MS, .all_silent_ago = 550 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"slow: nor when their answers are older than two intervals", HUNG_SERVER,
      .first_probe_ago = 3000 * MS, .answered_ago = 4000 * MS, .others_answered = 2000 * MS,
      .reason = BREAKER_REASON_NO_PEER_ANSWERS},
-    {"this host never", SILENT_HOST, .is_excluded = true, .reason = BREAKER_REASON_LOCAL_HOST},
+    {"this host never", SILENT_HOST, .is_excluded = true,
+     .reason = BREAKER_REASON_PEER_IS_LOCAL_HOST},
     {"without a key never", SILENT_HOST, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"one more is refusing: the store may not spare two", SILENT_HOST, .third_refused = 100 * MS,
-     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"one more is silent: the store may not spare two", SILENT_HOST, .third_probed = 160 * MS,
-     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"one more is busy: it makes connections", SILENT_HOST, .third_probed = 160 * MS,
      .third_connected = 159 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
     {"busy for too long is lost", SILENT_HOST, .third_probed = 1500 * MS,
-     .third_connected = 1499 * MS, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .third_connected = 1499 * MS, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"nothing opens when all look silent, though one makes connections", SILENT_HOST,
      .others_answered = 2000 * MS, .third_probed = 160 * MS, .third_connected = 159 * MS,
      .reason = BREAKER_REASON_NO_PEER_ANSWERS},
@@ -185,19 +186,19 @@ static const struct row rows[] = {
      .max_open = 2, .drives_per_node = 1, .drives_per_set = 4, .quorum = 2,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"more than one only where drives are known", SILENT_HOST, .third_probed = 160 * MS,
-     .max_open = 2, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .max_open = 2, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"4 nodes of 4, quorum 12: one", SILENT_HOST, .third_probed = 160 * MS, .max_open = 2,
      .drives_per_node = 4, .drives_per_set = 16, .quorum = 12,
-     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"drives say that none may be missing", SILENT_HOST, .drives_per_node = 4, .drives_per_set = 16,
-     .quorum = 14, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .quorum = 14, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"max_open 0: never", SILENT_HOST, .max_open = 0,
-     .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
 
     {"we stood still: what was asked before does not open fast", SILENT_HOST, .late = 120 * MS,
-     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: the time that we stood still does not count", HUNG_SERVER, .first_probe_ago = 1640 * MS,
-     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
     {"slow: the rest of it does", HUNG_SERVER, .first_probe_ago = 1650 * MS, .late = 120 * MS,
      .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"we stood still for all the time that it was asked", HUNG_SERVER, .first_probe_ago = 1510 * MS,
@@ -208,7 +209,7 @@ static const struct row rows[] = {
      .evaluated_ago = 1001 * MS},
     {"we stood still for a moment: it stays open", OPEN_BREAKER, .late = 120 * MS,
      .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN,
-     .reason = BREAKER_REASON_TIMEOUT_PENDING},
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
 
     {"open: stays while nobody answers", OPEN_BREAKER, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
@@ -219,12 +220,12 @@ static const struct row rows[] = {
     {"open: a refusal is an answer: its host is back", OPEN_BREAKER, .first_probe_ago = 0,
      .refused_ago = 10 * MS, .expected_state = BREAKER_HALF_OPEN},
     {"open: another one is gone, and the store may not spare two", OPEN_BREAKER,
-     .third_refused = 50 * MS, .reason = BREAKER_REASON_TOO_MANY_UNAVAILABLE},
+     .third_refused = 50 * MS, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"open: another one is slow to connect: stays", OPEN_BREAKER, .third_probed = 200 * MS,
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"open: the key is gone", OPEN_BREAKER, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"open: it is this host's address now", OPEN_BREAKER, .is_excluded = true,
-     .reason = BREAKER_REASON_LOCAL_HOST},
+     .reason = BREAKER_REASON_PEER_IS_LOCAL_HOST},
 
     {"half-open: trusted after an interval", HEALTHY_PEER, .state = BREAKER_HALF_OPEN,
      .since = 1001 * MS, .is_trusted = true},
@@ -247,10 +248,10 @@ static struct monotime ago(int64_t age_ns)
 
 static struct breaker_inputs make_inputs(const struct row *row)
 {
-    const struct breaker_peer other = {
+    const struct breaker_peer_probe_status other = {
         .host_reachability = BREAKER_HOST_REACHABLE,
         .answered_at = ago(row->others_answered),
-        .answered_probe_start = ago(row->others_answered + 2 * MS),
+        .answered_probe_started_at = ago(row->others_answered + 2 * MS),
         .slowest_response_ns = row->others_slow,
     };
     struct breaker_inputs inputs = {.params = params,
@@ -261,32 +262,32 @@ static struct breaker_inputs make_inputs(const struct row *row)
 
     inputs.params.max_open_breakers = row->max_open;
     inputs.params.drives_per_node = row->drives_per_node;
-    inputs.params.drives_per_set = row->drives_per_set;
+    inputs.params.drives_per_erasure_set = row->drives_per_set;
     inputs.params.read_quorum = row->quorum;
-    inputs.peers[0] = (struct breaker_peer){
+    inputs.peers[0] = (struct breaker_peer_probe_status){
         .is_local_host = row->is_excluded,
         .host_reachability = row->host,
         .heartbeat_missed_at = ago(row->missed_ago),
         .unanswered_since = ago(row->first_probe_ago),
-        .attempt_count = (unsigned)row->probe_count,
-        .second_attempt_at = ago(row->second_probe_ago),
-        .last_attempt_at = ago(row->last_probe_ago),
+        .connect_attempt_count = (unsigned)row->probe_count,
+        .second_connect_attempt_at = ago(row->second_probe_ago),
+        .last_connect_attempt_at = ago(row->last_probe_ago),
         .connected_at = ago(row->connected_ago),
         .answered_at = ago(row->answered_ago),
-        .answered_probe_start = ago(row->answered_ago ? row->answered_ago + 2 * MS : 0),
+        .answered_probe_started_at = ago(row->answered_ago ? row->answered_ago + 2 * MS : 0),
         .refused_at = ago(row->refused_ago),
-        .refused_probe_start = ago(row->refused_ago ? row->refused_ago + MS : 0),
+        .refused_probe_started_at = ago(row->refused_ago ? row->refused_ago + MS : 0),
         .slowest_response_ns = row->slow,
     };
     if (row->third_probed || row->third_refused)
-        inputs.peers[2] = (struct breaker_peer){
+        inputs.peers[2] = (struct breaker_peer_probe_status){
             .host_reachability = BREAKER_HOST_REACHABLE,
             .answered_at = ago(5000 * MS),
-            .answered_probe_start = ago(5001 * MS),
+            .answered_probe_started_at = ago(5001 * MS),
             .unanswered_since = ago(row->third_probed),
             .connected_at = ago(row->third_connected),
             .refused_at = ago(row->third_refused),
-            .refused_probe_start = ago(row->third_refused ? row->third_refused + MS : 0),
+            .refused_probe_started_at = ago(row->third_refused ? row->third_refused + MS : 0),
         };
     return inputs;
 }
@@ -306,18 +307,18 @@ static void test_state_and_reason_for_each_rule(void **unused)
         if (row->barred_for)
             breaker.peers[0].backoff_until.ns = NOW + row->barred_for;
         breaker.evaluated_at = ago(row->evaluated_ago);
-        breaker.last_isolated_at = ago(row->all_silent_ago);
+        breaker.all_peers_unreachable_at = ago(row->all_silent_ago);
         breaker.next_evaluation_at = ago(row->late);
-        const struct breaker_verdict verdict =
+        const struct breaker_decision verdict =
             breaker_evaluate(&breaker, &inputs, (struct monotime){NOW});
-        const struct breaker_peer_verdict *peer = &verdict.peers[0];
+        const struct breaker_peer_decision *peer = &verdict.peers[0];
         if (peer->state != row->expected_state || peer->reason != row->reason ||
             peer->is_suspect == row->is_trusted ||
-            peer->has_changed != (row->state != row->expected_state))
+            peer->has_state_changed != (row->state != row->expected_state))
             fail_msg("%s: %s, %s, %s, %s", row->rule, breaker_state_name(peer->state),
                      breaker_reason_name(peer->reason), peer->is_suspect ? "doubted" : "calm",
-                     peer->has_changed ? "changed" : "as before");
-        assert_int_equal(verdict.open_count, row->expected_state == BREAKER_OPEN);
+                     peer->has_state_changed ? "changed" : "as before");
+        assert_int_equal(verdict.open_breaker_count, row->expected_state == BREAKER_OPEN);
     }
 }
 
@@ -337,20 +338,21 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(waits_s); i++) {
         const struct monotime now = {NOW + shift};
         struct monotime open_again = now;
-        struct breaker_verdict verdict;
+        struct breaker_decision verdict;
 
         for (size_t peer = 0; peer < 3; peer++) {
             inputs.peers[peer].unanswered_since.ns = peer == 0 ? now.ns - 490 * MS : 0;
-            inputs.peers[peer].second_attempt_at.ns = now.ns - 400 * MS;
-            inputs.peers[peer].last_attempt_at.ns = now.ns - 11 * MS;
+            inputs.peers[peer].second_connect_attempt_at.ns = now.ns - 400 * MS;
+            inputs.peers[peer].last_connect_attempt_at.ns = now.ns - 11 * MS;
             inputs.peers[peer].heartbeat_missed_at.ns = peer == 0 ? now.ns - 550 * MS : 0;
             inputs.peers[peer].answered_at.ns = now.ns - (peer == 0 ? 900 * MS : 10 * MS);
-            inputs.peers[peer].answered_probe_start.ns = inputs.peers[peer].answered_at.ns - MS;
+            inputs.peers[peer].answered_probe_started_at.ns =
+                inputs.peers[peer].answered_at.ns - MS;
         }
         breaker.evaluated_at.ns = 0;
         verdict = breaker_evaluate(&breaker, &inputs, now);
         assert_int_equal(verdict.peers[0].state, BREAKER_OPEN);
-        inputs.peers[0].answered_at.ns = inputs.peers[0].answered_probe_start.ns = now.ns + MS;
+        inputs.peers[0].answered_at.ns = inputs.peers[0].answered_probe_started_at.ns = now.ns + MS;
         inputs.peers[0].unanswered_since.ns = 0;
         verdict = breaker_evaluate(&breaker, &inputs, monotime_add(now, MS));
         assert_int_equal(verdict.peers[0].state, BREAKER_HALF_OPEN);
@@ -472,7 +474,7 @@ static bool is_unreachable(const struct simulation *simulation, const struct nod
 static void simulate_heartbeats(struct simulation *simulation, size_t node_index)
 {
     struct node *node = &simulation->nodes[node_index];
-    struct breaker_peer *peer = &simulation->inputs.peers[node_index];
+    struct breaker_peer_probe_status *peer = &simulation->inputs.peers[node_index];
     const bool is_gone =
         is_unreachable(simulation, node) || node->fault == REGHA_GONE || node->fault == HOST_FROZEN;
 
@@ -483,14 +485,14 @@ static void simulate_heartbeats(struct simulation *simulation, size_t node_index
     peer->heartbeat_missed_at.ns =
         simulation->now - node->last_heartbeat > 120 * MS ? node->last_heartbeat + 100 * MS : 0;
     peer->host_reachability = simulation->now - node->last_heartbeat > 330 * MS
-                                  ? BREAKER_HOST_SILENT
+                                  ? BREAKER_HOST_HEARTBEATS_MISSING
                                   : BREAKER_HOST_REACHABLE;
 }
 
 static void simulate_probe(struct simulation *simulation, size_t node_index)
 {
     struct node *node = &simulation->nodes[node_index];
-    struct breaker_peer *peer = &simulation->inputs.peers[node_index];
+    struct breaker_peer_probe_status *peer = &simulation->inputs.peers[node_index];
     const bool is_waiting = node->first_probe != 0;
 
     if (simulation->now >= node->next_probe) {
@@ -505,12 +507,12 @@ static void simulate_probe(struct simulation *simulation, size_t node_index)
     }
     if (node->first_probe != 0 && !is_unreachable(simulation, node)) {
         const bool is_unresponsive = node->fault == HOST_FROZEN || node->fault == MINIO_FROZEN;
-        struct monotime *begun = &peer->answered_probe_start, *ended = &peer->answered_at;
+        struct monotime *begun = &peer->answered_probe_started_at, *ended = &peer->answered_at;
 
         if (is_unresponsive)
             node->connected = simulation->now;
         if (node->fault == MINIO_RESTARTS) {
-            begun = &peer->refused_probe_start;
+            begun = &peer->refused_probe_started_at;
             ended = &peer->refused_at;
         }
         if (!is_unresponsive) {
@@ -521,9 +523,9 @@ static void simulate_probe(struct simulation *simulation, size_t node_index)
         }
     }
     peer->unanswered_since.ns = node->first_probe;
-    peer->second_attempt_at.ns = node->second_probe;
-    peer->last_attempt_at.ns = node->last_probe;
-    peer->attempt_count = node->probe_count;
+    peer->second_connect_attempt_at.ns = node->second_probe;
+    peer->last_connect_attempt_at.ns = node->last_probe;
+    peer->connect_attempt_count = node->probe_count;
     peer->connected_at.ns = node->connected;
 }
 
@@ -534,7 +536,7 @@ static bool may_be_opened(const struct node *node)
 
 /* The refusing peers plus those with an open breaker must leave a quorum. */
 static void check_readable(const struct simulation *simulation,
-                           const struct breaker_verdict *verdict)
+                           const struct breaker_decision *verdict)
 {
     unsigned gone = 0;
 
@@ -542,9 +544,9 @@ static void check_readable(const struct simulation *simulation,
         gone +=
             verdict->peers[i].state == BREAKER_OPEN ||
             simulation->inputs.peers[i].refused_at.ns > simulation->inputs.peers[i].answered_at.ns;
-    if (verdict->open_count > 0 && gone > verdict->max_unavailable_peers)
+    if (verdict->open_breaker_count > 0 && gone > verdict->max_unavailable_peers)
         fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", simulation->seed,
-                 (long long)(simulation->now / MS), verdict->open_count, gone,
+                 (long long)(simulation->now / MS), verdict->open_breaker_count, gone,
                  verdict->max_unavailable_peers);
 }
 
@@ -556,7 +558,7 @@ static void probe_all_now(struct simulation *simulation)
 
 static void evaluate_breaker(struct simulation *simulation)
 {
-    const struct breaker_verdict verdict = breaker_evaluate(
+    const struct breaker_decision verdict = breaker_evaluate(
         &simulation->breaker, &simulation->inputs, (struct monotime){simulation->now});
 
     simulation->again = verdict.next_evaluation_at;
@@ -568,9 +570,9 @@ static void evaluate_breaker(struct simulation *simulation)
         probe_all_now(simulation);
     check_readable(simulation, &verdict);
     for (size_t i = 1; i < NODES; i++) {
-        if (verdict.peers[i].probe_now)
+        if (verdict.peers[i].should_probe_now)
             simulation->nodes[i].next_probe = simulation->now;
-        if (!verdict.peers[i].has_changed || verdict.peers[i].state != BREAKER_OPEN)
+        if (!verdict.peers[i].has_state_changed || verdict.peers[i].state != BREAKER_OPEN)
             continue;
         simulation->opened++;
         simulation->needless_opens += !may_be_opened(&simulation->nodes[i]);
@@ -603,7 +605,7 @@ static struct simulation simulation_new(unsigned seed)
     if (seed % 2) {
         simulation.inputs.params.max_open_breakers = 2;
         simulation.inputs.params.drives_per_node = 1;
-        simulation.inputs.params.drives_per_set = 4;
+        simulation.inputs.params.drives_per_erasure_set = 4;
         simulation.inputs.params.read_quorum = 2;
     }
     return simulation;

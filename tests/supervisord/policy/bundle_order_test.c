@@ -55,17 +55,18 @@ static struct bundle_consensus make_order(const struct node *nodes, size_t count
     struct bundle_consensus order = {.node_count = count, .self_index = 0};
 
     for (size_t i = 0; i < count; i++) {
-        struct bundle_consensus_report *report = &order.reports[i];
+        struct bundle_consensus_node_report *report = &order.reports[i];
 
         report->is_reachable = nodes[i].status != '-';
         report->lacks_vote_record = nodes[i].status == 'b';
         report->has_config_files = nodes[i].status != 'w';
-        report->has_our_vote_record_id = nodes[i].status == 'm';
+        report->has_received_our_vote_record_id = nodes[i].status == 'm';
         report->highest_seen_generation = nodes[i].known;
-        report->vote_generation_floor = nodes[i].floor;
-        set_version(&report->last_vote, nodes[i].acknowledged, nodes[i].acknowledged_digest);
-        set_version(&report->current, nodes[i].current, nodes[i].current_digest);
-        snprintf(report->files_digest, sizeof(report->files_digest), "%s",
+        report->highest_unvotable_generation = nodes[i].floor;
+        set_version(&report->last_voted_version, nodes[i].acknowledged,
+                    nodes[i].acknowledged_digest);
+        set_version(&report->current_version, nodes[i].current, nodes[i].current_digest);
+        snprintf(report->config_files_digest, sizeof(report->config_files_digest), "%s",
                  nodes[i].files ? nodes[i].files : "");
     }
     return order;
@@ -105,7 +106,7 @@ static void test_vote_rules_for_offered_version(void **state)
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          3,
          DIGEST_A,
-         BUNDLE_CONSENSUS_VOTE_TOO_OLD},
+         BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD},
         {"blank: nothing, whatever is heard",
          3,
          {{.status = 'b'},
@@ -113,19 +114,19 @@ static void test_vote_rules_for_offered_version(void **state)
           NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          5,
          DIGEST_B,
-         BUNDLE_CONSENSUS_VOTE_NO_RECORD},
+         BUNDLE_CONSENSUS_VOTE_HISTORY_LOST},
         {"blank: what is newer than all that is heard",
          3,
          {{.status = 'b'}, NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A), {.status = '-'}},
          5,
          DIGEST_B,
-         BUNDLE_CONSENSUS_VOTE_NO_RECORD},
+         BUNDLE_CONSENSUS_VOTE_HISTORY_LOST},
         {"learnt: not what others knew",
          1,
          {{.status = 'h', .floor = 5}},
          5,
          DIGEST_A,
-         BUNDLE_CONSENSUS_VOTE_TOO_OLD},
+         BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD},
         {"learnt: what is newer",
          1,
          {{.status = 'h', .floor = 5}},
@@ -143,7 +144,7 @@ static void test_vote_rules_for_offered_version(void **state)
            .floor = 5}},
          4,
          DIGEST_B,
-         BUNDLE_CONSENSUS_VOTE_TOO_OLD},
+         BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD},
     };
 
     (void)state;
@@ -152,9 +153,10 @@ static void test_vote_rules_for_offered_version(void **state)
         struct bundle_consensus_version offered;
 
         set_version(&offered, rows[i].generation, rows[i].digest);
-        if (bundle_consensus_check_offer(&order, &offered) != rows[i].answer)
-            fail_msg("%s: %s", rows[i].rule,
-                     bundle_consensus_vote_text(bundle_consensus_check_offer(&order, &offered)));
+        if (bundle_consensus_decide_vote(&order, &offered) != rows[i].answer)
+            fail_msg(
+                "%s: %s", rows[i].rule,
+                bundle_consensus_vote_description(bundle_consensus_decide_vote(&order, &offered)));
     }
 }
 
@@ -256,7 +258,7 @@ static void test_start_decision_follows_quorum(void **state)
          1,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_CONSENSUS_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE,
          1,
          0,
          2},
@@ -272,7 +274,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          false,
-         BUNDLE_CONSENSUS_START_WAIT,
+         BUNDLE_CONSENSUS_START_WAIT_FOR_MAJORITY,
          1,
          0,
          2},
@@ -280,7 +282,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          true,
-         BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED,
+         BUNDLE_CONSENSUS_START_WITH_LAST_KNOWN_BUNDLE,
          1,
          0,
          2},
@@ -298,7 +300,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_CONSENSUS_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE,
          2,
          0,
          3},
@@ -308,7 +310,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           {.status = '-'}},
          false,
-         BUNDLE_CONSENSUS_START_WAIT,
+         BUNDLE_CONSENSUS_START_WAIT_FOR_MAJORITY,
          1,
          2,
          3},
@@ -318,7 +320,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_CONSENSUS_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE,
          1,
          0,
          3},
@@ -329,7 +331,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_CONSENSUS_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE,
          1,
          0,
          3},
@@ -339,7 +341,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           {.status = 'b'}},
          false,
-         BUNDLE_CONSENSUS_START_WAIT,
+         BUNDLE_CONSENSUS_START_WAIT_FOR_MAJORITY,
          1,
          2,
          3},
@@ -347,7 +349,7 @@ static void test_start_decision_follows_quorum(void **state)
          3,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = 'b'}, {.status = 'b'}},
          true,
-         BUNDLE_CONSENSUS_START_WITH_UNCONFIRMED,
+         BUNDLE_CONSENSUS_START_WITH_LAST_KNOWN_BUNDLE,
          1,
          0,
          2},
@@ -363,7 +365,7 @@ static void test_start_decision_follows_quorum(void **state)
            .known = 6},
           {.status = '-'}},
          false,
-         BUNDLE_CONSENSUS_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE,
          1,
          0,
          7},
@@ -373,7 +375,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('-', 7, DIGEST_B, 7, DIGEST_B, DIGEST_B),
           NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_CONSENSUS_START_WITH_CURRENT,
+         BUNDLE_CONSENSUS_START_WITH_AGREED_BUNDLE,
          1,
          0,
          2},
@@ -429,7 +431,8 @@ static void test_generation_for_undecided_bundle(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct bundle_consensus order = make_order(rows[i].nodes, 4);
-        const struct bundle_consensus_version version = bundle_consensus_version_to_reoffer(&order);
+        const struct bundle_consensus_version version =
+            bundle_consensus_version_to_propose_again(&order);
 
         if (version.generation != rows[i].generation || strcmp(version.digest, DIGEST_A) != 0)
             fail_msg("%s: %llu %s", rows[i].rule, (unsigned long long)version.generation,
@@ -486,7 +489,7 @@ static void test_detects_files_common_to_all_nodes(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct bundle_consensus order = make_order(rows[i].nodes, 3);
-        const char *agreed = bundle_consensus_common_files_digest(&order);
+        const char *agreed = bundle_consensus_config_digest_to_publish(&order);
 
         if ((agreed == NULL) != (rows[i].agreed == NULL) ||
             (agreed != NULL && strcmp(agreed, rows[i].agreed) != 0))
@@ -551,7 +554,7 @@ static void test_detects_converged_cluster(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct bundle_consensus order = make_order(rows[i].nodes, 3);
 
-        if (bundle_consensus_is_idle(&order) != rows[i].is_calm)
+        if (bundle_consensus_are_all_nodes_in_sync(&order) != rows[i].is_calm)
             fail_msg("%s", rows[i].rule);
     }
 }
@@ -597,7 +600,7 @@ struct message {
     unsigned disk_id, process_id; /* The sender's disk ID and the receiver's process ID. */
     unsigned seen_disk_id; /* In a STATE: the receiver's disk ID as last seen by the sender. */
     struct bundle_consensus_version version;
-    struct bundle_consensus_report report;
+    struct bundle_consensus_node_report report;
 };
 
 struct machine {
@@ -693,23 +696,24 @@ static enum bundle_consensus_vote evaluate_offer(const struct simulation *simula
     struct bundle_consensus order = simulation->machines[node].order;
 
     if (simulation->rule != RULE_MAJORITY || !order.reports[node].lacks_vote_record)
-        return bundle_consensus_check_offer(&order, version);
-    if (bundle_consensus_count_reachable(&order) < bundle_consensus_majority_size(order.node_count))
-        return BUNDLE_CONSENSUS_VOTE_NO_RECORD;
+        return bundle_consensus_decide_vote(&order, version);
+    if (bundle_consensus_count_reachable_nodes(&order) <
+        bundle_consensus_majority_size(order.node_count))
+        return BUNDLE_CONSENSUS_VOTE_HISTORY_LOST;
     return version->generation < bundle_consensus_next_generation(&order)
-               ? BUNDLE_CONSENSUS_VOTE_TOO_OLD
+               ? BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD
                : BUNDLE_CONSENSUS_VOTE_YES;
 }
 
 static bool acknowledge(struct simulation *simulation, size_t node,
                         const struct bundle_consensus_version *version)
 {
-    struct bundle_consensus_report *self = &simulation->machines[node].order.reports[node];
+    struct bundle_consensus_node_report *self = &simulation->machines[node].order.reports[node];
     const enum bundle_consensus_vote answer = evaluate_offer(simulation, node, version);
 
     if (answer != BUNDLE_CONSENSUS_VOTE_YES && answer != BUNDLE_CONSENSUS_VOTE_DUPLICATE)
         return false;
-    self->last_vote = *version;
+    self->last_voted_version = *version;
     self->lacks_vote_record = false;
     record_vote(simulation, node, version);
     return true;
@@ -720,10 +724,10 @@ static void try_rejoin(struct simulation *simulation, size_t node)
     struct bundle_consensus order = simulation->machines[node].order;
 
     for (size_t i = 0; i < order.node_count; i++)
-        order.reports[i].has_our_vote_record_id |= simulation->rule == RULE_LOSS_UNNOTICED;
+        order.reports[i].has_received_our_vote_record_id |= simulation->rule == RULE_LOSS_UNNOTICED;
     if (!bundle_consensus_may_resume_voting(&order))
         return;
-    simulation->machines[node].order.reports[node].vote_generation_floor =
+    simulation->machines[node].order.reports[node].highest_unvotable_generation =
         bundle_consensus_highest_generation(&order);
     simulation->machines[node].order.reports[node].lacks_vote_record = false;
     simulation->rejoined++;
@@ -733,16 +737,16 @@ static void try_rejoin(struct simulation *simulation, size_t node)
 static void commit(struct simulation *simulation, size_t node,
                    const struct bundle_consensus_version *version)
 {
-    struct bundle_consensus_report *self = &simulation->machines[node].order.reports[node];
+    struct bundle_consensus_node_report *self = &simulation->machines[node].order.reports[node];
     const unsigned voters =
         simulation->votes[version->generation % GENERATIONS][version->digest[0] - 'a'];
 
     if ((size_t)__builtin_popcount(voters) < bundle_consensus_majority_size(simulation->count))
         simulation->violation = "what no majority acknowledged is taken as current";
-    if (version->generation > self->current.generation)
-        self->current = *version;
-    if (version->generation > self->last_vote.generation) {
-        self->last_vote = *version;
+    if (version->generation > self->current_version.generation)
+        self->current_version = *version;
+    if (version->generation > self->last_voted_version.generation) {
+        self->last_voted_version = *version;
         record_vote(simulation, node, version);
     }
     if (simulation->rule == RULE_COMMIT || simulation->rule == RULE_MAJORITY)
@@ -752,7 +756,8 @@ static void commit(struct simulation *simulation, size_t node,
 static void propose(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
-    struct bundle_consensus_version version = bundle_consensus_version_to_reoffer(&machine->order);
+    struct bundle_consensus_version version =
+        bundle_consensus_version_to_propose_again(&machine->order);
 
     if (!bundle_consensus_has_majority(&machine->order) || machine->is_trying)
         return;
@@ -807,7 +812,7 @@ static void handle_state(struct simulation *simulation, const struct message *me
     machine->last_numbers[message->from] = message->number;
     machine->disk_ids[message->from] = message->disk_id;
     machine->order.reports[message->from] = message->report;
-    machine->order.reports[message->from].has_our_vote_record_id =
+    machine->order.reports[message->from].has_received_our_vote_record_id =
         message->seen_disk_id == machine->disk_id;
     try_rejoin(simulation, message->to);
 }
@@ -899,7 +904,7 @@ static void wipe(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
 
-    machine->order.reports[node] = (struct bundle_consensus_report){.lacks_vote_record = true};
+    machine->order.reports[node] = (struct bundle_consensus_node_report){.lacks_vote_record = true};
     machine->disk_id++;
     for (size_t generation = 0; generation < GENERATIONS; generation++)
         for (size_t i = 0; i < NODES * 2; i++)

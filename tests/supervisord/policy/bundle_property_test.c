@@ -143,7 +143,7 @@ static void check_property(struct model *model, bool holds, const char *text)
         model->violation = text;
 }
 
-static struct bundle_consensus_report *disk(struct model *model, size_t node)
+static struct bundle_consensus_node_report *disk(struct model *model, size_t node)
 {
     return &model->nodes[node].state.consensus.reports[node];
 }
@@ -174,14 +174,15 @@ static void record_committed(struct model *model, const struct bundle_consensus_
 static void update_committed(struct model *model)
 {
     for (size_t i = 0; i < NODES; i++) {
-        const struct bundle_consensus_version *version = &disk(model, i)->last_vote;
+        const struct bundle_consensus_version *version = &disk(model, i)->last_voted_version;
         size_t votes = 0;
 
         for (size_t other = 0; other < NODES; other++)
-            votes += bundle_consensus_is_same_version(version, &disk(model, other)->last_vote);
+            votes +=
+                bundle_consensus_is_same_version(version, &disk(model, other)->last_voted_version);
         if (votes > NODES / 2)
             record_committed(model, version);
-        record_committed(model, &disk(model, i)->current);
+        record_committed(model, &disk(model, i)->current_version);
     }
 }
 
@@ -195,7 +196,7 @@ static bool can_deliver(struct model *model, size_t from, size_t to)
 /* Each node's report reaches the others one tick later. */
 static void exchange_reports(struct model *model)
 {
-    struct bundle_consensus_report reports[NODES];
+    struct bundle_consensus_node_report reports[NODES];
 
     for (size_t i = 0; i < NODES; i++)
         reports[i] = *disk(model, i);
@@ -229,14 +230,15 @@ static void commit(struct model *model, size_t node_index,
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
 
-    if (version->generation <= state->own_report.current.generation)
+    if (version->generation <= state->own_report.current_version.generation)
         return;
-    state->own_report.current = *version;
-    state->own_report.trial = bundle_consensus_is_same_version(&state->ballot.version, version)
-                                  ? state->proposed_trial
-                                  : bundle_trial_guess_state(&state->own_report, version);
-    if (version->generation > state->own_report.last_vote.generation)
-        state->own_report.last_vote = *version;
+    state->own_report.current_version = *version;
+    state->own_report.config_trial =
+        bundle_consensus_is_same_version(&state->proposal_ballot.version, version)
+            ? state->proposed_trial
+            : bundle_trial_guess_state(&state->own_report, version);
+    if (version->generation > state->own_report.last_voted_version.generation)
+        state->own_report.last_voted_version = *version;
 }
 
 static bool vote(struct model *model, size_t node_index,
@@ -246,7 +248,7 @@ static bool vote(struct model *model, size_t node_index,
     const enum bundle_consensus_vote answer = bundle_step_check_offer(state, version);
 
     if (answer == BUNDLE_CONSENSUS_VOTE_YES)
-        state->own_report.last_vote = *version;
+        state->own_report.last_voted_version = *version;
     save_state(model, node_index);
     return answer == BUNDLE_CONSENSUS_VOTE_YES || answer == BUNDLE_CONSENSUS_VOTE_DUPLICATE;
 }
@@ -257,40 +259,39 @@ static void send_offers(struct model *model, size_t node_index)
     struct bundle_step_state *state = &model->nodes[node_index].state;
 
     state->is_offer_sent = true;
-    bundle_consensus_record_vote(&state->ballot, node_index, true);
+    bundle_consensus_record_vote(&state->proposal_ballot, node_index, true);
     for (size_t to = 0; to < NODES; to++) {
         if (to == node_index || !can_deliver(model, node_index, to))
             continue;
-        const bool acknowledged = vote(model, to, &state->ballot.version);
+        const bool acknowledged = vote(model, to, &state->proposal_ballot.version);
         if (can_deliver(model, to, node_index))
-            bundle_consensus_record_vote(&state->ballot, to, acknowledged);
+            bundle_consensus_record_vote(&state->proposal_ballot, to, acknowledged);
     }
     /* Immediately, because the next offer may come within the same tick. */
-    if (bundle_consensus_ballot_outcome(&state->ballot) == BUNDLE_CONSENSUS_BALLOT_WON)
+    if (bundle_consensus_ballot_outcome(&state->proposal_ballot) == BUNDLE_CONSENSUS_BALLOT_WON)
         update_committed(model);
 }
 
 static void begin_attempt(struct model *model, size_t node_index,
                           const struct bundle_consensus_version *version,
-                          enum bundle_trial_cause by)
+                          enum bundle_publish_cause by)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
 
     if (version->generation >= VERSIONS)
         return;
     state->proposed_trial = bundle_trial_begin(&state->own_report, version, by);
-    model->coverage[CASE_BACK] +=
-        state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK;
+    model->coverage[CASE_BACK] += state->proposed_trial.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK;
     model->coverage[CASE_NEITHER] +=
-        state->proposed_trial.state == BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED;
+        state->proposed_trial.state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED;
     model->coverage[CASE_UNDECIDED] +=
         bundle_consensus_undecided_version(&state->consensus).generation > 0;
-    bundle_consensus_begin_ballot(&state->ballot, NODES, version);
-    state->is_proposing = true;
+    bundle_consensus_begin_ballot(&state->proposal_ballot, NODES, version);
+    state->is_proposing_version = true;
     state->is_offer_sent = false;
     state->proposal_deadline = monotime_add(now_of(model), NS_PER_S);
     if (bundle_step_check_offer(state, version) == BUNDLE_CONSENSUS_VOTE_YES)
-        state->own_report.last_vote = *version;
+        state->own_report.last_voted_version = *version;
 }
 
 /* Simulates an operator's publish command, with the preconditions of bundle/publish. */
@@ -300,13 +301,13 @@ static void publish(struct model *model, size_t node_index)
     const struct bundle_consensus *order = &node->state.consensus;
     struct bundle_consensus_version version = {bundle_consensus_next_generation(order), ""};
 
-    if (!node->publish_requested || node->state.is_proposing ||
+    if (!node->publish_requested || node->state.is_proposing_version ||
         !bundle_consensus_has_majority(order) ||
         bundle_consensus_undecided_version(order).generation > 0)
         return;
     node->publish_requested = false;
     memcpy(version.digest, node->files, sizeof(node->files));
-    begin_attempt(model, node_index, &version, BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH);
+    begin_attempt(model, node_index, &version, BUNDLE_PUBLISH_CAUSE_MANUAL);
 }
 
 static bool is_broken(const struct model *model, const char *digest)
@@ -331,15 +332,15 @@ static struct bundle_step_inputs gather_inputs(const struct model *model, size_t
 
     return (struct bundle_step_inputs){
         .majority_wait_expired = node->uptime_ticks >= WAIT_TICKS,
-        .is_voted_bundle_stored = true,
-        .auto_publish = true,
+        .has_files_of_last_vote = true,
+        .is_auto_publish_enabled = true,
         .should_run_registry = is_active(model, node_index),
         .running_bundle_digest = node->running,
-        .trial = {.is_registry_state_known = true,
-                  .has_become_ready = node->running[0] != '\0' && !fails,
-                  .has_probe_error = fails,
-                  .is_probe_down = fails,
-                  .start_timeout_ns = 10 * NS_PER_S},
+        .trial_inputs = {.is_registry_state_known = true,
+                         .has_registry_become_ready = node->running[0] != '\0' && !fails,
+                         .has_probe_error = fails,
+                         .is_probe_down = fails,
+                         .start_timeout_ns = 10 * NS_PER_S},
     };
 }
 
@@ -360,9 +361,9 @@ static void end_attempt(struct model *model, size_t node_index, bool has_won)
 
     model->coverage[has_won ? CASE_WON : CASE_LOST]++;
     if (has_won)
-        commit(model, node_index, &state->ballot.version);
-    state->is_proposing = false;
-    state->retry_at = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
+        commit(model, node_index, &state->proposal_ballot.version);
+    state->is_proposing_version = false;
+    state->next_retry_at = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_DELAY_NS);
 }
 
 static void execute_step(struct model *model, size_t node_index, enum bundle_step step)
@@ -379,17 +380,17 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
     case BUNDLE_STEP_SEND_OFFER:
         send_offers(model, node_index);
         break;
-    case BUNDLE_STEP_COMMIT:
+    case BUNDLE_STEP_COMMIT_PROPOSAL:
     case BUNDLE_STEP_ABORT_PROPOSAL:
-        end_attempt(model, node_index, step == BUNDLE_STEP_COMMIT);
+        end_attempt(model, node_index, step == BUNDLE_STEP_COMMIT_PROPOSAL);
         break;
-    case BUNDLE_STEP_ADOPT_CURRENT:
+    case BUNDLE_STEP_ADOPT_CLUSTER_VERSION:
         model->coverage[CASE_FOLLOWED]++;
         commit(model, node_index, &current);
         break;
-    case BUNDLE_STEP_PROPOSE:
+    case BUNDLE_STEP_PROPOSE_VERSION:
         model->rollbacks += bundle_step_needs_rollback(&node->state);
-        begin_attempt(model, node_index, &version, BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH);
+        begin_attempt(model, node_index, &version, BUNDLE_PUBLISH_CAUSE_AUTOMATIC);
         break;
     case BUNDLE_STEP_RESTART_REGISTRY:
         model->coverage[CASE_RESTARTED]++;
@@ -414,7 +415,7 @@ static void evaluate_node(struct model *model, size_t node_index)
         const struct bundle_step_inputs inputs = gather_inputs(model, node_index);
         const bool was_ready = state->is_active_version_known;
 
-        step = bundle_step_next(state, &inputs, done, now_of(model));
+        step = bundle_step_choose_next(state, &inputs, done, now_of(model));
         check_property(model,
                        was_ready || !state->is_confirmed_by_majority ||
                            bundle_consensus_undecided_version(&state->consensus).generation == 0,
@@ -429,7 +430,7 @@ static void evaluate_node(struct model *model, size_t node_index)
                     : state->is_confirmed_by_majority       ? CASE_CONFIRMED
                                                             : CASE_UNCONFIRMED]++;
     model->coverage[CASE_RETURNED] +=
-        bundle_trial_state(&state->own_report) == BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK;
+        bundle_trial_state(&state->own_report) == BUNDLE_CONFIG_TRIAL_ROLLED_BACK;
 }
 
 static void check_node(struct model *model, size_t node_index)
@@ -484,7 +485,7 @@ static void tick(struct model *model)
 static void start_node(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
-    struct bundle_consensus_report own = *disk(model, node_index);
+    struct bundle_consensus_node_report own = *disk(model, node_index);
 
     if (node->is_up)
         return;
@@ -506,8 +507,8 @@ static void set_files(struct model *model, size_t node_index, unsigned value)
     struct node *node = &model->nodes[node_index];
 
     node->files[0] = (char)('a' + value % 4);
-    memcpy(node->state.own_report.files_digest, node->files, sizeof(node->files));
-    memcpy(disk(model, node_index)->files_digest, node->files, sizeof(node->files));
+    memcpy(node->state.own_report.config_files_digest, node->files, sizeof(node->files));
+    memcpy(disk(model, node_index)->config_files_digest, node->files, sizeof(node->files));
 }
 
 /* One PASS in sixteen is long enough to reveal a rollback loop. */

@@ -15,33 +15,34 @@
 #include "base/macro.h"
 #include "supervisord/policy/bundle_trial.h"
 
-#define NONE         BUNDLE_CONSENSUS_TRIAL_NONE
-#define NEW          BUNDLE_CONSENSUS_TRIAL_NEW
-#define BACK         BUNDLE_CONSENSUS_TRIAL_ROLLING_BACK
-#define RETURNED     BUNDLE_CONSENSUS_TRIAL_ROLLED_BACK
-#define NEITHER      BUNDLE_CONSENSUS_TRIAL_BOTH_FAILED
-#define STAYS        BUNDLE_CONSENSUS_TRIAL_ACCEPTED
-#define BY_AUTOMATIC BUNDLE_TRIAL_CAUSE_AUTO_PUBLISH
-#define BY_PUBLISH   BUNDLE_TRIAL_CAUSE_MANUAL_PUBLISH
-#define BY_ROLLBACK  BUNDLE_TRIAL_CAUSE_MANUAL_ROLLBACK
+#define NONE         BUNDLE_CONFIG_TRIAL_NONE
+#define NEW          BUNDLE_CONFIG_TRIAL_IN_PROGRESS
+#define BACK         BUNDLE_CONFIG_TRIAL_ROLLING_BACK
+#define RETURNED     BUNDLE_CONFIG_TRIAL_ROLLED_BACK
+#define NEITHER      BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED
+#define STAYS        BUNDLE_CONFIG_TRIAL_ACCEPTED
+#define BY_AUTOMATIC BUNDLE_PUBLISH_CAUSE_AUTOMATIC
+#define BY_PUBLISH   BUNDLE_PUBLISH_CAUSE_MANUAL
+#define BY_ROLLBACK  BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK
 
 /* Generation 5 ("b") is current, and the `other` bundle of its trial is "a". */
-static struct bundle_consensus_report make_report(enum bundle_consensus_trial_state state)
+static struct bundle_consensus_node_report make_report(enum bundle_config_trial_state state)
 {
-    return (struct bundle_consensus_report){
-        .is_reachable = true,
-        .current = {5, "b"},
-        .trial = {
-            .generation = 5, .state = (uint8_t)state, .other_version = {4, "a"}, .reason = "why"}};
+    return (struct bundle_consensus_node_report){.is_reachable = true,
+                                                 .current_version = {5, "b"},
+                                                 .config_trial = {.generation = 5,
+                                                                  .state = (uint8_t)state,
+                                                                  .other_version = {4, "a"},
+                                                                  .failure_reason = "why"}};
 }
 
 static void test_initial_trial_state_and_rollback_target(void **state)
 {
     static const struct {
-        enum bundle_consensus_trial_state previous;
-        enum bundle_trial_cause by;
+        enum bundle_config_trial_state previous;
+        enum bundle_publish_cause by;
         const char *next;
-        enum bundle_consensus_trial_state state;
+        enum bundle_config_trial_state state;
         const char *other; /* Expected rollback target; "" means none. */
     } rows[] = {
         {NONE, BY_AUTOMATIC, "c", NEW, "b"},
@@ -67,33 +68,33 @@ static void test_initial_trial_state_and_rollback_target(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_consensus_report report = make_report(rows[i].previous);
+        const struct bundle_consensus_node_report report = make_report(rows[i].previous);
         struct bundle_consensus_version next = {6, ""};
 
         snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
-        const struct bundle_consensus_trial trial = bundle_trial_begin(&report, &next, rows[i].by);
+        const struct bundle_config_trial trial = bundle_trial_begin(&report, &next, rows[i].by);
         if (trial.generation != 6 || trial.state != rows[i].state ||
             strcmp(trial.other_version.digest, rows[i].other) != 0)
             fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other_version.digest);
-        assert_string_equal(trial.reason, rows[i].state == NEITHER ? "why" : "");
+        assert_string_equal(trial.failure_reason, rows[i].state == NEITHER ? "why" : "");
     }
 }
 
 /* The first bundle has no rollback target, and a trial of another generation is ignored. */
 static void test_no_trial_for_first_or_other_generation(void **state)
 {
-    struct bundle_consensus_report report = {.current = {0, ""}};
+    struct bundle_consensus_node_report report = {.current_version = {0, ""}};
     const struct bundle_consensus_version next = {1, "a"};
 
     (void)state;
     assert_int_equal(bundle_trial_begin(&report, &next, BY_AUTOMATIC).state, STAYS);
     assert_int_equal(bundle_trial_state(&report), NONE);
     report = make_report(NEW);
-    report.trial.generation = 4;
+    report.config_trial.generation = 4;
     assert_int_equal(bundle_trial_state(&report), NONE);
-    report.trial.generation = 5;
-    report.trial.state =
-        BUNDLE_CONSENSUS_TRIAL_STATE_COUNT; /* An unknown state from a newer version. */
+    report.config_trial.generation = 5;
+    report.config_trial.state =
+        BUNDLE_CONFIG_TRIAL_STATE_COUNT; /* An unknown state from a newer version. */
     assert_int_equal(bundle_trial_state(&report), NONE);
 }
 
@@ -104,9 +105,9 @@ static void test_no_trial_for_first_or_other_generation(void **state)
 static void test_infers_trial_only_for_new_bundle(void **state)
 {
     static const struct {
-        enum bundle_consensus_trial_state previous;
+        enum bundle_config_trial_state previous;
         const char *next;
-        enum bundle_consensus_trial_state state;
+        enum bundle_config_trial_state state;
         const char *other;
     } rows[] = {
         {STAYS, "c", NEW, "b"},    {NEW, "c", NEW, "a"},  {NEW, "a", NONE, ""},
@@ -115,11 +116,11 @@ static void test_infers_trial_only_for_new_bundle(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct bundle_consensus_report report = make_report(rows[i].previous);
+        const struct bundle_consensus_node_report report = make_report(rows[i].previous);
         struct bundle_consensus_version next = {6, ""};
 
         snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
-        const struct bundle_consensus_trial trial = bundle_trial_guess_state(&report, &next);
+        const struct bundle_config_trial trial = bundle_trial_guess_state(&report, &next);
         if (trial.generation != 6 || trial.state != rows[i].state ||
             strcmp(trial.other_version.digest, rows[i].other) != 0)
             fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other_version.digest);
@@ -133,35 +134,35 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     static const struct {
         const char *name;
         struct bundle_trial_inputs inputs;
-        int64_t fails_ns;                        /* When the trial fails; -1 means never. */
-        enum bundle_consensus_trial_state state; /* Final state, starting from NEW. */
+        int64_t fails_ns;                     /* When the trial fails; -1 means never. */
+        enum bundle_config_trial_state state; /* Final state, starting from NEW. */
     } rows[] = {
-        {"serves", {.has_become_ready = true}, -1, STAYS},
+        {"serves", {.has_registry_become_ready = true}, -1, STAYS},
         {"silent", {.is_probe_down = true}, 10 * S, NEW},
         {"answers errors", {.has_probe_error = true}, 5 * S, NEW},
-        {"crashes", {.is_crashing = true, .start_count = 1}, 2 * S, NEW},
-        {"crashed before", {.is_crashing = true}, 10 * S, NEW},
+        {"crashes", {.has_registry_crashed = true, .registry_start_count = 1}, 2 * S, NEW},
+        {"crashed before", {.has_registry_crashed = true}, 10 * S, NEW},
         {"cannot be told", {.is_probe_inconclusive = true}, -1, STAYS},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct bundle_consensus_report own = make_report(NEW);
+        struct bundle_consensus_node_report own = make_report(NEW);
         struct bundle_trial_inputs inputs = rows[i].inputs;
-        struct bundle_trial_watch watch = {.started_at = {0}};
+        struct bundle_trial_monitor watch = {.started_at = {0}};
 
-        const uint32_t starts = inputs.start_count; /* Restarts per second. */
+        const uint32_t starts = inputs.registry_start_count; /* Restarts per second. */
 
         inputs.start_timeout_ns = 10 * S;
         for (int64_t ns = 0; ns <= 20 * S; ns += S) {
             const bool fails =
-                bundle_trial_watch(&watch, &own, &inputs, (struct monotime){100 * S + ns});
+                bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){100 * S + ns});
 
-            inputs.start_count += starts;
+            inputs.registry_start_count += starts;
             if (fails != (rows[i].fails_ns >= 0 && ns >= rows[i].fails_ns))
                 fail_msg("%s: %d after %lld s", rows[i].name, fails, (long long)(ns / S));
         }
-        assert_int_equal(own.trial.state, rows[i].state);
+        assert_int_equal(own.config_trial.state, rows[i].state);
     }
 }
 
@@ -171,21 +172,21 @@ static void test_trial_failure_deadline_per_symptom(void **state)
  */
 static void test_error_timer_resets_and_rollback_completes(void **state)
 {
-    struct bundle_consensus_report own = make_report(BACK);
+    struct bundle_consensus_node_report own = make_report(BACK);
     struct bundle_trial_inputs inputs = {.has_probe_error = true, .start_timeout_ns = 60 * S};
-    struct bundle_trial_watch watch = {.started_at = {0}};
+    struct bundle_trial_monitor watch = {.started_at = {0}};
 
     (void)state;
-    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){100 * S}));
+    assert_false(bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){100 * S}));
     inputs.has_probe_error = false;
-    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){104 * S}));
+    assert_false(bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){104 * S}));
     inputs.has_probe_error = true;
-    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){105 * S}));
-    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){109 * S}));
-    assert_true(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){110 * S}));
-    inputs.has_become_ready = true;
-    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){111 * S}));
-    assert_int_equal(own.trial.state, RETURNED);
+    assert_false(bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){105 * S}));
+    assert_false(bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){109 * S}));
+    assert_true(bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){110 * S}));
+    inputs.has_registry_become_ready = true;
+    assert_false(bundle_trial_monitor(&watch, &own, &inputs, (struct monotime){111 * S}));
+    assert_int_equal(own.config_trial.state, RETURNED);
     assert_true(bundle_trial_has_failed(&own, "a"));
     assert_false(bundle_trial_has_failed(&own, "b"));
 }
@@ -194,33 +195,33 @@ static void test_error_timer_resets_and_rollback_completes(void **state)
 static void test_adopts_trial_state_from_peers(void **state)
 {
     struct bundle_consensus order = {.node_count = 4, .self_index = 0};
-    struct bundle_consensus_report own = make_report(NEW);
+    struct bundle_consensus_node_report own = make_report(NEW);
 
     (void)state;
     for (size_t i = 0; i < 4; i++)
         order.reports[i] = make_report(NEW);
-    order.reports[0].trial.state = STAYS; /* Our own stored report is ignored. */
-    order.reports[1].trial.state = STAYS;
+    order.reports[0].config_trial.state = STAYS; /* Our own stored report is ignored. */
+    order.reports[1].config_trial.state = STAYS;
     order.reports[1].is_reachable = false;
-    order.reports[2].trial.state = STAYS;
-    order.reports[2].current.digest[0] = 'x';
+    order.reports[2].config_trial.state = STAYS;
+    order.reports[2].current_version.digest[0] = 'x';
     /* A node without trial support. */
-    memset(&order.reports[3].trial, 0, sizeof(order.reports[3].trial));
+    memset(&order.reports[3].config_trial, 0, sizeof(order.reports[3].config_trial));
     bundle_trial_merge_peer_reports(&order, &own);
-    assert_int_equal(own.trial.state, NEW);
+    assert_int_equal(own.config_trial.state, NEW);
     order.reports[1].is_reachable = true;
-    order.reports[1].trial.state = NEW;
+    order.reports[1].config_trial.state = NEW;
     /* This node was down while generation 4 was current. */
-    order.reports[1].trial.other_version.generation = 3;
+    order.reports[1].config_trial.other_version.generation = 3;
     bundle_trial_merge_peer_reports(&order, &own);
-    assert_int_equal(own.trial.other_version.generation, 4);
-    own.trial.other_version.generation = 3;
-    order.reports[1].trial.other_version.generation = 4;
+    assert_int_equal(own.config_trial.other_version.generation, 4);
+    own.config_trial.other_version.generation = 3;
+    order.reports[1].config_trial.other_version.generation = 4;
     bundle_trial_merge_peer_reports(&order, &own);
-    assert_int_equal(own.trial.other_version.generation, 4);
-    order.reports[1].trial.state = STAYS;
+    assert_int_equal(own.config_trial.other_version.generation, 4);
+    order.reports[1].config_trial.state = STAYS;
     bundle_trial_merge_peer_reports(&order, &own);
-    assert_int_equal(own.trial.state, STAYS);
+    assert_int_equal(own.config_trial.state, STAYS);
 }
 
 int main(void)

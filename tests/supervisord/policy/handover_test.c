@@ -19,9 +19,10 @@ static struct handover_inputs healthy_inputs(void)
     return (struct handover_inputs){
         .is_active = true,
         .peer_count = 3,
-        .peers = {{.node = 0, .priority = 140, .can_take_over = true, .is_available = true},
-                  {.node = 2, .priority = 150, .can_take_over = true, .is_available = true},
-                  {.node = 3, .priority = 160, .is_available = true}},
+        .peers =
+            {{.node = 0, .priority = 140, .can_take_over = true, .allows_forced_takeover = true},
+             {.node = 2, .priority = 150, .can_take_over = true, .allows_forced_takeover = true},
+             {.node = 3, .priority = 160, .allows_forced_takeover = true}},
     };
 }
 
@@ -37,7 +38,7 @@ static struct handover begin_handover(int requested_node)
 static enum handover_phase step_at(struct handover *handover, const struct handover_inputs *inputs,
                                    int64_t after_ns)
 {
-    (void)handover_step(handover, inputs, (struct monotime){START_NS + after_ns});
+    (void)handover_advance(handover, inputs, (struct monotime){START_NS + after_ns});
     return handover->phase;
 }
 
@@ -55,18 +56,19 @@ static void runs_through_phases_in_order(void **unused)
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor_node, 2); /* The eligible peer with the highest priority. */
     inputs.peers[1].is_ready = true;
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS - 1),
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_MIN_ANNOUNCEMENT_NS - 1),
                      HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_SUCCESSOR_NOTICE_NS - 1),
-                     HANDOVER_SUCCESSOR_NOTICE_NS);
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS), HANDOVER_RELEASING);
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
+    assert_int_equal(next_deadline(&handover, HANDOVER_MIN_ANNOUNCEMENT_NS - 1),
+                     HANDOVER_MIN_ANNOUNCEMENT_NS);
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_MIN_ANNOUNCEMENT_NS),
+                     HANDOVER_RELEASING_VIPS);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING_VIPS);
     inputs.is_active = false;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_VERIFYING);
     inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S),
                      HANDOVER_DRAINING); /* There is no read probe to verify with. */
-    assert_false(handover.is_verified);
+    assert_false(handover.is_successor_verified);
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_DRAINING);
     inputs.are_registries_stopped = true;
     assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_DONE);
@@ -100,8 +102,8 @@ static void unfit_successor_is_replaced_while_preparing(void **unused)
     inputs.peers[0].is_ready = true;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_PREPARING);
     assert_int_equal(handover.successor_node, 0);
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_SUCCESSOR_NOTICE_NS),
-                     HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_MIN_ANNOUNCEMENT_NS),
+                     HANDOVER_RELEASING_VIPS);
     inputs.peers[0].can_take_over = false; /* Too late to choose another successor. */
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_FAILED);
 }
@@ -122,7 +124,7 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_PREPARING);
     assert_int_equal(handover.successor_node, 2);
     assert_int_equal(next_deadline(&handover, PREPARE_TIMEOUT_NS),
-                     PREPARE_TIMEOUT_NS + HANDOVER_SUCCESSOR_NOTICE_NS);
+                     PREPARE_TIMEOUT_NS + HANDOVER_MIN_ANNOUNCEMENT_NS);
     inputs.peers[1].can_take_over = false;
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_PREPARING);
@@ -153,8 +155,8 @@ static void fails_without_eligible_successor(void **unused)
     (void)unused;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "no other node could take over");
-    inputs.peers[inputs.peer_count++] =
-        (struct handover_peer){.node = 3, .is_available = true, .blocked_reason = "it is drained"};
+    inputs.peers[inputs.peer_count++] = (struct handover_peer){
+        .node = 3, .allows_forced_takeover = true, .ineligible_reason = "it is drained"};
     handover = begin_handover(3);
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "the successor cannot take over: it is drained");
@@ -168,8 +170,8 @@ static void every_phase_has_a_timeout(void **unused)
 
     (void)unused;
     (void)step_at(&handover, &inputs, 0);
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS), HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_SUCCESSOR_NOTICE_NS),
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_MIN_ANNOUNCEMENT_NS), HANDOVER_PREPARING);
+    assert_int_equal(next_deadline(&handover, HANDOVER_MIN_ANNOUNCEMENT_NS),
                      PREPARE_TIMEOUT_NS); /* Waits for the timeout instead of busy-looping. */
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
@@ -177,7 +179,7 @@ static void every_phase_has_a_timeout(void **unused)
     handover = begin_handover(HANDOVER_ANY_NODE);
     inputs.peers[1].is_ready = true;
     (void)step_at(&handover, &inputs, 0);
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING_VIPS);
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS);
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS),
                      HANDOVER_FAILED);
@@ -241,7 +243,7 @@ static void verification_needs_read_through_vip(void **unused)
     assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_VERIFYING);
     inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, 4 * NS_PER_S), HANDOVER_DRAINING);
-    assert_true(handover.is_verified);
+    assert_true(handover.is_successor_verified);
 }
 
 static void rolls_back_if_verification_read_fails(void **unused)
@@ -253,23 +255,23 @@ static void rolls_back_if_verification_read_fails(void **unused)
     (void)unused;
     inputs.is_other_node_active = true;
     inputs.vip_probe_result = HANDOVER_VIP_PROBE_FAILED;
-    inputs.vip_probe_text = "connection refused";
+    inputs.vip_probe_result_text = "connection refused";
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns - 1), HANDOVER_VERIFYING);
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason,
                         "no read through the address worked: connection refused");
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_false(handover.requests_failback); /* Not before the local registry is ready. */
+    assert_false(handover.is_requesting_failback); /* Not before the local registry is ready. */
     inputs.are_local_registries_ready = true;
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_true(handover.requests_failback);
+    assert_true(handover.is_requesting_failback);
     inputs.is_active = true;
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns + 1), HANDOVER_FAILED);
-    assert_false(handover.requests_failback);
+    assert_false(handover.is_requesting_failback);
 
     handover = run_until_verifying(&inputs); /* This time the router is not handed back. */
     inputs.is_other_node_active = true;
-    inputs.vip_probe_text =
+    inputs.vip_probe_result_text =
         "a sentence that is longer than there is room for it, which is cut, and "
         "no byte behind its end is written, however long it may be";
     (void)step_at(&handover, &inputs, verify_deadline_ns);
@@ -305,7 +307,7 @@ static void rolls_back_if_no_node_takes_over(void **unused)
     /* The successor took over late and may keep the router. */
     inputs.is_other_node_active = inputs.are_local_registries_ready = true;
     assert_int_equal(step_at(&handover, &inputs, 8 * NS_PER_S), HANDOVER_DRAINING);
-    assert_false(handover.requests_failback);
+    assert_false(handover.is_requesting_failback);
     assert_string_equal(handover.failure_reason, "");
 }
 
@@ -351,7 +353,7 @@ static void retry_delay_grows_with_each_rollback(void **unused)
     handover.revert_count = 3;
     assert_int_equal(handover_retry_time(&handover).ns - START_NS, 8 * HANDOVER_RETRY_DELAY_NS);
     handover.revert_count = UINT32_MAX;
-    assert_int_equal(handover_retry_time(&handover).ns - START_NS, HANDOVER_RETRY_MAX_NS);
+    assert_int_equal(handover_retry_time(&handover).ns - START_NS, HANDOVER_RETRY_DELAY_MAX_NS);
     begin_again(&handover, HANDOVER_ANY_NODE, 0);
     assert_int_equal(handover.revert_count, UINT32_MAX);
     handover.phase = HANDOVER_DONE;
@@ -366,21 +368,21 @@ static struct handover run_until_emptying(struct handover_inputs *inputs, bool c
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
-    handover.syn_hold_ns = NS_PER_S / 2;
+    handover.max_syn_drop_ns = NS_PER_S / 2;
     *inputs = healthy_inputs();
     inputs->peers[1].is_ready = true;
-    inputs->syn_hold.registry_stops_gracefully = can_end;
+    inputs->syn_drop.registry_stops_gracefully = can_end;
     (void)step_at(&handover, inputs, 0);
-    assert_int_equal(step_at(&handover, inputs, NS_PER_S), HANDOVER_QUIESCING);
+    assert_int_equal(step_at(&handover, inputs, NS_PER_S), HANDOVER_FINISHING_REQUESTS);
     assert_false(handover.must_stop_registries);
     return handover;
 }
 
 static void report_hold(struct handover_inputs *inputs, int64_t after_ns, bool is_unsent)
 {
-    inputs->syn_hold.is_dropping_syns = true;
-    inputs->syn_hold.has_unsent_data = is_unsent;
-    inputs->syn_hold.queried_at.ns = START_NS + after_ns;
+    inputs->syn_drop.is_dropping_syns = true;
+    inputs->syn_drop.has_unsent_data = is_unsent;
+    inputs->syn_drop.unsent_data_checked_at.ns = START_NS + after_ns;
 }
 
 static void requests_in_flight_finish_before_release(void **unused)
@@ -391,8 +393,8 @@ static void requests_in_flight_finish_before_release(void **unused)
 
     (void)unused;
     assert_int_equal(next_deadline(&handover, NS_PER_S),
-                     NS_PER_S + HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS);
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + 1), HANDOVER_QUIESCING);
+                     NS_PER_S + HANDOVER_SYN_DROP_SETUP_TIMEOUT_NS);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + 1), HANDOVER_FINISHING_REQUESTS);
     report_hold(&inputs, held_ns, false);
     (void)step_at(&handover, &inputs, held_ns);
     assert_int_equal(next_deadline(&handover, held_ns), stop_ns);
@@ -402,15 +404,15 @@ static void requests_in_flight_finish_before_release(void **unused)
     assert_true(handover.must_stop_registries);
     inputs.are_registries_stopped = true;
     assert_int_equal(step_at(&handover, &inputs, stop_ns + 10),
-                     HANDOVER_QUIESCING); /* The hold status predates the exit. */
+                     HANDOVER_FINISHING_REQUESTS); /* The hold status predates the exit. */
     report_hold(&inputs, stop_ns + 11, true);
     assert_int_equal(step_at(&handover, &inputs, stop_ns + 12),
-                     HANDOVER_QUIESCING); /* Some data is still unsent. */
+                     HANDOVER_FINISHING_REQUESTS); /* Some data is still unsent. */
     report_hold(&inputs, stop_ns + 13, false);
-    assert_int_equal(step_at(&handover, &inputs, stop_ns + 14), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &inputs, stop_ns + 14), HANDOVER_RELEASING_VIPS);
     /* The registry is not restarted just before the router leaves. */
     assert_true(handover.must_stop_registries);
-    assert_false(handover.interrupted_requests);
+    assert_false(handover.were_requests_interrupted);
     inputs.is_active = false;
     (void)step_at(&handover, &inputs, 2 * NS_PER_S);
     assert_false(handover.must_stop_registries);
@@ -424,16 +426,16 @@ static void connections_are_cut_after_hold_timeout(void **unused)
     (void)unused;
     report_hold(&inputs, NS_PER_S, false);
     (void)step_at(&handover, &inputs, NS_PER_S);
-    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_RELEASING);
-    assert_true(handover.interrupted_requests);
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_RELEASING_VIPS);
+    assert_true(handover.were_requests_interrupted);
 
     /*
      * The hold is never confirmed: the handover proceeds without it and does not stop the registry.
      */
     handover = run_until_emptying(&inputs, true);
-    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_SYN_HOLD_SETUP_TIMEOUT_NS);
-    assert_int_equal(handover.phase, HANDOVER_RELEASING);
-    assert_true(handover.interrupted_requests);
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_SYN_DROP_SETUP_TIMEOUT_NS);
+    assert_int_equal(handover.phase, HANDOVER_RELEASING_VIPS);
+    assert_true(handover.were_requests_interrupted);
     assert_false(handover.must_stop_registries);
 }
 
@@ -446,10 +448,10 @@ static void registry_that_keeps_running_gets_short_pause(void **unused)
     (void)unused;
     report_hold(&inputs, NS_PER_S, true);
     (void)step_at(&handover, &inputs, NS_PER_S);
-    assert_int_equal(step_at(&handover, &inputs, pause_end_ns), HANDOVER_QUIESCING);
+    assert_int_equal(step_at(&handover, &inputs, pause_end_ns), HANDOVER_FINISHING_REQUESTS);
     assert_false(handover.must_stop_registries);
     report_hold(&inputs, pause_end_ns, false);
-    assert_int_equal(step_at(&handover, &inputs, pause_end_ns), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &inputs, pause_end_ns), HANDOVER_RELEASING_VIPS);
 }
 
 static void aborts_if_successor_fails_while_emptying(void **unused)
@@ -475,7 +477,7 @@ static void forced_handover_is_not_rolled_back(void **unused)
     (void)unused;
     handover.is_forced = true;
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_DRAINING);
-    assert_false(handover.is_verified);
+    assert_false(handover.is_successor_verified);
 }
 
 /* A forced successor need not be healthy or ready, but it must be reachable. */
@@ -488,9 +490,10 @@ static void forced_handover_only_needs_reachable_peer(void **unused)
     handover.is_forced = true;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor_node, 3);
-    assert_int_equal(step_at(&handover, &inputs, HANDOVER_SUCCESSOR_NOTICE_NS), HANDOVER_RELEASING);
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
-    inputs.peers[2].is_available = false;
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_MIN_ANNOUNCEMENT_NS),
+                     HANDOVER_RELEASING_VIPS);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING_VIPS);
+    inputs.peers[2].allows_forced_takeover = false;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_FAILED);
     handover = begin_handover(3);
     handover.is_forced = true;

@@ -40,7 +40,7 @@ static void hook_state_follows_router_transitions(void **state)
         hook_state_update_router(&hook_state, steps[i].state, (int64_t)i + 1, steps[i].is_decided);
         assert_int_equal(hook_state.state, steps[i].reported);
         assert_int_equal(hook_state.previous_state, steps[i].previous);
-        assert_int_equal(hook_state.since_ns, steps[i].since_ns);
+        assert_int_equal(hook_state.changed_at_ns, steps[i].since_ns);
     }
 }
 
@@ -75,7 +75,7 @@ static void hook_state_follows_registry_transitions(void **state)
 
         hook_state_update_registry(&hook_state, step->state, step->started_ns);
         assert_int_equal(hook_state.state, REGISTRY_HOOK_REGISTRY_STATE_OFFSET + step->reported);
-        assert_int_equal(hook_state.since_ns, step->since_ns);
+        assert_int_equal(hook_state.changed_at_ns, step->since_ns);
         if (step->changes)
             assert_int_equal(hook_state.previous_state, before);
     }

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "supervisord/policy/breaker.h"
-#include "supervisord/policy/role.h"
-#include "supervisord/policy/role_storage.h"
+#include "supervisord/policy/failover.h"
+#include "supervisord/policy/storage_policy.h"
 
 #define NODES 3
 #define STEPS 24
@@ -78,7 +78,7 @@ struct step {
 struct stream {
     uint64_t seed;
     bool is_shared; /* Only events that affect all nodes occur, so there must be no failover. */
-    struct role_failover_policy policy;
+    struct failover_policy policy;
     size_t count;
     struct step steps[STEPS];
 };
@@ -119,9 +119,9 @@ static struct stream make_stream(uint64_t number)
     uint64_t state = number * 2654435761U + 1;
     struct stream stream = {.seed = next_random(&state), .is_shared = random_below(&state, 2) == 0};
 
-    stream.policy = (struct role_failover_policy){
+    stream.policy = (struct failover_policy){
         .startup_wait_ns = STARTUP_HOLD_NS,
-        .failure_lifetime_ns = FORGET_NS,
+        .failure_expiry_ns = FORGET_NS,
         .readonly_delay_ns = READONLY_HOLD_NS,
         .on_storage_readonly = random_below(&state, 3),
         .on_storage_down = 1 + random_below(&state, 2),
@@ -143,9 +143,9 @@ struct probe {
 };
 
 struct node {
-    struct role_recovery_attempts past;
-    struct role_history memory;
-    struct role_verdict verdict;
+    struct registry_recovery_attempts past;
+    struct failover_history memory;
+    struct failover_decision verdict;
     enum vrrp_state state;
     struct probe write, read, registry_probe, other, disk;
     struct monotime started; /* When the registry started. */
@@ -157,17 +157,17 @@ struct node {
     struct monotime recovers_at;
     bool is_cut, other_fails, disk_fails, is_broken, crashes, is_silent, launcher_is_down,
         is_unreadable, stopped_by_operator, is_paused, is_forced, is_imposed;
-    enum role_operator_mode mode;
+    enum failover_node_mode mode;
     enum probe_health gateway;
-    enum role_handover_part handover;
+    enum handover_involvement handover;
     /* State for the property checks. */
     struct monotime yielded;
     bool was_readonly, was_yielding;
-    struct role_verdict previous_verdict;
+    struct failover_decision previous_verdict;
 };
 
 enum coverage_case {
-    CASE_RESTART = ROLE_CAUSE_COUNT,
+    CASE_RESTART = FAILOVER_REASON_COUNT,
     CASE_RETRY,
     CASE_DOUBT,              /* A failing read that is not blamed on the node. */
     CASE_UNSETTLED,          /* A failing read that is excused by a silent storage peer. */
@@ -290,20 +290,19 @@ static void probe_registry(struct model *model, struct node *node)
 }
 
 /* Tracks since when each other node succeeds while this node fails. */
-static void track_peer_successes(struct model *model, size_t self, enum role_storage_operation use)
+static void track_peer_successes(struct model *model, size_t self, enum storage_operation use)
 {
     struct node *node = &model->nodes[self];
-    const struct probe *ours = use == ROLE_STORAGE_OPERATION_READ ? &node->read : &node->write;
+    const struct probe *ours = use == STORAGE_OPERATION_READ ? &node->read : &node->write;
 
     for (size_t i = 0; i < NODES; i++) {
         const struct node *other = &model->nodes[i];
-        const struct probe *theirs =
-            use == ROLE_STORAGE_OPERATION_READ ? &other->read : &other->write;
-        struct monotime *since = &node->proved[use == ROLE_STORAGE_OPERATION_READ][i];
+        const struct probe *theirs = use == STORAGE_OPERATION_READ ? &other->read : &other->write;
+        struct monotime *since = &node->proved[use == STORAGE_OPERATION_READ][i];
         const bool proves =
             i != self && !other->is_silent && !node->is_silent &&
             theirs->health == PROBE_HEALTH_UP && theirs->failure_started.ns == 0 &&
-            role_storage_is_peer_success_newer(theirs->success_started, ours->failure_started);
+            storage_policy_is_peer_success_newer(theirs->success_started, ours->failure_started);
 
         if (!proves)
             *since = (struct monotime){0};
@@ -312,48 +311,48 @@ static void track_peer_successes(struct model *model, size_t self, enum role_sto
     }
 }
 
-static struct monotime proved_elsewhere(const struct node *node, enum role_storage_operation use)
+static struct monotime proved_elsewhere(const struct node *node, enum storage_operation use)
 {
     struct monotime first = {0};
 
     for (size_t i = 0; i < NODES; i++) {
-        const struct monotime since = node->proved[use == ROLE_STORAGE_OPERATION_READ][i];
+        const struct monotime since = node->proved[use == STORAGE_OPERATION_READ][i];
         if (since.ns != 0 && (first.ns == 0 || since.ns < first.ns))
             first = since;
     }
     return first;
 }
 
-static struct role_storage_probe store_of(const struct model *model, size_t self,
-                                          enum role_storage_operation use)
+static struct storage_probe_status store_of(const struct model *model, size_t self,
+                                            enum storage_operation use)
 {
     const struct node *node = &model->nodes[self];
-    const struct probe *probe = use == ROLE_STORAGE_OPERATION_READ ? &node->read : &node->write;
+    const struct probe *probe = use == STORAGE_OPERATION_READ ? &node->read : &node->write;
 
-    return (struct role_storage_probe){use,
-                                       {.health = probe->health,
-                                        .changed_at = probe->changed,
-                                        .failing_since = probe->failure_started,
-                                        .failed_attempt_start = probe->failed,
-                                        .peer_succeeded_since = proved_elsewhere(node, use),
-                                        .interval_ns = INTERVAL_NS,
-                                        .timeout_ns = TIMEOUT_NS,
-                                        .was_connection_refused = model->stream->seed % 2 == 0}};
+    return (struct storage_probe_status){use,
+                                         {.health = probe->health,
+                                          .changed_at = probe->changed,
+                                          .failing_since = probe->failure_started,
+                                          .failed_attempt_start = probe->failed,
+                                          .peer_success_seen_at = proved_elsewhere(node, use),
+                                          .interval_ns = INTERVAL_NS,
+                                          .timeout_ns = TIMEOUT_NS,
+                                          .was_connection_refused = model->stream->seed % 2 == 0}};
 }
 
 static bool is_out(const struct node *node)
 {
-    return node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE;
+    return node->mode != FAILOVER_NODE_READY && node->state != VRRP_ACTIVE;
 }
 
-static void add_peers(const struct model *model, size_t self, struct role_inputs *inputs)
+static void add_peers(const struct model *model, size_t self, struct failover_inputs *inputs)
 {
     for (size_t i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
 
         if (i == self)
             continue;
-        inputs->peers[inputs->peer_count++] = (struct role_peer){
+        inputs->peers[inputs->peer_count++] = (struct failover_peer_status){
             .is_reachable = !node->is_silent && !model->nodes[self].is_silent,
             .is_active = node->state == VRRP_ACTIVE,
             .stopped_registry_mask = node->stopped_by_operator,
@@ -364,30 +363,30 @@ static void add_peers(const struct model *model, size_t self, struct role_inputs
     }
 }
 
-static struct role_inputs make_inputs(struct model *model, size_t self)
+static struct failover_inputs make_inputs(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_storage_read_state storage_probe = {
+    const struct storage_read_probe_state storage_probe = {
         node->read.health, node->read.changed, node->read.success_started, node->store_failed};
-    struct role_inputs inputs = {
+    struct failover_inputs inputs = {
         .required_probe_count = 4,
-        .required_probes = {{.health = node->other.health, .registry_index = ROLE_NO_REGISTRY},
+        .required_probes = {{.health = node->other.health, .registry_index = FAILOVER_NO_REGISTRY},
                             {.health = node->registry_probe.health,
                              .reads_storage = true,
-                             .is_storage_suspected = role_storage_may_explain_failure(
+                             .may_be_storage_failure = storage_policy_may_be_storage_fault(
                                  &storage_probe, node->registry_probe.failure_started, RECOVER_NS,
                                  model->now),
                              .registry_index = 0},
                             {.health = node->disk.health,
                              .is_storage_probe = true,
-                             .registry_index = ROLE_NO_REGISTRY},
+                             .registry_index = FAILOVER_NO_REGISTRY},
                             {.health = node->read.health,
                              .scope = PROBE_FAILURE_SCOPE_SHARED,
-                             .registry_index = ROLE_NO_REGISTRY,
-                             .cluster_state =
-                                 store_of(model, self, ROLE_STORAGE_OPERATION_READ).cluster_state}},
+                             .registry_index = FAILOVER_NO_REGISTRY,
+                             .cluster_wide_state =
+                                 store_of(model, self, STORAGE_OPERATION_READ).cluster_wide_state}},
         .registry_count = 1,
-        .registries = {{.recovery = &node->past,
+        .registries = {{.recovery_attempts = &node->past,
                         .is_state_known = !node->launcher_is_down,
                         .is_config_unreadable = node->is_unreadable,
                         .state = node->registry,
@@ -395,20 +394,20 @@ static struct role_inputs make_inputs(struct model *model, size_t self)
                         .start_timeout_ns = START_TIMEOUT_NS,
                         .is_stopped_by_operator = node->stopped_by_operator}},
         .storage_probe_count = 2,
-        .storage_probes = {store_of(model, self, ROLE_STORAGE_OPERATION_READ),
-                           store_of(model, self, ROLE_STORAGE_OPERATION_WRITE)},
+        .storage_probes = {store_of(model, self, STORAGE_OPERATION_READ),
+                           store_of(model, self, STORAGE_OPERATION_WRITE)},
         .is_storage_unstable = model->stalls,
         .are_all_peers_lost = node->is_silent,
         .gateway_health = node->gateway,
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * self),
-        .higher_priority_count = self,
+        .higher_priority_node_count = self,
         .mode = node->mode,
-        .is_mode_forced = node->is_forced,
+        .is_drain_forced = node->is_forced,
         .is_paused = node->is_paused,
         .handover = node->handover,
         .is_forced_active = node->is_imposed,
-        .probing_since = {START_NS},
+        .probes_started_at = {START_NS},
         .policy = model->stream->policy,
     };
 
@@ -418,16 +417,16 @@ static struct role_inputs make_inputs(struct model *model, size_t self)
 
 /* Property checks for one verdict. */
 
-static bool is_degraded(const struct role_verdict *verdict)
+static bool is_degraded(const struct failover_decision *verdict)
 {
     return verdict->priority <= VRRP_PRIORITY_DEGRADED_MAX;
 }
 
-static bool may_refuse(enum role_cause cause)
+static bool may_refuse(enum failover_reason cause)
 {
-    return cause == ROLE_CAUSE_STARTING || cause == ROLE_CAUSE_ISOLATED ||
-           cause == ROLE_CAUSE_DRAINED || cause == ROLE_CAUSE_MAINTENANCE ||
-           cause == ROLE_CAUSE_HANDING_OVER;
+    return cause == FAILOVER_REASON_STARTING || cause == FAILOVER_REASON_ISOLATED ||
+           cause == FAILOVER_REASON_DRAINED || cause == FAILOVER_REASON_MAINTENANCE ||
+           cause == FAILOVER_REASON_HANDING_OVER;
 }
 
 static void check_yield(struct model *model, struct node *node)
@@ -462,7 +461,7 @@ static void check_readonly(struct model *model, struct node *node)
     if (!is_readonly && node->was_readonly)
         check_property(model,
                        model->stream->policy.on_storage_readonly !=
-                               ROLE_ON_STORAGE_FAILURE_READONLY ||
+                               ON_STORAGE_FAILURE_GO_READONLY ||
                            (node->write.health == PROBE_HEALTH_UP &&
                             monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
                        "back only when writes have worked for readonly_hold");
@@ -474,7 +473,7 @@ static void check_readonly(struct model *model, struct node *node)
                        node->registry_probe.health ==
                            PROBE_HEALTH_DOWN; /* A restart would interrupt waiting requests. */
     if (!node->is_paused && node->memory.is_startup_wait_over && !waits &&
-        model->stream->policy.on_storage_readonly == ROLE_ON_STORAGE_FAILURE_READONLY &&
+        model->stream->policy.on_storage_readonly == ON_STORAGE_FAILURE_GO_READONLY &&
         node->write.health == PROBE_HEALTH_DOWN && node->read.health == PROBE_HEALTH_UP)
         check_property(
             model, is_readonly || monotime_since(since, model->now) < READONLY_HOLD_NS + TICK_NS,
@@ -504,7 +503,7 @@ static bool may_run_elsewhere(const struct model *model, size_t self)
 static void check_verdict(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_verdict *verdict = &node->verdict;
+    const struct failover_decision *verdict = &node->verdict;
 
     check_property(model, is_degraded(verdict) || verdict->priority == 150 - 10 * self,
                    "the priority is the configured one, or in the degraded band");
@@ -520,8 +519,8 @@ static void check_verdict(struct model *model, size_t self)
         check_property(model,
                        verdict->restart_registry_mask == 0 && verdict->retry_registry_mask == 0,
                        "while paused nothing is restarted");
-    if (node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE &&
-        verdict->cause != ROLE_CAUSE_STARTING && node->handover != ROLE_HANDOVER_REVERTING)
+    if (node->mode != FAILOVER_NODE_READY && node->state != VRRP_ACTIVE &&
+        verdict->cause != FAILOVER_REASON_STARTING && node->handover != HANDOVER_BACK_TO_THIS_NODE)
         check_property(model, !verdict->may_become_active,
                        "who is drained or in maintenance is no candidate");
     if (node->stopped_by_operator && may_run_elsewhere(model, self) && verdict->may_become_active &&
@@ -534,9 +533,9 @@ static void check_verdict(struct model *model, size_t self)
 
 /* Counts the cases that this evaluation covered. */
 static void count_coverage(struct model *model, const struct node *node,
-                           const struct role_inputs *inputs)
+                           const struct failover_inputs *inputs)
 {
-    const struct role_verdict *verdict = &node->verdict;
+    const struct failover_decision *verdict = &node->verdict;
     const bool active = node->state == VRRP_ACTIVE;
     const bool read_fails = active && node->registry_probe.health == PROBE_HEALTH_DOWN;
     struct monotime again = MONOTIME_NEVER;
@@ -545,11 +544,11 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[verdict->cause]++;
     coverage[CASE_RESTART] += verdict->restart_registry_mask != 0;
     coverage[CASE_RETRY] += verdict->retry_registry_mask != 0;
-    coverage[CASE_DOUBT] += read_fails && inputs->required_probes[1].is_storage_suspected;
+    coverage[CASE_DOUBT] += read_fails && inputs->required_probes[1].may_be_storage_failure;
     coverage[CASE_UNSETTLED] += read_fails && inputs->is_storage_unstable;
-    const int lost = role_storage_find_local_failure(inputs, model->now, &again);
+    const int lost = storage_policy_find_local_failure(inputs, model->now, &again);
     coverage[CASE_YIELD_RATE_LIMITED] +=
-        active && lost >= 0 && verdict->cause == ROLE_CAUSE_HEALTHY;
+        active && lost >= 0 && verdict->cause == FAILOVER_REASON_HEALTHY;
     coverage[CASE_YIELD_PENDING] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
     coverage[CASE_STORE_STOP] +=
         verdict->is_stopped_for_storage && !node->previous_verdict.is_stopped_for_storage;
@@ -562,9 +561,10 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[CASE_ALONE_HOLDS] +=
         active && inputs->are_all_peers_lost && verdict->may_become_active;
     coverage[CASE_SUCCESSOR] += verdict->is_successor;
-    coverage[CASE_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_CAUSE_HEALTHY &&
+    coverage[CASE_IMPOSED] += active && node->is_imposed &&
+                              verdict->cause != FAILOVER_REASON_HEALTHY &&
                               verdict->may_become_active && !is_degraded(verdict);
-    coverage[CASE_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
+    coverage[CASE_FORCED] += active && node->is_forced && node->mode != FAILOVER_NODE_READY;
 }
 
 /* Simulates the launcher, which applies goals immediately and gives up on a crashing registry. */
@@ -589,10 +589,10 @@ static void simulate_launcher(struct model *model, struct node *node)
 static void evaluate_node(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_inputs inputs = make_inputs(model, self);
+    const struct failover_inputs inputs = make_inputs(model, self);
 
     node->previous_verdict = node->verdict;
-    node->verdict = role_evaluate(&inputs, &node->memory, model->now);
+    node->verdict = failover_evaluate(&inputs, &node->memory, model->now);
     check_verdict(model, self);
     count_coverage(model, node, &inputs);
     simulate_launcher(model, node);
@@ -627,7 +627,7 @@ static int find_best(const struct model *model, bool healthy)
 static void elect(struct model *model)
 {
     const int active = find_active(model);
-    const struct role_verdict *verdict = active >= 0 ? &model->nodes[active].verdict : NULL;
+    const struct failover_decision *verdict = active >= 0 ? &model->nodes[active].verdict : NULL;
     const bool resigns = verdict && !verdict->may_become_active;
     const bool wants_takeover = verdict && verdict->may_become_active && is_degraded(verdict);
     const int next = !verdict || resigns ? find_best(model, false)
@@ -664,8 +664,8 @@ static void tick(struct model *model)
         record_probe_result(&node->disk, outcome_of(node->disk_fails), model->now);
     }
     for (size_t i = 0; i < NODES; i++) {
-        track_peer_successes(model, i, ROLE_STORAGE_OPERATION_READ);
-        track_peer_successes(model, i, ROLE_STORAGE_OPERATION_WRITE);
+        track_peer_successes(model, i, STORAGE_OPERATION_READ);
+        track_peer_successes(model, i, STORAGE_OPERATION_WRITE);
     }
     for (size_t i = 0; i < NODES; i++)
         evaluate_node(model, i);
@@ -739,7 +739,7 @@ static void apply_step(struct model *model, struct node *node, const struct step
                 model->nodes[i].crashes = enable;
         break;
     case MODE:
-        node->mode = (enum role_operator_mode)(step->value % 3);
+        node->mode = (enum failover_node_mode)(step->value % 3);
         break;
     case FORCE:
         node->is_forced = enable;
@@ -755,7 +755,7 @@ static void apply_step(struct model *model, struct node *node, const struct step
         node->gateway = (enum probe_health)(step->value % 3);
         break;
     case HANDOVER:
-        node->handover = (enum role_handover_part)(step->value % 5);
+        node->handover = (enum handover_involvement)(step->value % 5);
         break;
     case LAUNCHER:
         node->launcher_is_down = enable;
@@ -854,26 +854,29 @@ struct breaker_model {
     const char *violation;
 };
 
-static void simulate_answer(struct breaker_peer *peer, struct monotime now)
+static void simulate_answer(struct breaker_peer_probe_status *peer, struct monotime now)
 {
-    peer->unanswered_since = peer->second_attempt_at = peer->connected_at =
+    peer->unanswered_since = peer->second_connect_attempt_at = peer->connected_at =
         peer->heartbeat_missed_at = (struct monotime){0};
-    peer->attempt_count = 0;
+    peer->connect_attempt_count = 0;
     peer->host_reachability = BREAKER_HOST_REACHABLE;
-    peer->answered_probe_start = monotime_add(now, -5 * NS_PER_MS);
+    peer->answered_probe_started_at = monotime_add(now, -5 * NS_PER_MS);
     peer->answered_at = now;
 }
 
-static void simulate_silence(struct breaker_peer *peer, enum behavior behavior, struct monotime now)
+static void simulate_silence(struct breaker_peer_probe_status *peer, enum behavior behavior,
+                             struct monotime now)
 {
-    peer->host_reachability = behavior == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_SILENT;
+    peer->host_reachability =
+        behavior == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_HEARTBEATS_MISSING;
     if (behavior != HANGS && peer->heartbeat_missed_at.ns == 0)
         peer->heartbeat_missed_at = now;
     if (peer->unanswered_since.ns == 0)
         peer->unanswered_since = now;
-    peer->last_attempt_at = peer->attempt_count == 0 ? now : monotime_add(now, -15 * NS_PER_MS);
-    if (++peer->attempt_count == 2)
-        peer->second_attempt_at = now;
+    peer->last_connect_attempt_at =
+        peer->connect_attempt_count == 0 ? now : monotime_add(now, -15 * NS_PER_MS);
+    if (++peer->connect_attempt_count == 2)
+        peer->second_connect_attempt_at = now;
     if (behavior != DEAD && peer->connected_at.ns == 0)
         peer->connected_at = now;
 }
@@ -903,8 +906,8 @@ static void advance_peers(struct breaker_model *breaker_model)
 static bool other_peer_answered(const struct breaker_inputs *inputs, size_t opened)
 {
     for (size_t i = 0; i < PEERS; i++)
-        if (i != opened &&
-            inputs->peers[i].answered_probe_start.ns >= inputs->peers[opened].unanswered_since.ns)
+        if (i != opened && inputs->peers[i].answered_probe_started_at.ns >=
+                               inputs->peers[opened].unanswered_since.ns)
             return true;
     return false;
 }
@@ -915,24 +918,25 @@ static bool other_peer_answered(const struct breaker_inputs *inputs, size_t open
  */
 static bool stays_readable(const struct breaker_params *params, unsigned open)
 {
-    if (params->drives_per_node == 0 || params->drives_per_set == 0 || params->read_quorum == 0)
+    if (params->drives_per_node == 0 || params->drives_per_erasure_set == 0 ||
+        params->read_quorum == 0)
         return open <= 1;
     return open == 0 ||
-           params->read_quorum + open * params->drives_per_node <= params->drives_per_set;
+           params->read_quorum + open * params->drives_per_node <= params->drives_per_erasure_set;
 }
 
 static void check_breaker_properties(struct breaker_model *breaker_model,
-                                     const struct breaker_verdict *verdict)
+                                     const struct breaker_decision *verdict)
 {
     const struct breaker_inputs *inputs = &breaker_model->inputs;
     unsigned open = 0;
 
     for (size_t i = 0; i < PEERS; i++) {
-        const struct breaker_peer *peer = &inputs->peers[i];
-        const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
+        const struct breaker_peer_probe_status *peer = &inputs->peers[i];
+        const struct breaker_peer_decision *peer_verdict = &verdict->peers[i];
 
         open += peer_verdict->state == BREAKER_OPEN;
-        if (peer_verdict->state != BREAKER_OPEN || !peer_verdict->has_changed)
+        if (peer_verdict->state != BREAKER_OPEN || !peer_verdict->has_state_changed)
             continue;
         if (peer->is_local_host || inputs->is_disabled || peer->unanswered_since.ns == 0)
             breaker_model->violation =
@@ -955,30 +959,30 @@ static void check_breaker_properties(struct breaker_model *breaker_model,
 static void random_drive_layout(uint64_t *random_state, struct breaker_params *params)
 {
     params->drives_per_node = 1 + random_below(random_state, 4);
-    params->drives_per_set = PEERS * params->drives_per_node;
-    params->read_quorum =
-        params->drives_per_set - random_below(random_state, params->drives_per_set / 2 + 1);
+    params->drives_per_erasure_set = PEERS * params->drives_per_node;
+    params->read_quorum = params->drives_per_erasure_set -
+                          random_below(random_state, params->drives_per_erasure_set / 2 + 1);
     switch (random_below(random_state, 12)) {
     case 0:
         params->drives_per_node = 0;
         break;
     case 1:
-        params->drives_per_set = 0;
+        params->drives_per_erasure_set = 0;
         break;
     case 2:
         params->read_quorum = 0;
         break;
     case 3:
-        params->drives_per_set = params->read_quorum - 1;
+        params->drives_per_erasure_set = params->read_quorum - 1;
         break;
     }
 }
 
-static void count_breaker_coverage(const struct breaker_verdict *verdict, uint64_t *coverage)
+static void count_breaker_coverage(const struct breaker_decision *verdict, uint64_t *coverage)
 {
     coverage[CASE_SPARES_NONE] += verdict->max_unavailable_peers == 0;
     coverage[CASE_SPARES_MORE] += verdict->max_unavailable_peers > 1;
-    coverage[CASE_SEVERAL_OPEN] += verdict->open_count > 1;
+    coverage[CASE_SEVERAL_OPEN] += verdict->open_breaker_count > 1;
     for (size_t i = 0; i < PEERS; i++) {
         coverage[CASE_BREAKER + (int)verdict->peers[i].state]++;
         coverage[CASE_BREAKER + BREAKER_STATE_COUNT + (int)verdict->peers[i].reason]++;
@@ -1005,7 +1009,7 @@ static const char *run_breaker(uint64_t number, uint64_t *coverage)
         const bool is_stalled = random_below(&breaker_model.random_state, 40) == 0;
         breaker_model.now = monotime_add(breaker_model.now, (is_stalled ? 2000 : 50) * NS_PER_MS);
         advance_peers(&breaker_model);
-        const struct breaker_verdict verdict =
+        const struct breaker_decision verdict =
             breaker_evaluate(&breaker_model.breaker, &breaker_model.inputs, breaker_model.now);
         check_breaker_properties(&breaker_model, &verdict);
         count_breaker_coverage(&verdict, coverage);
@@ -1038,10 +1042,10 @@ static void coverage_case_name(size_t coverage_case, char text[64])
                                         "more than one to spare",
                                         "more than one cut off"};
 
-    if (coverage_case < ROLE_CAUSE_COUNT)
-        snprintf(text, 64, "%s", role_cause_text((enum role_cause)coverage_case));
+    if (coverage_case < FAILOVER_REASON_COUNT)
+        snprintf(text, 64, "%s", failover_reason_text((enum failover_reason)coverage_case));
     else if (coverage_case < CASE_BREAKER)
-        snprintf(text, 64, "%s", names[coverage_case - ROLE_CAUSE_COUNT]);
+        snprintf(text, 64, "%s", names[coverage_case - FAILOVER_REASON_COUNT]);
     else if (coverage_case < CASE_BREAKER + BREAKER_STATE_COUNT)
         snprintf(text, 64, "breaker %s",
                  breaker_state_name((enum breaker_state)(coverage_case - CASE_BREAKER)));
@@ -1063,9 +1067,10 @@ static int check_coverage(const uint64_t *coverage)
     for (size_t coverage_case = 0; coverage_case < CASE_COUNT; coverage_case++) {
         coverage_case_name(coverage_case, name);
         printf("  %10llu %s\n", (unsigned long long)coverage[coverage_case], name);
-        if (coverage[coverage_case] == 0 && coverage_case != ROLE_CAUSE_WITNESS &&
-            coverage_case != ROLE_CAUSE_VRID_IN_USE && coverage_case != ROLE_CAUSE_WRONG_NETWORK &&
-            coverage_case != ROLE_CAUSE_DEPENDENCY_FAILED) {
+        if (coverage[coverage_case] == 0 && coverage_case != FAILOVER_REASON_WITNESS &&
+            coverage_case != FAILOVER_REASON_VRID_IN_USE &&
+            coverage_case != FAILOVER_REASON_WRONG_NETWORK &&
+            coverage_case != FAILOVER_REASON_DEPENDENCY_FAILED) {
             printf("  ^ never reached: the generator proves nothing of it\n");
             missed++;
         }

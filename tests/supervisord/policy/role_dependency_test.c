@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/policy/role.h"
+#include "supervisord/policy/failover.h"
 
 #define NODES            4
 #define S                NS_PER_S
@@ -56,9 +56,9 @@ static const struct row rows[] = {
 };
 
 struct node {
-    struct role_history memory;
-    struct role_recovery_attempts past, second_past;
-    struct role_verdict verdict;
+    struct failover_history memory;
+    struct registry_recovery_attempts past, second_past;
+    struct failover_decision verdict;
     enum vrrp_state state;
     enum registry_state registry;
     struct monotime started, failed; /* Times of the node's registry, as reported to the peers. */
@@ -114,13 +114,13 @@ static void run_registry(struct model *model, size_t node_index)
         node->health = bad ? PROBE_HEALTH_DOWN : PROBE_HEALTH_UP;
 }
 
-static void add_peers(const struct model *model, size_t self, struct role_inputs *inputs)
+static void add_peers(const struct model *model, size_t self, struct failover_inputs *inputs)
 {
     for (size_t i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
 
         if (i != self)
-            inputs->peers[inputs->peer_count++] = (struct role_peer){
+            inputs->peers[inputs->peer_count++] = (struct failover_peer_status){
                 .is_reachable = !node->is_dead,
                 .is_active = node->state == VRRP_ACTIVE,
                 .failed_registry_mask =
@@ -134,14 +134,14 @@ static void evaluate_node(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
     const bool runs = node->state == VRRP_ACTIVE;
-    struct role_inputs inputs = {
+    struct failover_inputs inputs = {
         .required_probe_count = 1,
         .required_probes = {{.health = node->health,
                              .reads_storage = model->row->has_store,
-                             .fault = model->row->fault,
-                             .cluster_state.failing_since = node->since}},
+                             .failure_origin = model->row->fault,
+                             .cluster_wide_state.failing_since = node->since}},
         .registry_count = model->row->has_second ? 2 : 1,
-        .registries = {{.recovery = &node->past,
+        .registries = {{.recovery_attempts = &node->past,
                         .is_state_known = true,
                         .state = node->registry,
                         .started_at = node->started,
@@ -149,18 +149,18 @@ static void evaluate_node(struct model *model, size_t node_index)
                         .is_healthy = node->health == PROBE_HEALTH_UP &&
                                       monotime_since(node->since, model->now) >= 5 * S,
                         .is_pull_through_cache = model->row->is_cache},
-                       {.recovery = &node->second_past,
+                       {.recovery_attempts = &node->second_past,
                         .is_state_known = true,
                         .state = runs ? REGISTRY_RUNNING : REGISTRY_STOPPED}},
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * node_index),
-        .higher_priority_count = node_index,
-        .probing_since = {START_NS - 60 * S},
-        .policy = {.failure_lifetime_ns = FORGET_NS},
+        .higher_priority_node_count = node_index,
+        .probes_started_at = {START_NS - 60 * S},
+        .policy = {.failure_expiry_ns = FORGET_NS},
     };
 
     add_peers(model, node_index, &inputs);
-    node->verdict = role_evaluate(&inputs, &node->memory, model->now);
+    node->verdict = failover_evaluate(&inputs, &node->memory, model->now);
     model->restarts += node->verdict.restart_registry_mask != 0;
     if (node->verdict.recovered_registry_mask != 0)
         node->failed = (struct monotime){0};
@@ -199,10 +199,10 @@ static void check_recovery(const struct model *model)
     if (model->now.ns < REPAIR_NS + 40 * S)
         return;
     for (size_t i = 0; i < NODES; i++)
-        if (!model->nodes[i].is_dead && model->nodes[i].verdict.cause != ROLE_CAUSE_HEALTHY)
+        if (!model->nodes[i].is_dead && model->nodes[i].verdict.cause != FAILOVER_REASON_HEALTHY)
             fail_msg("%s: %d s after the cure node %zu says \"%s\"", model->row->rule,
                      (int)((model->now.ns - REPAIR_NS) / S), i + 1,
-                     role_cause_text(model->nodes[i].verdict.cause));
+                     failover_reason_text(model->nodes[i].verdict.cause));
 }
 
 static void tick(struct model *model)

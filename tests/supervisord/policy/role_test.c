@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/policy/role.h"
-#include "supervisord/policy/role_storage.h"
+#include "supervisord/policy/failover.h"
+#include "supervisord/policy/storage_policy.h"
 
 #define PRIORITY         150
 #define SETTINGS_NODES   32
@@ -54,7 +54,7 @@ struct row {
     bool hanging;      /* The local probe gets no answer. */
     bool unsettled;
     bool was_readonly, was_stopped;
-    enum role_storage_failure_action on_readonly, on_down;
+    enum storage_failure_action on_readonly, on_down;
     /* Peers and operator overrides. */
     /*
      * One letter per peer: w healthy, o drained or in maintenance, s unreachable, a unreachable but
@@ -63,16 +63,16 @@ struct row {
     const char *peers;
     bool alone;
     enum probe_health gateway;
-    enum role_isolation_action on_isolated;
-    enum role_operator_mode mode;
+    enum isolation_action on_isolated;
+    enum failover_node_mode mode;
     bool forced;
-    enum role_handover_part handover;
+    enum handover_involvement handover;
     bool imposed;       /* The router was forced onto this node. */
     int64_t yielded_ns; /* Time since the node last yielded; 0 means never. */
     /* Expected verdict. */
     bool candidate;
     uint8_t priority;
-    enum role_cause cause;
+    enum failover_reason cause;
     uint32_t restart, retry;
     bool run;
     bool readonly, store_stop;
@@ -102,16 +102,16 @@ static const struct row rows[] = {
     {"all well: it runs on the Active", HEALTHY_ACTIVE},
 
     {"required local probe DOWN: not eligible", HEALTHY_BACKUP, .other_probe = PROBE_HEALTH_DOWN,
-     .priority = PRIORITY_DEGRADED, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
+     .priority = PRIORITY_DEGRADED, .cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN},
     {"required local probe DOWN on the Active: says so, serves until somebody takes over",
      HEALTHY_ACTIVE, .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_DEGRADED,
-     .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
+     .cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN},
     {"nobody eligible: the store decides the rank", HEALTHY_BACKUP,
      .storage_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
+     .cause = FAILOVER_REASON_LOCAL_STORAGE_DOWN},
     {"the worst finding is told", HEALTHY_BACKUP, .storage_probe = PROBE_HEALTH_DOWN,
      .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_CAUSE_LOCAL_STORAGE_DOWN},
+     .cause = FAILOVER_REASON_LOCAL_STORAGE_DOWN},
 
     {"a service not meant to run here does not count", HEALTHY_BACKUP,
      .registry_probe = PROBE_HEALTH_NOT_APPLICABLE},
@@ -122,13 +122,13 @@ static const struct row rows[] = {
      .registry_probe = PROBE_HEALTH_UNKNOWN},
     {"at start the election waits for first results", HEALTHY_BACKUP,
      .other_probe = PROBE_HEALTH_UNKNOWN, .uptime_ns = STARTUP_HOLD_NS - 1, .candidate = false,
-     .cause = ROLE_CAUSE_STARTING},
+     .cause = FAILOVER_REASON_STARTING},
     {"at most startup_hold", HEALTHY_BACKUP, .other_probe = PROBE_HEALTH_UNKNOWN,
      .uptime_ns = STARTUP_HOLD_NS},
     {"the probe of a service that does not run is not waited for", HEALTHY_BACKUP,
      .registry_probe = PROBE_HEALTH_UNKNOWN, .uptime_ns = 1},
     {"the launcher is waited for", HEALTHY_BACKUP, .launcher_down = true, .uptime_ns = 1,
-     .candidate = false, .cause = ROLE_CAUSE_STARTING},
+     .candidate = false, .cause = FAILOVER_REASON_STARTING},
     {"what is found Active is not questioned", HEALTHY_ACTIVE, .other_probe = PROBE_HEALTH_UNKNOWN,
      .uptime_ns = 1},
 
@@ -140,9 +140,9 @@ static const struct row rows[] = {
      .registry_probe = PROBE_HEALTH_DOWN, .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
     {"it fails again: resigns, ranks last", HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
      .age_ns = START_TIMEOUT_NS, .restarted_ns = START_TIMEOUT_NS + 1, .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .cause = FAILOVER_REASON_REGISTRY_FAILED},
     {"ranks last for as long as that is remembered", HEALTHY_BACKUP, .failed_ns = 1,
-     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_REGISTRY_FAILED},
     {"a restart long ago is forgotten", HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
      .age_ns = FORGET_NS, .restarted_ns = FORGET_NS, .restart = 1},
 
@@ -157,46 +157,46 @@ static const struct row rows[] = {
     {"it answers, its reads fail though the store is read: no restart, another node tries",
      HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
      .fault = PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .cause = FAILOVER_REASON_REGISTRY_FAILED},
     {"a read hangs though the store is read: restarted", HEALTHY_ACTIVE,
      .registry_probe = PROBE_HEALTH_DOWN, .fault = PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT,
      .restart = 1},
     {"reads failed on another node, too: the address stays", HEALTHY_ACTIVE,
      .registry_probe = PROBE_HEALTH_DOWN, .fault = PROBE_FAILURE_ORIGIN_STORAGE_ERROR,
-     .peers = "wfw", .cause = ROLE_CAUSE_DEPENDENCY_FAILED},
+     .peers = "wfw", .cause = FAILOVER_REASON_DEPENDENCY_FAILED},
 
     {"crash loop: resigns", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
-     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_REGISTRY_FAILED},
     {"a death that is being repaired changes nothing", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_BACKOFF, .registry_probe = PROBE_HEALTH_DOWN},
 
     {"the launcher is away on a Backup: it could start nothing", HEALTHY_BACKUP,
      .launcher_down = true, .priority = PRIORITY_DEGRADED,
-     .cause = ROLE_CAUSE_LAUNCHER_UNAVAILABLE},
+     .cause = FAILOVER_REASON_LAUNCHER_UNAVAILABLE},
     {"the launcher is away on the Active: the registry goes on", HEALTHY_ACTIVE,
      .launcher_down = true},
     {"but not where the registry is gone, too: nobody starts it here", HEALTHY_ACTIVE,
      .launcher_down = true, .registry_state = REGISTRY_STOPPED, .lost = true,
-     .priority = PRIORITY_DEGRADED, .cause = ROLE_CAUSE_LAUNCHER_UNAVAILABLE},
+     .priority = PRIORITY_DEGRADED, .cause = FAILOVER_REASON_LAUNCHER_UNAVAILABLE},
     {"a configuration that cannot be read here: it could not start", HEALTHY_BACKUP,
-     .unreadable = true, .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_CONFIG_UNREADABLE},
+     .unreadable = true, .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_CONFIG_UNREADABLE},
     {"one that became unreadable under a running registry: it runs on", HEALTHY_ACTIVE,
      .unreadable = true},
 
     {"stopped by people on a Backup: it would not serve, so it ranks last", HEALTHY_BACKUP,
      .stopped_by_operator = true, .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
+     .cause = FAILOVER_REASON_REGISTRY_STOPPED},
     {"stopped by people on the Active: says so, for somebody else to take over", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "tw",
-     .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_STOPPED},
+     .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_REGISTRY_STOPPED},
     {"or for a silent one: its registry may serve while its word is lost", HEALTHY_BACKUP,
      .stopped_by_operator = true, .peers = "so", .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
+     .cause = FAILOVER_REASON_REGISTRY_STOPPED},
     {"not for a silent one while another one is heard", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "ts"},
     {"but for one that holds the address, though its reghad is away", HEALTHY_BACKUP,
      .stopped_by_operator = true, .peers = "at", .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
+     .cause = FAILOVER_REASON_REGISTRY_STOPPED},
     {"stopped by people wherever it could run: no reason to move", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "totg"},
     {"the same on a Backup", HEALTHY_BACKUP, .stopped_by_operator = true, .peers = "tt"},
@@ -204,13 +204,13 @@ static const struct row rows[] = {
      .stopped_by_operator = true, .peers = ""},
     {"stopped by people, and the address was forced there: stays", HEALTHY_ACTIVE, .imposed = true,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true,
-     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
-    {"stopped by people: no successor", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
+     .cause = FAILOVER_REASON_REGISTRY_STOPPED},
+    {"stopped by people: no successor", HEALTHY_BACKUP, .handover = HANDOVER_TO_THIS_NODE,
      .stopped_by_operator = true, .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_STOPPED},
+     .cause = FAILOVER_REASON_REGISTRY_STOPPED},
     {"stopped by people, and isolated: what takes the candidacy is told", HEALTHY_ACTIVE,
      .stopped_by_operator = true, .alone = true, .gateway = PROBE_HEALTH_DOWN, .candidate = false,
-     .cause = ROLE_CAUSE_ISOLATED},
+     .cause = FAILOVER_REASON_ISOLATED},
 
     {"a read fails while a storage peer is silent or being cut: shared, unchanged", HEALTHY_ACTIVE,
      .registry_probe = PROBE_HEALTH_DOWN, .unsettled = true},
@@ -221,22 +221,24 @@ static const struct row rows[] = {
     {"another node contradicts it for long enough: yield", HEALTHY_ACTIVE,
      .read_probe = PROBE_HEALTH_DOWN, .store_ns = 60 * NS_PER_S,
      .proved_ns = INTERVAL_NS + TIMEOUT_NS, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .cause = FAILOVER_REASON_STORAGE_UNREACHABLE},
     {"not before an attempt here would have ended: what failed all may heal here last",
      HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN, .store_ns = 600 * NS_PER_S,
      .proved_ns = INTERVAL_NS + TIMEOUT_NS - 1},
     {"where nobody listens here a few seconds are enough", HEALTHY_ACTIVE,
      .read_probe = PROBE_HEALTH_DOWN, .refused = true, .store_ns = 60 * NS_PER_S,
-     .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .proved_ns = STORAGE_CONNECTION_REFUSED_GRACE_NS, .priority = PRIORITY_STORAGE_DOWN,
+     .cause = FAILOVER_REASON_STORAGE_UNREACHABLE},
     {"but no fewer, for it may be a restart", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
-     .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS - 1},
+     .refused = true, .store_ns = 600 * NS_PER_S,
+     .proved_ns = STORAGE_CONNECTION_REFUSED_GRACE_NS - 1},
     {"where attempts hang, a last one must have failed", HEALTHY_ACTIVE,
      .read_probe = PROBE_HEALTH_DOWN, .refused = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
-     .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS + 1, .tried_ns = 2},
+     .proved_ns = STORAGE_CONNECTION_REFUSED_GRACE_NS + 1, .tried_ns = 2},
     {"and then counts", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN, .refused = true,
-     .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_STORAGE_REFUSAL_GRACE_NS + 1,
-     .tried_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .unsettled = true, .store_ns = 60 * NS_PER_S,
+     .proved_ns = STORAGE_CONNECTION_REFUSED_GRACE_NS + 1, .tried_ns = 1,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = FAILOVER_REASON_STORAGE_UNREACHABLE},
     {"nor where attempts hang while a storage peer is silent", HEALTHY_ACTIVE,
      .read_probe = PROBE_HEALTH_DOWN, .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
      .proved_ns = 59 * NS_PER_S, .tried_ns = 1},
@@ -246,13 +248,14 @@ static const struct row rows[] = {
      .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS - 1},
     {"and then once more", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
      .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .priority = PRIORITY_STORAGE_DOWN, .cause = FAILOVER_REASON_STORAGE_UNREACHABLE},
     {"a Backup that alone cannot reach the store is not eligible", HEALTHY_BACKUP,
      .read_probe = PROBE_HEALTH_DOWN, .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S,
-     .yielded_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .yielded_ns = 1, .priority = PRIORITY_STORAGE_DOWN,
+     .cause = FAILOVER_REASON_STORAGE_UNREACHABLE},
     {"any shared probe that is required counts", HEALTHY_ACTIVE, .shared_probe = PROBE_HEALTH_DOWN,
      .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .priority = PRIORITY_STORAGE_DOWN,
-     .cause = ROLE_CAUSE_STORAGE_UNREACHABLE},
+     .cause = FAILOVER_REASON_STORAGE_UNREACHABLE},
 
     {"writes fail, reads work: read-only after readonly_hold", HEALTHY_ACTIVE,
      .write_probe = PROBE_HEALTH_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
@@ -270,10 +273,10 @@ static const struct row rows[] = {
     {"where it does not run, too: its next start is read-only", HEALTHY_BACKUP,
      .write_probe = PROBE_HEALTH_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
     {"on_store_readonly = keep", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
-     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORAGE_FAILURE_KEEP,
+     .store_ns = READONLY_HOLD_NS, .on_readonly = ON_STORAGE_FAILURE_KEEP_RUNNING,
      .was_readonly = true},
     {"on_store_readonly = stop", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
-     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORAGE_FAILURE_STOP, .run = false,
+     .store_ns = READONLY_HOLD_NS, .on_readonly = ON_STORAGE_FAILURE_STOP_REGISTRY, .run = false,
      .store_stop = true},
     {"healed: back after readonly_hold", HEALTHY_ACTIVE, .was_readonly = true,
      .store_ns = READONLY_HOLD_NS},
@@ -295,86 +298,89 @@ static const struct row rows[] = {
     {"and what was not does not turn", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
      .read_probe = PROBE_HEALTH_DOWN},
     {"on_store_down = stop", HEALTHY_ACTIVE, .write_probe = PROBE_HEALTH_DOWN,
-     .read_probe = PROBE_HEALTH_DOWN, .on_down = ROLE_ON_STORAGE_FAILURE_STOP, .run = false,
+     .read_probe = PROBE_HEALTH_DOWN, .on_down = ON_STORAGE_FAILURE_STOP_REGISTRY, .run = false,
      .store_stop = true},
     {"on_store_down = stop, after the hold", HEALTHY_ACTIVE, .read_probe = PROBE_HEALTH_DOWN,
-     .store_ns = READONLY_HOLD_NS - 1, .on_down = ROLE_ON_STORAGE_FAILURE_STOP},
+     .store_ns = READONLY_HOLD_NS - 1, .on_down = ON_STORAGE_FAILURE_STOP_REGISTRY},
     {"stopped for the store's sake: runs as soon as reads work", HEALTHY_ACTIVE,
      .write_probe = PROBE_HEALTH_DOWN, .store_ns = NS_PER_S, .was_stopped = true,
-     .on_down = ROLE_ON_STORAGE_FAILURE_STOP},
+     .on_down = ON_STORAGE_FAILURE_STOP_REGISTRY},
     {"stopped, and the store is UNKNOWN: stays stopped", HEALTHY_ACTIVE,
      .write_probe = PROBE_HEALTH_UNKNOWN, .read_probe = PROBE_HEALTH_UNKNOWN, .was_stopped = true,
      .run = false, .store_stop = true},
 
     {"every peer failed the same way within forget: stays", HEALTHY_ACTIVE,
-     .registry_state = REGISTRY_FAILED, .peers = "fff", .cause = ROLE_CAUSE_FAILED_ON_ALL_NODES},
+     .registry_state = REGISTRY_FAILED, .peers = "fff",
+     .cause = FAILOVER_REASON_FAILED_ON_ALL_NODES},
     {"those who are silent or out do not count for that", HEALTHY_ACTIVE,
-     .registry_state = REGISTRY_FAILED, .peers = "fso", .cause = ROLE_CAUSE_FAILED_ON_ALL_NODES},
+     .registry_state = REGISTRY_FAILED, .peers = "fso",
+     .cause = FAILOVER_REASON_FAILED_ON_ALL_NODES},
     {"one that has not failed may try", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
-     .peers = "ffw", .priority = PRIORITY_FAILED, .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .peers = "ffw", .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_REGISTRY_FAILED},
     {"nobody else is there: says so, and stays all the same", HEALTHY_ACTIVE,
      .registry_state = REGISTRY_FAILED, .peers = "sso", .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .cause = FAILOVER_REASON_REGISTRY_FAILED},
     {"a Backup that failed ranks last, whoever else failed", HEALTHY_BACKUP,
      .registry_state = REGISTRY_FAILED, .peers = "fff", .priority = PRIORITY_FAILED,
-     .cause = ROLE_CAUSE_REGISTRY_FAILED},
+     .cause = FAILOVER_REASON_REGISTRY_FAILED},
 
     {"isolated, no gateway: hold", HEALTHY_ACTIVE, .alone = true},
     {"isolated, the gateway answers: hold", HEALTHY_ACTIVE, .alone = true,
      .gateway = PROBE_HEALTH_UP},
     {"isolated, the gateway is silent: release", HEALTHY_ACTIVE, .alone = true,
-     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
+     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = FAILOVER_REASON_ISOLATED},
     {"isolated, on a Backup: not eligible", HEALTHY_BACKUP, .alone = true,
-     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
+     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = FAILOVER_REASON_ISOLATED},
     {"the gateway is silent, but others are heard: nothing", HEALTHY_ACTIVE,
      .gateway = PROBE_HEALTH_DOWN},
     {"on_isolated = release: whatever the gateway says", HEALTHY_ACTIVE, .alone = true,
-     .gateway = PROBE_HEALTH_UP, .on_isolated = ROLE_ISOLATED_RELEASE_VIPS, .candidate = false,
-     .cause = ROLE_CAUSE_ISOLATED},
+     .gateway = PROBE_HEALTH_UP, .on_isolated = ON_ISOLATION_RELEASE_VIPS, .candidate = false,
+     .cause = FAILOVER_REASON_ISOLATED},
     {"on_isolated = hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_HEALTH_DOWN,
-     .on_isolated = ROLE_ISOLATED_KEEP_VIPS},
+     .on_isolated = ON_ISOLATION_KEEP_VIPS},
 
-    {"drained: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_DRAINED, .candidate = false,
-     .cause = ROLE_CAUSE_DRAINED},
-    {"in maintenance: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_MAINTENANCE,
-     .candidate = false, .cause = ROLE_CAUSE_MAINTENANCE},
-    {"to be drained: holds until another one is ready", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED},
-    {"and then hands over", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED,
-     .handover = ROLE_HANDOVER_OUTGOING, .candidate = false, .cause = ROLE_CAUSE_HANDING_OVER},
-    {"forced: resigns, whoever is there", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED, .forced = true,
-     .candidate = false, .cause = ROLE_CAUSE_DRAINED},
-    {"the successor gets ready", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING, .run = true},
-    {"unless it is not eligible", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
+    {"drained: not eligible", HEALTHY_BACKUP, .mode = FAILOVER_NODE_DRAINED, .candidate = false,
+     .cause = FAILOVER_REASON_DRAINED},
+    {"in maintenance: not eligible", HEALTHY_BACKUP, .mode = FAILOVER_NODE_IN_MAINTENANCE,
+     .candidate = false, .cause = FAILOVER_REASON_MAINTENANCE},
+    {"to be drained: holds until another one is ready", HEALTHY_ACTIVE,
+     .mode = FAILOVER_NODE_DRAINED},
+    {"and then hands over", HEALTHY_ACTIVE, .mode = FAILOVER_NODE_DRAINED,
+     .handover = HANDOVER_FROM_THIS_NODE, .candidate = false,
+     .cause = FAILOVER_REASON_HANDING_OVER},
+    {"forced: resigns, whoever is there", HEALTHY_ACTIVE, .mode = FAILOVER_NODE_DRAINED,
+     .forced = true, .candidate = false, .cause = FAILOVER_REASON_DRAINED},
+    {"the successor gets ready", HEALTHY_BACKUP, .handover = HANDOVER_TO_THIS_NODE, .run = true},
+    {"unless it is not eligible", HEALTHY_BACKUP, .handover = HANDOVER_TO_THIS_NODE,
      .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_DEGRADED,
-     .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
-    {"unless it was forced there", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
-     .imposed = true, .other_probe = PROBE_HEALTH_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN,
-     .run = true},
+     .cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN},
+    {"unless it was forced there", HEALTHY_BACKUP, .handover = HANDOVER_TO_THIS_NODE,
+     .imposed = true, .other_probe = PROBE_HEALTH_DOWN,
+     .cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN, .run = true},
     {"where it stays although it is not well", HEALTHY_ACTIVE, .imposed = true,
-     .other_probe = PROBE_HEALTH_DOWN, .cause = ROLE_CAUSE_REQUIRED_PROBE_DOWN},
+     .other_probe = PROBE_HEALTH_DOWN, .cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN},
     {"but not where nobody is heard", HEALTHY_ACTIVE, .imposed = true, .alone = true,
-     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = ROLE_CAUSE_ISOLATED},
+     .gateway = PROBE_HEALTH_DOWN, .candidate = false, .cause = FAILOVER_REASON_ISOLATED},
     {"one whose successor is not seen to serve takes it back", HEALTHY_BACKUP,
-     .handover = ROLE_HANDOVER_REVERTING, .run = true},
-    {"even if it was to be drained", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_REVERTING,
-     .mode = ROLE_MODE_DRAINED, .run = true},
-    {"the others step aside meanwhile", HEALTHY_BACKUP,
-     .handover = ROLE_HANDOVER_BETWEEN_OTHER_NODES, .priority = PRIORITY_DEGRADED,
-     .cause = ROLE_CAUSE_OTHER_NODES_HANDOVER},
+     .handover = HANDOVER_BACK_TO_THIS_NODE, .run = true},
+    {"even if it was to be drained", HEALTHY_BACKUP, .handover = HANDOVER_BACK_TO_THIS_NODE,
+     .mode = FAILOVER_NODE_DRAINED, .run = true},
+    {"the others step aside meanwhile", HEALTHY_BACKUP, .handover = HANDOVER_BETWEEN_OTHER_NODES,
+     .priority = PRIORITY_DEGRADED, .cause = FAILOVER_REASON_PEER_HANDOVER},
 };
 #pragma GCC diagnostic pop
 
-static struct role_cluster_probe_state shared_of(const struct row *row, enum probe_health health)
+static struct cluster_wide_probe_state shared_of(const struct row *row, enum probe_health health)
 {
     const struct monotime since = {NOW - row->store_ns};
 
-    return (struct role_cluster_probe_state){
+    return (struct cluster_wide_probe_state){
         .health = health,
         .changed_at = since,
         .failing_since = health == PROBE_HEALTH_DOWN ? since : (struct monotime){0},
         .failed_attempt_start = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
         .is_up_on_other_node = row->proved_ns > 0,
-        .peer_succeeded_since = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
+        .peer_success_seen_at = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
         .interval_ns = INTERVAL_NS,
         .timeout_ns = TIMEOUT_NS,
         .was_connection_refused = row->refused,
@@ -382,10 +388,10 @@ static struct role_cluster_probe_state shared_of(const struct row *row, enum pro
     };
 }
 
-static void add_peers(struct role_inputs *inputs, const char *letters)
+static void add_peers(struct failover_inputs *inputs, const char *letters)
 {
     for (; *letters != '\0'; letters++)
-        inputs->peers[inputs->peer_count++] = (struct role_peer){
+        inputs->peers[inputs->peer_count++] = (struct failover_peer_status){
             .is_reachable = *letters != 's' && *letters != 'g' && *letters != 'a',
             .is_active = *letters == 'a',
             .is_out_of_service = *letters == 'o',
@@ -395,99 +401,100 @@ static void add_peers(struct role_inputs *inputs, const char *letters)
 }
 
 /* Failure history of the registry in the current row. */
-static struct role_recovery_attempts past;
+static struct registry_recovery_attempts past;
 
 /* Returns the policy memory of a node that has just started. */
-static struct role_history fresh_memory(void)
+static struct failover_history fresh_memory(void)
 {
-    past = (struct role_recovery_attempts){.retried_at = {0}};
-    return (struct role_history){.is_startup_wait_over = false};
+    past = (struct registry_recovery_attempts){.retried_at = {0}};
+    return (struct failover_history){.is_startup_wait_over = false};
 }
 
-static struct role_inputs make_inputs(const struct row *row)
+static struct failover_inputs make_inputs(const struct row *row)
 {
     const struct monotime started = {row->age_ns > 0 ? NOW - row->age_ns : 0};
-    struct role_inputs inputs = {
+    struct failover_inputs inputs = {
         .required_probe_count = 4,
         .required_probes =
             {
                 {.health = row->other_probe,
                  .scope = PROBE_FAILURE_SCOPE_LOCAL,
-                 .registry_index = ROLE_NO_REGISTRY},
+                 .registry_index = FAILOVER_NO_REGISTRY},
                 {.health = row->storage_probe,
                  .is_storage_probe = true,
-                 .registry_index = ROLE_NO_REGISTRY},
+                 .registry_index = FAILOVER_NO_REGISTRY},
                 {.health = row->shared_probe,
                  .scope = PROBE_FAILURE_SCOPE_SHARED,
                  .is_storage_probe = true,
-                 .registry_index = ROLE_NO_REGISTRY,
-                 .cluster_state = shared_of(row, row->shared_probe)},
+                 .registry_index = FAILOVER_NO_REGISTRY,
+                 .cluster_wide_state = shared_of(row, row->shared_probe)},
                 {.health = row->registry_probe,
                  .reads_storage = true,
-                 .is_storage_suspected = row->in_doubt,
-                 .fault = row->fault,
+                 .may_be_storage_failure = row->in_doubt,
+                 .failure_origin = row->fault,
                  .registry_index = 0},
             },
         .registry_count = 1,
         .registries = {{&past, !row->launcher_down, row->lost, row->unreadable, row->registry_state,
                         started, START_TIMEOUT_NS, row->stopped_by_operator}},
         .storage_probe_count = 2,
-        .storage_probes = {{ROLE_STORAGE_OPERATION_WRITE, shared_of(row, row->write_probe)},
-                           {ROLE_STORAGE_OPERATION_READ, shared_of(row, row->read_probe)}},
+        .storage_probes = {{STORAGE_OPERATION_WRITE, shared_of(row, row->write_probe)},
+                           {STORAGE_OPERATION_READ, shared_of(row, row->read_probe)}},
         .is_storage_unstable = row->unsettled,
         .are_all_peers_lost = row->alone,
         .gateway_health = row->gateway,
         .state = row->state,
         .priority = PRIORITY,
-        .higher_priority_count = 1,
+        .higher_priority_node_count = 1,
         .mode = row->mode,
-        .is_mode_forced = row->forced,
+        .is_drain_forced = row->forced,
         .handover = row->handover,
         .is_forced_active = row->imposed,
-        .probing_since = {NOW - row->uptime_ns},
+        .probes_started_at = {NOW - row->uptime_ns},
         .policy = {STARTUP_HOLD_NS, FORGET_NS, READONLY_HOLD_NS, row->on_readonly, row->on_down,
                    row->on_isolated},
     };
 
     if (row->reads_ns > 0)
-        inputs.storage_probes[1].cluster_state.changed_at.ns = NOW - row->reads_ns;
+        inputs.storage_probes[1].cluster_wide_state.changed_at.ns = NOW - row->reads_ns;
     if (row->peers)
         add_peers(&inputs, row->peers);
     return inputs;
 }
 
-static struct role_history make_memory(const struct row *row)
+static struct failover_history make_memory(const struct row *row)
 {
-    struct role_history memory = {.is_readonly = row->was_readonly,
-                                  .is_stopped_for_storage = row->was_stopped};
+    struct failover_history memory = {.is_readonly = row->was_readonly,
+                                      .is_stopped_for_storage = row->was_stopped};
 
-    past = (struct role_recovery_attempts){.restarted_at.ns =
-                                               row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
+    past = (struct registry_recovery_attempts){
+        .restarted_at.ns = row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
     memory.failed_registry = &past;
     if (row->failed_ns > 0)
-        memory.failed_until.ns = NOW + row->failed_ns;
+        memory.registry_failure_expires_at.ns = NOW + row->failed_ns;
     if (row->yielded_ns > 0)
-        memory.storage_failover_at.ns = NOW - row->yielded_ns;
+        memory.last_storage_failover_at.ns = NOW - row->yielded_ns;
     return memory;
 }
 
 static void check_row(const struct row *row)
 {
-    const struct role_inputs inputs = make_inputs(row);
-    struct role_history memory = make_memory(row);
+    const struct failover_inputs inputs = make_inputs(row);
+    struct failover_history memory = make_memory(row);
 
-    const struct role_verdict got = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+    const struct failover_decision got =
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     if (got.may_become_active != row->candidate || got.priority != row->priority ||
         got.cause != row->cause || got.restart_registry_mask != row->restart ||
         got.retry_registry_mask != row->retry || got.should_run_registries != row->run ||
-        got.should_hand_over != (row->cause == ROLE_CAUSE_HANDING_OVER) ||
-        got.is_successor != ((row->handover == ROLE_HANDOVER_INCOMING ||
-                              row->handover == ROLE_HANDOVER_REVERTING) &&
-                             (row->cause == ROLE_CAUSE_HEALTHY || row->imposed)) ||
+        got.should_hand_over != (row->cause == FAILOVER_REASON_HANDING_OVER) ||
+        got.is_successor != ((row->handover == HANDOVER_TO_THIS_NODE ||
+                              row->handover == HANDOVER_BACK_TO_THIS_NODE) &&
+                             (row->cause == FAILOVER_REASON_HEALTHY || row->imposed)) ||
         got.is_readonly != row->readonly || got.is_stopped_for_storage != row->store_stop)
         fail_msg("%s: candidate %d priority %u cause \"%s\" restart %u retry %u run %d readonly %d "
                  "stop %d",
-                 row->rule, got.may_become_active, got.priority, role_cause_text(got.cause),
+                 row->rule, got.may_become_active, got.priority, failover_reason_text(got.cause),
                  got.restart_registry_mask, got.retry_registry_mask, got.should_run_registries,
                  got.is_readonly, got.is_stopped_for_storage);
 }
@@ -503,30 +510,30 @@ static void verdict_matches_each_rule(void **unused)
 static void failed_registry_is_retried_after_forget_time(void **unused)
 {
     const struct row *crash_loop = NULL;
-    struct role_history memory = fresh_memory();
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         if (rows[i].registry_state == REGISTRY_FAILED)
             crash_loop = &rows[i];
     assert_non_null(crash_loop);
-    const struct role_inputs inputs = make_inputs(crash_loop);
+    const struct failover_inputs inputs = make_inputs(crash_loop);
 
-    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+    struct failover_decision verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.next_check_at.ns, NOW + FORGET_NS);
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS - 1});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS - 1});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.retry_registry_mask, 0);
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_registry_mask, 1);
     /* The launcher has not responded yet, so its old report is not a new failure. */
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + 1});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + 1});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_registry_mask, 0);
     verdict =
-        role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + START_TIMEOUT_NS});
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + START_TIMEOUT_NS});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.next_check_at.ns, NOW + FORGET_NS + START_TIMEOUT_NS + FORGET_NS);
 }
@@ -535,43 +542,44 @@ static void failed_registry_is_retried_after_forget_time(void **unused)
 static void operator_can_clear_a_failure(void **unused)
 {
     struct row row = rows[1];
-    struct role_history memory = fresh_memory();
-    struct role_recovery_attempts another = {.retried_at = {0}};
+    struct failover_history memory = fresh_memory();
+    struct registry_recovery_attempts another = {.retried_at = {0}};
 
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
-    const struct role_inputs inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).priority,
+    const struct failover_inputs inputs = make_inputs(&row);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).priority,
                      PRIORITY_FAILED);
-    role_clear_registry_failure(&memory, &another,
-                                (struct monotime){NOW + 1}); /* A different registry. */
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).priority,
+    failover_clear_registry_failure(&memory, &another,
+                                    (struct monotime){NOW + 1}); /* A different registry. */
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).priority,
                      PRIORITY_FAILED);
-    role_clear_registry_failure(&memory, &past, (struct monotime){NOW + 1});
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).priority,
+    failover_clear_registry_failure(&memory, &past, (struct monotime){NOW + 1});
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).priority,
                      PRIORITY);
     assert_int_equal(
-        role_evaluate(&inputs, &memory, (struct monotime){NOW + START_TIMEOUT_NS}).priority,
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW + START_TIMEOUT_NS}).priority,
         PRIORITY);
     assert_int_equal(
-        role_evaluate(&inputs, &memory, (struct monotime){NOW + 1 + START_TIMEOUT_NS}).priority,
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1 + START_TIMEOUT_NS}).priority,
         PRIORITY_FAILED);
 }
 
 /* If the second of two registries fails, the verdict identifies it. */
 static void verdict_identifies_failed_registry(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[0]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[0]);
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     inputs.registry_count = 2;
-    struct role_recovery_attempts second = {.retried_at = {0}};
+    struct registry_recovery_attempts second = {.retried_at = {0}};
     inputs.registries[1] = inputs.registries[0];
-    inputs.registries[1].recovery = &second;
+    inputs.registries[1].recovery_attempts = &second;
     inputs.registries[1].state = REGISTRY_FAILED;
-    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_CAUSE_REGISTRY_FAILED);
+    const struct failover_decision verdict =
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, FAILOVER_REASON_REGISTRY_FAILED);
     assert_int_equal(verdict.cause_index, 1);
 }
 
@@ -579,20 +587,21 @@ static void verdict_identifies_failed_registry(void **unused)
 static void restart_waits_until_storage_has_settled(void **unused)
 {
     struct row row = rows[1];
-    struct role_history memory = fresh_memory();
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     row.unsettled = true;
     row.registry_probe = PROBE_HEALTH_DOWN;
-    struct role_inputs inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).restart_registry_mask,
-                     0);
-    inputs.is_storage_unstable = false;
-    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
-    assert_int_equal(verdict.restart_registry_mask, 0);
-    assert_int_equal(verdict.next_check_at.ns, NOW + ROLE_STORAGE_RECOVERY_NS);
+    struct failover_inputs inputs = make_inputs(&row);
     assert_int_equal(
-        role_evaluate(&inputs, &memory, (struct monotime){NOW + ROLE_STORAGE_RECOVERY_NS})
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW}).restart_registry_mask, 0);
+    inputs.is_storage_unstable = false;
+    const struct failover_decision verdict =
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
+    assert_int_equal(verdict.restart_registry_mask, 0);
+    assert_int_equal(verdict.next_check_at.ns, NOW + STORAGE_RECOVERY_GRACE_NS);
+    assert_int_equal(
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW + STORAGE_RECOVERY_GRACE_NS})
             .restart_registry_mask,
         1);
 }
@@ -601,7 +610,7 @@ static void storage_is_suspected_unless_seen_working(void **unused)
 {
     static const struct {
         const char *rule;
-        struct role_storage_read_state storage;
+        struct storage_read_probe_state storage;
         bool doubt;
     } cases[] = {
         {"down", {PROBE_HEALTH_DOWN, {1}, {1}, {0}}, true},
@@ -622,9 +631,9 @@ static void storage_is_suspected_unless_seen_working(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        if (role_storage_may_explain_failure(&cases[i].storage, (struct monotime){100 * NS_PER_S},
-                                             7 * NS_PER_S,
-                                             (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
+        if (storage_policy_may_be_storage_fault(
+                &cases[i].storage, (struct monotime){100 * NS_PER_S}, 7 * NS_PER_S,
+                (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
             fail_msg("%s", cases[i].rule);
 }
 
@@ -638,12 +647,13 @@ static void degraded_priorities_keep_node_order(void **unused)
     uint8_t last = VRRP_PRIORITY_DEGRADED_MAX + 1;
 
     (void)unused;
-    assert_int_equal(row.cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
+    assert_int_equal(row.cause, FAILOVER_REASON_REQUIRED_PROBE_DOWN);
     for (size_t better_nodes = 0; better_nodes < SETTINGS_NODES; better_nodes++) {
-        struct role_inputs inputs = make_inputs(&row);
-        struct role_history memory = fresh_memory();
-        inputs.higher_priority_count = better_nodes;
-        const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+        struct failover_inputs inputs = make_inputs(&row);
+        struct failover_history memory = fresh_memory();
+        inputs.higher_priority_node_count = better_nodes;
+        const struct failover_decision verdict =
+            failover_evaluate(&inputs, &memory, (struct monotime){NOW});
         assert_true(better_nodes < 3 ? verdict.priority < last : verdict.priority <= last);
         assert_in_range(verdict.priority, VRRP_PRIORITY_WITHOUT_REGHAD + 1,
                         VRRP_PRIORITY_DEGRADED_MAX);
@@ -653,31 +663,32 @@ static void degraded_priorities_keep_node_order(void **unused)
 
 static void a_witness_is_never_a_candidate(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[0]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[0]);
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     inputs.is_witness = true;
-    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+    const struct failover_decision verdict =
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_false(verdict.may_become_active);
-    assert_int_equal(verdict.cause, ROLE_CAUSE_WITNESS);
+    assert_int_equal(verdict.cause, FAILOVER_REASON_WITNESS);
 }
 
 static void other_vrrp_daemon_blocks_candidacy(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[0]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[0]);
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     inputs.state = VRRP_ACTIVE;
     inputs.vrid_in_use = true;
-    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+    struct failover_decision verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_false(verdict.may_become_active);
     assert_false(verdict.should_run_registries);
-    assert_int_equal(verdict.cause, ROLE_CAUSE_VRID_IN_USE);
+    assert_int_equal(verdict.cause, FAILOVER_REASON_VRID_IN_USE);
     /* Once the other daemon is gone, the node is a candidate again. */
     inputs.vrid_in_use = false;
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_true(verdict.may_become_active);
 }
 
@@ -687,14 +698,14 @@ static void other_vrrp_daemon_blocks_candidacy(void **unused)
  */
 static void first_write_success_does_not_skip_readonly_hold(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[1]);
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
-    inputs.storage_probes[0].cluster_state = (struct role_cluster_probe_state){
+    inputs.storage_probes[0].cluster_wide_state = (struct cluster_wide_probe_state){
         .health = PROBE_HEALTH_DOWN, .changed_at = {NOW - READONLY_HOLD_NS + 1}};
-    assert_false(role_evaluate(&inputs, &memory, (struct monotime){NOW}).is_readonly);
-    assert_true(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).is_readonly);
+    assert_false(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).is_readonly);
+    assert_true(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).is_readonly);
 }
 
 /*
@@ -703,36 +714,37 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
  */
 static void guessed_interface_causes_no_split_brain(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[1]);
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     inputs.state = VRRP_BACKUP;
-    inputs.probing_since.ns = NOW - 1;
+    inputs.probes_started_at.ns = NOW - 1;
     inputs.is_interface_guessed = true;
     inputs.peer_count = 1;
-    inputs.peers[0] = (struct role_peer){.is_reachable = false};
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_CAUSE_STARTING);
+    inputs.peers[0] = (struct failover_peer_status){.is_reachable = false};
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     FAILOVER_REASON_STARTING);
     inputs.peers[0].is_reachable = true;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     FAILOVER_REASON_HEALTHY);
     inputs.peers[0].is_active = true;
-    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_CAUSE_WRONG_NETWORK);
+    const struct failover_decision verdict =
+        failover_evaluate(&inputs, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, FAILOVER_REASON_WRONG_NETWORK);
     assert_false(verdict.may_become_active);
     /* The Active node's adverts arrive, so the guess was right. */
     inputs.receives_adverts = true;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     FAILOVER_REASON_HEALTHY);
     inputs.receives_adverts = false;
     inputs.state = VRRP_ACTIVE; /* Split brain: the two nodes must not both step down. */
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     FAILOVER_REASON_HEALTHY);
     inputs.state = VRRP_BACKUP;
     inputs.is_interface_guessed = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     FAILOVER_REASON_HEALTHY);
 }
 
 /*
@@ -741,79 +753,82 @@ static void guessed_interface_causes_no_split_brain(void **unused)
  */
 static void pause_freezes_verdict(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[1]);
+    struct failover_history memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause, FAILOVER_REASON_HEALTHY);
     inputs.is_paused = true;
     inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
     inputs.registries[0].state = REGISTRY_FAILED;
-    inputs.storage_probes[0].cluster_state =
-        (struct role_cluster_probe_state){.health = PROBE_HEALTH_DOWN, .failing_since = {1}};
+    inputs.storage_probes[0].cluster_wide_state =
+        (struct cluster_wide_probe_state){.health = PROBE_HEALTH_DOWN, .failing_since = {1}};
     inputs.are_all_peers_lost = true;
     inputs.gateway_health = PROBE_HEALTH_DOWN;
-    struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
+    struct failover_decision verdict = failover_evaluate(&inputs, &memory, now);
+    assert_int_equal(verdict.cause, FAILOVER_REASON_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
     assert_true(verdict.may_become_active);
     assert_false(verdict.is_readonly);
     assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
     inputs.state = VRRP_BACKUP;
-    assert_false(role_evaluate(&inputs, &memory, now).should_run_registries);
-    inputs.mode = ROLE_MODE_MAINTENANCE;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_MAINTENANCE);
-    inputs.mode = ROLE_MODE_READY;
-    assert_true(role_evaluate(&inputs, &memory, now).may_become_active);
+    assert_false(failover_evaluate(&inputs, &memory, now).should_run_registries);
+    inputs.mode = FAILOVER_NODE_IN_MAINTENANCE;
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause, FAILOVER_REASON_MAINTENANCE);
+    inputs.mode = FAILOVER_NODE_READY;
+    assert_true(failover_evaluate(&inputs, &memory, now).may_become_active);
     inputs.registries[0].is_stopped_by_operator = true;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REGISTRY_STOPPED);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause,
+                     FAILOVER_REASON_REGISTRY_STOPPED);
     inputs.registries[0].is_stopped_by_operator = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause, FAILOVER_REASON_HEALTHY);
     inputs.is_paused = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_ISOLATED);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause, FAILOVER_REASON_ISOLATED);
 }
 
 /* A probe that is down just after boot must not stay frozen as down for the whole pause. */
 static void pause_at_startup_freezes_only_once_healthy(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[1]);
+    struct failover_history memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
     inputs.is_paused = true;
     inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
     inputs.required_probes[3].health = PROBE_HEALTH_DOWN;
-    struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
+    struct failover_decision verdict = failover_evaluate(&inputs, &memory, now);
+    assert_int_equal(verdict.cause, FAILOVER_REASON_REQUIRED_PROBE_DOWN);
     assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
     inputs.required_probes[0].health = PROBE_HEALTH_UP;
-    verdict = role_evaluate(&inputs, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
+    verdict = failover_evaluate(&inputs, &memory, now);
+    assert_int_equal(verdict.cause, FAILOVER_REASON_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.restart_registry_mask | verdict.retry_registry_mask, 0);
     inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause, FAILOVER_REASON_HEALTHY);
     inputs.required_probes[0].health = PROBE_HEALTH_UP;
     inputs.is_paused = false;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).restart_registry_mask,
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).restart_registry_mask,
                      1); /* The restart was deferred during the pause. */
 }
 
 /* A failure from before the pause stays in the verdict, so that a recovery causes no failover. */
 static void pause_freezes_earlier_failure(void **unused)
 {
-    struct role_inputs inputs = make_inputs(&rows[1]);
-    struct role_history memory = fresh_memory();
+    struct failover_inputs inputs = make_inputs(&rows[1]);
+    struct failover_history memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
     inputs.required_probes[0].health = PROBE_HEALTH_DOWN;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause,
+                     FAILOVER_REASON_REQUIRED_PROBE_DOWN);
     inputs.is_paused = true;
     inputs.required_probes[0].health = PROBE_HEALTH_UP;
-    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_CAUSE_REQUIRED_PROBE_DOWN);
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).cause,
+                     FAILOVER_REASON_REQUIRED_PROBE_DOWN);
 }
 
 /*
@@ -823,40 +838,40 @@ static void pause_freezes_earlier_failure(void **unused)
 static void yields_once_while_storage_is_unreachable(void **unused)
 {
     struct row row = rows[1];
-    struct role_history memory = fresh_memory();
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     row.read_probe = PROBE_HEALTH_DOWN;
     row.proved_ns = 60 * NS_PER_S;
-    struct role_inputs inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
-                     ROLE_CAUSE_STORAGE_UNREACHABLE);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).cause,
-                     ROLE_CAUSE_STORAGE_UNREACHABLE);
+    struct failover_inputs inputs = make_inputs(&row);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
+                     FAILOVER_REASON_STORAGE_UNREACHABLE);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).cause,
+                     FAILOVER_REASON_STORAGE_UNREACHABLE);
     inputs.state = VRRP_BACKUP;
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).cause,
-                     ROLE_CAUSE_STORAGE_UNREACHABLE);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).cause,
+                     FAILOVER_REASON_STORAGE_UNREACHABLE);
     inputs.state = VRRP_ACTIVE; /* The other nodes were worse. */
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 3}).cause,
-                     ROLE_CAUSE_HEALTHY);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 3}).cause,
+                     FAILOVER_REASON_HEALTHY);
 }
 
 /* The verdict schedules a reevaluation for the end of each wait, even if no event occurs. */
 static void schedules_reevaluation_when_wait_ends(void **unused)
 {
     struct row row = rows[1];
-    struct role_history memory = fresh_memory();
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     row.write_probe = PROBE_HEALTH_DOWN;
     row.store_ns = NS_PER_S;
-    struct role_inputs inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,
+    struct failover_inputs inputs = make_inputs(&row);
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,
                      NOW - NS_PER_S + READONLY_HOLD_NS);
     row.proved_ns = NS_PER_S;
     row.store_ns = READONLY_HOLD_NS;
     inputs = make_inputs(&row);
-    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,
+    assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check_at.ns,
                      NOW - row.proved_ns + INTERVAL_NS + TIMEOUT_NS);
 }
 
@@ -866,31 +881,32 @@ static void only_later_peer_success_contradicts_failure(void **unused)
     const struct monotime failed = {NOW};
 
     (void)unused;
-    assert_false(role_storage_is_peer_success_newer((struct monotime){NOW - 1}, failed));
-    assert_false(role_storage_is_peer_success_newer(
-        (struct monotime){NOW + ROLE_PEER_STATUS_DELAY_MAX_NS}, failed));
-    assert_true(role_storage_is_peer_success_newer(
-        (struct monotime){NOW + ROLE_PEER_STATUS_DELAY_MAX_NS + 1}, failed));
-    assert_false(role_storage_is_peer_success_newer((struct monotime){NOW}, (struct monotime){0}));
+    assert_false(storage_policy_is_peer_success_newer((struct monotime){NOW - 1}, failed));
+    assert_false(storage_policy_is_peer_success_newer(
+        (struct monotime){NOW + PEER_STATUS_DELAY_MAX_NS}, failed));
+    assert_true(storage_policy_is_peer_success_newer(
+        (struct monotime){NOW + PEER_STATUS_DELAY_MAX_NS + 1}, failed));
+    assert_false(
+        storage_policy_is_peer_success_newer((struct monotime){NOW}, (struct monotime){0}));
 }
 
 /* A registry that fails on every node is retried, because the cause may be getting fixed. */
 static void registry_failing_everywhere_is_retried(void **unused)
 {
     struct row row = rows[1];
-    struct role_history memory = fresh_memory();
+    struct failover_history memory = fresh_memory();
 
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
     row.peers = "fff";
-    const struct role_inputs inputs = make_inputs(&row);
-    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
+    const struct failover_inputs inputs = make_inputs(&row);
+    struct failover_decision verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.failed_registry_mask, 1);
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
     assert_int_equal(verdict.retry_registry_mask, 1);
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 2});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW + 2});
     assert_int_equal(verdict.retry_registry_mask, 0);
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 31 * NS_PER_S});
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW + 31 * NS_PER_S});
     assert_int_equal(verdict.retry_registry_mask, 1);
     assert_int_equal(verdict.priority, PRIORITY);
 }
@@ -905,13 +921,13 @@ static void recovery_clears_failure(void **unused)
 
     (void)unused;
     row.failed_ns = FORGET_NS;
-    struct role_history memory = make_memory(&row);
-    struct role_inputs inputs = make_inputs(&row);
-    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_CAUSE_REGISTRY_FAILED);
+    struct failover_history memory = make_memory(&row);
+    struct failover_inputs inputs = make_inputs(&row);
+    struct failover_decision verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, FAILOVER_REASON_REGISTRY_FAILED);
     inputs.registries[0].is_healthy = true;
-    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_CAUSE_HEALTHY);
+    verdict = failover_evaluate(&inputs, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, FAILOVER_REASON_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
@@ -923,17 +939,17 @@ static void last_node_retries_failed_registry(void **unused)
     (void)unused;
     for (size_t i = 0; i < 2; i++) {
         struct row row = rows[1];
-        struct role_history memory = fresh_memory();
+        struct failover_history memory = fresh_memory();
 
         row.registry_state = REGISTRY_FAILED;
         row.peers = others[i];
-        const struct role_inputs inputs = make_inputs(&row);
+        const struct failover_inputs inputs = make_inputs(&row);
         assert_int_equal(
-            role_evaluate(&inputs, &memory, (struct monotime){NOW}).failed_registry_mask, 1);
+            failover_evaluate(&inputs, &memory, (struct monotime){NOW}).failed_registry_mask, 1);
         assert_int_equal(
-            role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).retry_registry_mask, 1);
+            failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).retry_registry_mask, 1);
         assert_int_equal(
-            role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).retry_registry_mask, 0);
+            failover_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).retry_registry_mask, 0);
     }
 }
 

@@ -15,7 +15,7 @@
 static const struct {
     const char *rule;
     struct run_policy_inputs inputs;
-    enum run_decision_reason reason;
+    enum registry_run_reason reason;
     bool wanted;
 } rows[] = {
     {"no election yet: as found", {.mode = STANDBY}, RUN_REASON_UNCHANGED_DURING_STARTUP, false},
@@ -31,13 +31,13 @@ static const struct {
      {.mode = STANDBY,
       .is_router_state_known = true,
       .may_become_active = true,
-      .was_run_desired = true},
+      .previous_should_run = true},
      RUN_REASON_FOLLOWS_VRRP_STATE,
      false},
     {"the role went a moment ago",
      {.mode = STANDBY,
       .is_router_state_known = true,
-      .was_run_desired = true,
+      .previous_should_run = true,
       .was_recently_active = true},
      RUN_REASON_RECENTLY_ACTIVE,
      true},
@@ -76,14 +76,14 @@ static const struct {
       .is_router_state_known = true,
       .may_become_active = true,
       .is_stopped_for_storage = true,
-      .was_run_desired = true},
+      .previous_should_run = true},
      RUN_REASON_FOLLOWS_VRRP_STATE,
      false},
     {"everywhere: a drained node finishes its connections",
      {.mode = ACTIVE_ACTIVE,
       .is_router_state_known = true,
       .is_draining_connections = true,
-      .was_run_desired = true},
+      .previous_should_run = true},
      RUN_REASON_DRAINING_CONNECTIONS,
      true},
     {"but starts no registry for that",
@@ -127,7 +127,7 @@ static const struct {
      {.mode = STANDBY,
       .is_router_state_known = true,
       .is_active_or_taking_over = true,
-      .was_run_desired = true,
+      .previous_should_run = true,
       .is_stopped_by_operator = true},
      RUN_REASON_STOPPED_BY_OPERATOR,
      false},
@@ -138,7 +138,7 @@ static const struct {
     {"closed for gc, whatever else would keep it",
      {.mode = RUN_MODE_ACTIVE_ACTIVE,
       .is_active_or_taking_over = true,
-      .was_run_desired = true,
+      .previous_should_run = true,
       .was_already_started = true,
       .is_draining_connections = true,
       .is_stopped_for_gc = true},
@@ -148,7 +148,7 @@ static const struct {
      {.mode = STANDBY,
       .is_router_state_known = true,
       .is_active_or_taking_over = true,
-      .was_run_desired = true,
+      .previous_should_run = true,
       .must_stop_for_handover = true},
      RUN_REASON_STOPPED_FOR_HANDOVER,
      false},
@@ -157,7 +157,7 @@ static const struct {
       .is_router_state_known = true,
       .may_become_active = true,
       .is_election_pending = true,
-      .was_run_desired = true},
+      .previous_should_run = true},
      RUN_REASON_FOLLOWS_VRRP_STATE,
      true},
 };
@@ -167,7 +167,7 @@ static void decides_whether_registry_runs(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         print_message("%s\n", rows[i].rule);
-        const struct run_decision decision = run_policy_evaluate(&rows[i].inputs);
+        const struct registry_run_decision decision = run_policy_evaluate(&rows[i].inputs);
         assert_int_equal(decision.reason, rows[i].reason);
         assert_int_equal(decision.should_run, rows[i].wanted);
     }
@@ -189,43 +189,43 @@ static const struct {
     bool is_reevaluated;
 } purging_rows[] = {
     {"as it should be, Active", {PURGING_DEFAULTS, .is_active = true}, 0, false, false},
-    {"as it should be, Backup", {PURGING_DEFAULTS, .is_purging_disabled = true}, 0, false, false},
+    {"as it should be, Backup",
+     {PURGING_DEFAULTS, .is_upload_purge_disabled = true},
+     0,
+     false,
+     false},
     {"became Active a moment ago",
-     {PURGING_DEFAULTS, .is_active = true, .is_purging_disabled = true},
+     {PURGING_DEFAULTS, .is_active = true, .is_upload_purge_disabled = true},
      NS_PER_S,
      false,
      true},
     {"has been Active for long",
-     {PURGING_DEFAULTS, .is_active = true, .is_purging_disabled = true},
-     RUN_POLICY_PURGING_SWITCH_DELAY_NS,
+     {PURGING_DEFAULTS, .is_active = true, .is_upload_purge_disabled = true},
+     UPLOAD_PURGE_TOGGLE_DELAY_NS,
      true,
      false},
-    {"has been Backup for long",
-     {PURGING_DEFAULTS},
-     RUN_POLICY_PURGING_SWITCH_DELAY_NS,
-     true,
-     false},
+    {"has been Backup for long", {PURGING_DEFAULTS}, UPLOAD_PURGE_TOGGLE_DELAY_NS, true, false},
     {"has been Active for long, and paused",
-     {PURGING_DEFAULTS, .is_active = true, .is_purging_disabled = true, .is_paused = true},
-     RUN_POLICY_PURGING_SWITCH_DELAY_NS,
+     {PURGING_DEFAULTS, .is_active = true, .is_upload_purge_disabled = true, .is_paused = true},
+     UPLOAD_PURGE_TOGGLE_DELAY_NS,
      false,
      false},
     {"a restart would cut somebody",
      {.mode = ACTIVE_ACTIVE,
       .is_running = true,
       .is_active = true,
-      .is_purging_disabled = true,
+      .is_upload_purge_disabled = true,
       .router_state_since = SINCE},
-     RUN_POLICY_PURGING_SWITCH_DELAY_NS,
+     UPLOAD_PURGE_TOGGLE_DELAY_NS,
      false,
      false},
     {"does not run",
      {.mode = ACTIVE_ACTIVE,
       .restarts_gracefully = true,
       .is_active = true,
-      .is_purging_disabled = true,
+      .is_upload_purge_disabled = true,
       .router_state_since = SINCE},
-     RUN_POLICY_PURGING_SWITCH_DELAY_NS,
+     UPLOAD_PURGE_TOGGLE_DELAY_NS,
      false,
      false},
     {"runs on one node only: it always purges",
@@ -233,7 +233,7 @@ static const struct {
       .is_running = true,
       .restarts_gracefully = true,
       .router_state_since = SINCE},
-     RUN_POLICY_PURGING_SWITCH_DELAY_NS,
+     UPLOAD_PURGE_TOGGLE_DELAY_NS,
      false,
      false},
 };
@@ -246,10 +246,11 @@ static void purging_moves_once_role_has_settled(void **state)
         struct monotime again;
 
         print_message("%s\n", purging_rows[i].rule);
-        assert_int_equal(run_policy_needs_purging_restart(&purging_rows[i].purging, now, &again),
-                         purging_rows[i].moves);
+        assert_int_equal(
+            run_policy_needs_restart_for_upload_purge(&purging_rows[i].purging, now, &again),
+            purging_rows[i].moves);
         assert_int_equal(again.ns, purging_rows[i].is_reevaluated
-                                       ? 100 * NS_PER_S + RUN_POLICY_PURGING_SWITCH_DELAY_NS
+                                       ? 100 * NS_PER_S + UPLOAD_PURGE_TOGGLE_DELAY_NS
                                        : MONOTIME_NEVER.ns);
     }
 }
@@ -258,21 +259,21 @@ static void purging_move_waits_for_idle_port(void **state)
 {
     const struct run_policy_upload_purge_inputs busy = {PURGING_DEFAULTS,
                                                         .has_active_transfers = true};
-    const struct monotime now = {200 * NS_PER_S + RUN_POLICY_PURGING_SWITCH_DELAY_NS};
+    const struct monotime now = {200 * NS_PER_S + UPLOAD_PURGE_TOGGLE_DELAY_NS};
     struct monotime again;
 
     (void)state;
-    assert_false(run_policy_needs_purging_restart(&busy, now, &again));
+    assert_false(run_policy_needs_restart_for_upload_purge(&busy, now, &again));
     assert_int_equal(again.ns, now.ns + NS_PER_S);
 }
 
 static void only_active_node_purges(void **state)
 {
     (void)state;
-    assert_false(run_policy_must_disable_purging(STANDBY, false));
-    assert_false(run_policy_must_disable_purging(STANDBY, true));
-    assert_false(run_policy_must_disable_purging(ACTIVE_ACTIVE, true));
-    assert_true(run_policy_must_disable_purging(ACTIVE_ACTIVE, false));
+    assert_false(run_policy_must_disable_upload_purge(STANDBY, false));
+    assert_false(run_policy_must_disable_upload_purge(STANDBY, true));
+    assert_false(run_policy_must_disable_upload_purge(ACTIVE_ACTIVE, true));
+    assert_true(run_policy_must_disable_upload_purge(ACTIVE_ACTIVE, false));
 }
 
 int main(void)

@@ -12,7 +12,7 @@
 #include "base/macro.h"
 #include "supervisord/policy/lb.h"
 
-#define REPORTS_SERVING       .has_forwarding_address = true, .reports_ready = true
+#define REPORTS_SERVING       .has_forwarding_address = true, .is_reported_ready = true
 #define REACHABLE_AND_SERVING REPORTS_SERVING, .is_reachable = true
 
 static void test_lb_state_follows_inputs(void **state)
@@ -38,7 +38,7 @@ static void test_lb_state_follows_inputs(void **state)
           .forwarding_path_state = VRRP_LB_PATH_WORKING},
          LB_NODE_STANDBY},
         {"it runs the former bundle",
-         {REACHABLE_AND_SERVING, .is_excluded = true,
+         {REACHABLE_AND_SERVING, .is_excluded_from_new_connections = true,
           .forwarding_path_state = VRRP_LB_PATH_WORKING},
          LB_NODE_STANDBY},
         {"a partition has just healed",
@@ -61,7 +61,7 @@ static void test_lb_state_follows_inputs(void **state)
          LB_NODE_SUSPECT},
         {"a switch drops them",
          {REACHABLE_AND_SERVING, .forwarding_path_state = VRRP_LB_PATH_BROKEN},
-         LB_NODE_PATH_DOWN},
+         LB_NODE_FORWARDING_PATH_DOWN},
         {"power-off",
          {REPORTS_SERVING, .forwarding_path_state = VRRP_LB_PATH_REPLY_OVERDUE},
          LB_NODE_UNREACHABLE},
@@ -79,22 +79,23 @@ static void test_lb_state_follows_inputs(void **state)
 
 static void test_leave_ends_when_idle_or_at_limit(void **state)
 {
-    struct lb_drain leave = {.last_busy_at = {5 * NS_PER_S}, .timeout_ns = 60 * NS_PER_S};
+    struct lb_drain_state leave = {.last_traffic_at = {5 * NS_PER_S}, .timeout_ns = 60 * NS_PER_S};
 
     (void)state;
     assert_int_equal(lb_drain_deadline(&leave).ns, 0);
     leave.started_at.ns = 100 * NS_PER_S;
-    assert_int_equal(lb_drain_deadline(&leave).ns, 100 * NS_PER_S + LB_DRAIN_IDLE_NS);
-    leave.last_busy_at.ns = 130 * NS_PER_S;
-    assert_int_equal(lb_drain_deadline(&leave).ns, 130 * NS_PER_S + LB_DRAIN_IDLE_NS);
-    leave.last_busy_at.ns = 159 * NS_PER_S;
+    assert_int_equal(lb_drain_deadline(&leave).ns, 100 * NS_PER_S + LB_DRAIN_IDLE_TIMEOUT_NS);
+    leave.last_traffic_at.ns = 130 * NS_PER_S;
+    assert_int_equal(lb_drain_deadline(&leave).ns, 130 * NS_PER_S + LB_DRAIN_IDLE_TIMEOUT_NS);
+    leave.last_traffic_at.ns = 159 * NS_PER_S;
     assert_int_equal(lb_drain_deadline(&leave).ns, 160 * NS_PER_S);
 }
 
 static void test_unanswered_syns_cause_backoff(void **state)
 {
-    struct lb_syn_backoff backoff = {.counted_syns = 0};
-    const struct monotime first = {NS_PER_S}, second = monotime_add(first, LB_SYN_BACKOFF_NS);
+    struct lb_syn_backoff backoff = {.last_unanswered_syn_count = 0};
+    const struct monotime first = {NS_PER_S},
+                          second = monotime_add(first, LB_SYN_BACKOFF_INITIAL_NS);
 
     (void)state;
     assert_false(lb_syn_backoff_update(&backoff, 2, first));
@@ -104,7 +105,7 @@ static void test_unanswered_syns_cause_backoff(void **state)
     assert_int_equal(backoff.ends_at.ns, second.ns);
     assert_false(lb_syn_backoff_update(&backoff, 9, second));
     assert_true(lb_syn_backoff_update(&backoff, 12, second));
-    assert_int_equal(backoff.ends_at.ns, second.ns + 2 * LB_SYN_BACKOFF_NS);
+    assert_int_equal(backoff.ends_at.ns, second.ns + 2 * LB_SYN_BACKOFF_INITIAL_NS);
     assert_false(lb_syn_backoff_update(&backoff, 0, second)); /* A SYN was answered. */
     assert_int_equal(backoff.ends_at.ns, 0);
 }

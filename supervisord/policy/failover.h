@@ -21,25 +21,26 @@
  *
  * role_test has a case for each rule, and policy_property_test runs three nodes with random inputs.
  */
-#ifndef SUPERVISORD_ROLE_H
-#define SUPERVISORD_ROLE_H
+#ifndef SUPERVISORD_POLICY_FAILOVER_H
+#define SUPERVISORD_POLICY_FAILOVER_H
 
-#include "supervisord/policy/role_verdict.h"
+#include "supervisord/policy/failover_decision.h"
 
-struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_history *memory,
-                                  struct monotime now);
+struct failover_decision failover_evaluate(const struct failover_inputs *inputs,
+                                           struct failover_history *history, struct monotime now);
 
 /*
  * Clears a registry's failures at an operator's request. The registry gets its start timeout before
  * it is evaluated again.
  */
-void role_clear_registry_failure(struct role_history *memory,
-                                 struct role_recovery_attempts *registry, struct monotime now);
+void failover_clear_registry_failure(struct failover_history *history,
+                                     struct registry_recovery_attempts *attempts,
+                                     struct monotime now);
 
 /* Drops all references to a registry that has been removed. */
-void role_remove_registry(struct role_history *memory,
-                          const struct role_recovery_attempts *registry);
+void failover_remove_registry(struct failover_history *history,
+                              const struct registry_recovery_attempts *attempts);
 
-const char *role_cause_text(enum role_cause cause);
+const char *failover_reason_text(enum failover_reason cause);
 
 #endif

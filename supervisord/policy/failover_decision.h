@@ -3,42 +3,42 @@
  * role_verdict - the result of role_evaluate() for one virtual router: whether this node may be
  * Active, and with which priority. Also defines the state kept between evaluations.
  */
-#ifndef SUPERVISORD_POLICY_ROLE_VERDICT_H
-#define SUPERVISORD_POLICY_ROLE_VERDICT_H
+#ifndef SUPERVISORD_POLICY_FAILOVER_DECISION_H
+#define SUPERVISORD_POLICY_FAILOVER_DECISION_H
 
-#include "supervisord/policy/role_inputs.h"
+#include "supervisord/policy/failover_inputs.h"
 
-enum role_cause {
-    ROLE_CAUSE_HEALTHY,
+enum failover_reason {
+    FAILOVER_REASON_HEALTHY,
     /* This node is a witness: it counts toward the cluster's majority but never becomes Active. */
-    ROLE_CAUSE_WITNESS,
-    ROLE_CAUSE_VRID_IN_USE,         /* A keepalived on this host uses the VRID. */
-    ROLE_CAUSE_STARTING,            /* Waiting for the first probe results after startup. */
-    ROLE_CAUSE_REQUIRED_PROBE_DOWN, /* A required local probe is down. */
-    ROLE_CAUSE_LOCAL_STORAGE_DOWN,  /* A required probe of the local object storage is down. */
-    ROLE_CAUSE_STORAGE_UNREACHABLE, /* The storage is unreachable from this node but works on another node. */
-    ROLE_CAUSE_REGISTRY_FAILED, /* The registry crash-loops, or its probe still fails after a restart. */
+    FAILOVER_REASON_WITNESS,
+    FAILOVER_REASON_VRID_IN_USE,         /* A keepalived on this host uses the VRID. */
+    FAILOVER_REASON_STARTING,            /* Waiting for the first probe results after startup. */
+    FAILOVER_REASON_REQUIRED_PROBE_DOWN, /* A required local probe is down. */
+    FAILOVER_REASON_LOCAL_STORAGE_DOWN,  /* A required probe of the local object storage is down. */
+    FAILOVER_REASON_STORAGE_UNREACHABLE, /* The storage is unreachable from this node but works on another node. */
+    FAILOVER_REASON_REGISTRY_FAILED, /* The registry crash-loops, or its probe still fails after a restart. */
     /* The registry has failed on all nodes, so the VIPs stay on this node. */
-    ROLE_CAUSE_FAILED_ON_ALL_NODES,
+    FAILOVER_REASON_FAILED_ON_ALL_NODES,
     /* regha-launcher is unavailable, so no registry can be started. */
-    ROLE_CAUSE_LAUNCHER_UNAVAILABLE,
-    ROLE_CAUSE_CONFIG_UNREADABLE, /* The registry's configuration cannot be read on this node. */
-    ROLE_CAUSE_REGISTRY_STOPPED,  /* An operator stopped the registry on this node. */
-    ROLE_CAUSE_ISOLATED,          /* No other node is reachable. */
-    ROLE_CAUSE_WRONG_NETWORK, /* The network of the VIPs is not (yet) configured on this host. */
-    ROLE_CAUSE_DRAINED,
-    ROLE_CAUSE_MAINTENANCE,
-    ROLE_CAUSE_HANDING_OVER, /* This node is handing the VIPs over to a successor that is ready. */
+    FAILOVER_REASON_LAUNCHER_UNAVAILABLE,
+    FAILOVER_REASON_CONFIG_UNREADABLE, /* The registry's configuration cannot be read on this node. */
+    FAILOVER_REASON_REGISTRY_STOPPED, /* An operator stopped the registry on this node. */
+    FAILOVER_REASON_ISOLATED,         /* No other node is reachable. */
+    FAILOVER_REASON_WRONG_NETWORK, /* The network of the VIPs is not (yet) configured on this host. */
+    FAILOVER_REASON_DRAINED,
+    FAILOVER_REASON_MAINTENANCE,
+    FAILOVER_REASON_HANDING_OVER, /* This node is handing the VIPs over to a successor that is ready. */
     /*
      * This node lowers its priority so that it does not disturb a handover between two other nodes.
      */
-    ROLE_CAUSE_OTHER_NODES_HANDOVER,
+    FAILOVER_REASON_PEER_HANDOVER,
     /* The registry fails because of its storage or upstream, and a failover would not help. */
-    ROLE_CAUSE_DEPENDENCY_FAILED,
-    ROLE_CAUSE_COUNT,
+    FAILOVER_REASON_DEPENDENCY_FAILED,
+    FAILOVER_REASON_COUNT,
 };
 
-struct role_verdict {
+struct failover_decision {
     bool may_become_active; /* This node may become Active. */
     /*
      * Release the VIPs and hand over to the announced successor. Set only if may_become_active is
@@ -48,7 +48,7 @@ struct role_verdict {
     /* This node is the announced target of a handover and takes over immediately. */
     bool is_successor;
     uint8_t priority; /* Priority to advertise. */
-    enum role_cause cause;
+    enum failover_reason cause;
     /* Index of the required probe, storage probe or registry behind `cause`; -1 if none. */
     int cause_index;
     uint32_t restart_registry_mask; /* Bit per registry: restart it because its probe fails. */
@@ -63,15 +63,15 @@ struct role_verdict {
 };
 
 /* State that role_evaluate() keeps between calls. Initially all zero. */
-struct role_history {
+struct failover_history {
     /* The first probe results after startup have arrived, or the wait for them has timed out. */
     bool is_startup_wait_over;
     /*
      * After a registry failure, this node advertises the lowest priority until this time; 0 if no
      * registry failed.
      */
-    struct monotime failed_until;
-    const struct role_recovery_attempts *failed_registry; /* Identifies the failed registry. */
+    struct monotime registry_failure_expires_at;
+    const struct registry_recovery_attempts *failed_registry; /* Identifies the failed registry. */
     /* The recorded registry failure (failed_until) expired in the current evaluation. */
     bool has_failure_expired;
     /* The registry failed because of its storage or upstream, which all nodes use. */
@@ -83,12 +83,12 @@ struct role_history {
     /*
      * When this node last lowered its priority because of a local storage failure; 0 means never.
      */
-    struct monotime storage_failover_at;
+    struct monotime last_storage_failover_at;
     /*
      * When a storage server was last unresponsive or being blocked by the circuit breaker; 0 means
      * never.
      */
-    struct monotime storage_unstable_at;
+    struct monotime storage_last_unstable_at;
     bool is_readonly;            /* The registries reject pushes. */
     bool is_stopped_for_storage; /* The registries are stopped because of the storage. */
     /*
@@ -97,7 +97,7 @@ struct role_history {
      */
     bool has_last_verdict;
     /* The last decision, which stays in effect while an operator has paused the node. */
-    struct role_verdict last_verdict;
+    struct failover_decision last_verdict;
 };
 
 #endif
