@@ -305,7 +305,7 @@ static int print_allowlist(const char *path)
      * Do not read the registries' own configuration files here: an error in one of them must not
      * prevent the launcher's allowlist from being generated.
      */
-    host_callbacks.get_registry_info = host_skip_registry_info;
+    host_callbacks.get_registry_info = host_get_registry_info_stub;
     const int r = settings_read(path, &host_callbacks, stderr, stderr, &settings);
     host_free(host);
     if (r < 0)

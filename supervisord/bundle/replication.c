@@ -373,11 +373,11 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     if (!entry || !local_bundle ||
         bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
         return false;
-    for (size_t i = 0; i < entry->local_info.referenced_files_bytes;
-         i += strlen(entry->local_info.referenced_files + i) + 1)
-        if (!bundle_has_file(&bundle, entry->local_info.referenced_files + i) &&
+    for (size_t i = 0; i < entry->local_file_info.referenced_files_bytes;
+         i += strlen(entry->local_file_info.referenced_files + i) + 1)
+        if (!bundle_has_file(&bundle, entry->local_file_info.referenced_files + i) &&
             !string_list_contains(settings->local_files, settings->local_files_bytes,
-                                  entry->local_info.referenced_files + i))
+                                  entry->local_file_info.referenced_files + i))
             return true;
     return false;
 }

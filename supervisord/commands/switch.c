@@ -135,7 +135,7 @@ static const char *get_handover_blocked_reason(const struct command_call *call,
 
 static int get_node_vrrp_priority(const struct world_router *router, const struct world_node *node)
 {
-    return *router_family_node_priority(&router->settings, &node->settings);
+    return *router_family_get_node_priority(&router->settings, &node->settings);
 }
 
 /*

@@ -80,7 +80,7 @@ static void check_local_s3_storage(const struct settings *settings,
                                    const struct settings_registry *registry,
                                    const struct settings_host_ops *host, FILE *err)
 {
-    const struct registry_info *registry_info;
+    const struct registry_config_info *registry_info;
     char interface[IFNAMSIZ];
     struct address address;
     struct url url;

@@ -48,6 +48,6 @@ void host_watch_schedule_network_scan(struct core *core, struct monotime now)
 
 void host_watch_poll_missing_address(struct core *core)
 {
-    if (core->world.settings->is_address_missing)
+    if (core->world.settings->is_own_address_missing)
         check_for_network_changes(core);
 }

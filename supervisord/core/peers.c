@@ -27,7 +27,8 @@
      NS_PER_S) /* Configuration drift is reported only after this time, because a starting node needs a moment to obtain the configuration digests. */
 
 _Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX, "each is told of");
-_Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
+_Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_SCOPE_PROBES_MAX,
+               "who has more is warned");
 _Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
 /* The raw cluster keys, kept in memory only while subkeys are computed from them. */

@@ -605,7 +605,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
          * not serve clients yet.
          */
         probe_set_start_grace_period(
-            probes, registry->settings.vip_probe,
+            probes, registry->settings.vip_probe_name,
             monotime_add(core->world.started_at, registry->settings.start_timeout_ns));
         if (registry->settings.readiness_probe[0] == '\0')
             continue;

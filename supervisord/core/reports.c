@@ -82,7 +82,7 @@ static void run_vip_probes_now(struct core *core, const struct world_router *rou
     for (size_t i = 0; i < core->world.registry_count; i++)
         if (core->world.registries[i]->tracked_router == router)
             probe_set_run_probe_now(core->world.probes,
-                                    core->world.registries[i]->settings.vip_probe, now);
+                                    core->world.registries[i]->settings.vip_probe_name, now);
 }
 
 static void handle_router_status(struct core *core, const struct vrrp_status *status,

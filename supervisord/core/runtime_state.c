@@ -114,8 +114,9 @@ static bool reuse_or_allocate_objects(const struct world *world, const struct se
     is_allocation_ok = new_state->routers && new_state->registries && new_state->nodes;
     for (size_t i = 0; is_allocation_ok && i < settings->router_count; i++)
         for (size_t family = 0; is_allocation_ok && family < ROUTER_FAMILY_COUNT; family++)
-            if (router_family_extract(settings, &settings->routers[i], router_families[family],
-                                      &object_settings))
+            if (router_family_build_vrrp_instance(settings, &settings->routers[i],
+                                                  router_address_families[family],
+                                                  &object_settings))
                 is_allocation_ok = reuse_or_allocate_router(world, &object_settings, new_state);
     for (size_t i = 0; is_allocation_ok && i < settings->registry_count; i++)
         is_allocation_ok = reuse_or_allocate_registry(world, &settings->registries[i], new_state);
@@ -214,8 +215,9 @@ static void apply_router_settings(const struct settings *settings, struct world 
 
     for (size_t i = 0; i < settings->router_count; i++)
         for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
-            if (router_family_extract(settings, &settings->routers[i], router_families[family],
-                                      &object_settings))
+            if (router_family_build_vrrp_instance(settings, &settings->routers[i],
+                                                  router_address_families[family],
+                                                  &object_settings))
                 new_state->routers[count++]->settings = object_settings;
     world_sync_group_assign_leaders(new_state);
     assign_vrid_aliases(new_state);
@@ -238,10 +240,10 @@ static void apply_registry_settings(const struct registry_cache *registry_cache,
             registry_cache_find(registry_cache, settings->registries[i].params.config_path);
 
         registry->settings = settings->registries[i];
-        registry->is_config_read = entry && entry->has_local_info;
+        registry->is_config_read = entry && entry->has_local_file_info;
         memset(registry->config_error, 0, sizeof(registry->config_error));
         if (entry)
-            memcpy(registry->config_error, entry->error, sizeof(registry->config_error));
+            memcpy(registry->config_error, entry->parse_error, sizeof(registry->config_error));
     }
 }
 

@@ -15,7 +15,7 @@ enum {
 static const struct wire_field job_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.untagged_retention_ns, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.min_blob_age_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(gc_job, settings.registry_pause_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.registry_pause_duration_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.unanswered_request_wait_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_INT_FIELD(gc_job, settings.max_requests_per_s),
     WIRE_BOOL_FIELD(gc_job, dry_run),

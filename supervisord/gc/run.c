@@ -200,7 +200,7 @@ static int set_timeout_error(const struct gc_run *gc_run)
     return err_set(
         gc_run->err, EAGAIN,
         "the manifests could not be listed within a close of %lld ms; raise gc.closed, or use --readonly",
-        (long long)(gc_run->job->settings.registry_pause_ns / NS_PER_MS));
+        (long long)(gc_run->job->settings.registry_pause_duration_ns / NS_PER_MS));
 }
 
 static struct monotime get_self_kill_time(struct monotime end)
@@ -497,7 +497,7 @@ static int pause_registries(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
     const int64_t duration_ns =
-        job->readonly ? job->restart_timeout_ns : job->settings.registry_pause_ns;
+        job->readonly ? job->restart_timeout_ns : job->settings.registry_pause_duration_ns;
 
     randombytes_buf(&gc_run->pause_id, sizeof(gc_run->pause_id));
     gc_run->pause_id |= 1;
@@ -621,7 +621,7 @@ static int run_sweep_phase(struct gc_run *gc_run)
     const int64_t time_between_pauses_ns =
         gc_run->job->readonly
             ? 0
-            : gc_run->job->settings.registry_pause_ns * REGISTRY_UPTIME_TO_PAUSE_RATIO;
+            : gc_run->job->settings.registry_pause_duration_ns * REGISTRY_UPTIME_TO_PAUSE_RATIO;
     int pauses_without_deletion = 0, r = rescan_while_registries_run(gc_run);
 
     while (r == 0 && has_garbage_left(gc_run)) {
@@ -652,10 +652,11 @@ static int acquire_lock(struct gc_run *gc_run)
             gc_run->err, ENOTSUP,
             "the store is not MinIO, Silo or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->node_list_digest);
-    const int r = store->driver->acquire_lock(
-        store, holder,
-        job->settings.registry_pause_ns + READONLY_PAUSE_EXTENSION_NS + STORAGE_RESPONSE_GRACE_NS +
-            SELF_KILL_DELAY_NS + job->settings.unanswered_request_wait_ns);
+    const int r = store->driver->acquire_lock(store, holder,
+                                              job->settings.registry_pause_duration_ns +
+                                                  READONLY_PAUSE_EXTENSION_NS +
+                                                  STORAGE_RESPONSE_GRACE_NS + SELF_KILL_DELAY_NS +
+                                                  job->settings.unanswered_request_wait_ns);
     gc_run->has_gc_lock = r == 0;
     return r < 0 ? r : store->driver->check_listing_consistency(store);
 }

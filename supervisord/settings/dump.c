@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "supervisord/settings/keys.h"
-#include "supervisord/settings/syntax/origin.h"
+#include "supervisord/settings/syntax/value_origin.h"
 
 #define INDENT_WIDTH 4
 
@@ -14,143 +14,147 @@ struct dump_writer {
     int depth;
 };
 
-static void write_indent(const struct dump_writer *dump)
+static void write_indent(const struct dump_writer *writer)
 {
-    fprintf(dump->out, "%*s", dump->depth * INDENT_WIDTH, "");
+    fprintf(writer->out, "%*s", writer->depth * INDENT_WIDTH, "");
 }
 
-static void write_origin(const struct dump_writer *dump, const struct value_origin *origin)
+static void write_origin_comment(const struct dump_writer *writer,
+                                 const struct value_origin *origin)
 {
     switch (origin->source) {
-    case ORIGIN_CONFIG_FILE:
-        fprintf(dump->out, " # %s:%u\n", origin->file, origin->line);
+    case VALUE_ORIGIN_CONFIG_FILE:
+        fprintf(writer->out, " # %s:%u\n", origin->file, origin->line);
         break;
-    case ORIGIN_FIXED_DEFAULT:
-        fputs(" # default\n", dump->out);
+    case VALUE_ORIGIN_FIXED_DEFAULT:
+        fputs(" # default\n", writer->out);
         break;
-    case ORIGIN_COMPUTED_DEFAULT:
-        fprintf(dump->out, " # derived from %s\n", origin->derived_from);
+    case VALUE_ORIGIN_COMPUTED_DEFAULT:
+        fprintf(writer->out, " # derived from %s\n", origin->computed_from);
         break;
     }
 }
 
-static void write_list(const struct dump_writer *dump, const struct config_key *key,
-                       const void *base)
+static void write_list(const struct dump_writer *writer, const struct config_key *key,
+                       const void *parent_struct)
 {
-    const size_t count = key_list_length(key, base);
+    const size_t count = config_key_list_length(key, parent_struct);
 
-    fputs("(", dump->out);
+    fputs("(", writer->out);
     for (size_t i = 0; i < count; i++) {
-        fputs(i > 0 ? ", " : " ", dump->out);
-        key_write_value(key, key_list_element(key, i, base), dump->out);
+        fputs(i > 0 ? ", " : " ", writer->out);
+        config_key_write_value(key, config_key_list_element(key, i, parent_struct), writer->out);
     }
-    fputs(count > 0 ? " )" : ")", dump->out);
+    fputs(count > 0 ? " )" : ")", writer->out);
 }
 
 /*
  * Writes one configuration key with its value and origin. For an unset key, writes a comment that
  * describes its default.
  */
-static void write_value(const struct dump_writer *dump, const struct config_key *key,
-                        const void *base)
+static void write_value(const struct dump_writer *writer, const struct config_key *key,
+                        const void *parent_struct)
 {
-    const void *field = (const char *)base + key->offset;
+    const void *field = (const char *)parent_struct + key->offset;
     const struct value_origin *origin =
-        origin_find(dump->settings->origins, field, ORIGIN_KIND_VALUE);
+        value_origin_find(writer->settings->origins, field, VALUE_ORIGIN_OF_FIELD);
 
     if (!origin && key->omit_if_unset)
         return;
-    write_indent(dump);
+    write_indent(writer);
     if (!origin) {
-        fprintf(dump->out, "# %s is not set: %s\n", key->name,
+        fprintf(writer->out, "# %s is not set: %s\n", key->name,
                 key->default_description ? key->default_description : "unknown here");
         return;
     }
     /* A masked secret is commented out, because the mask would be read back as a wrong value. */
-    fprintf(dump->out, "%s%s = ", key->is_secret ? "# " : "", key->name);
-    if (key->arity == KEY_ARITY_SINGLE_VALUE)
-        key_write_value(key, field, dump->out);
+    fprintf(writer->out, "%s%s = ", key->is_secret ? "# " : "", key->name);
+    if (key->arity == CONFIG_KEY_ARITY_SINGLE_VALUE)
+        config_key_write_value(key, field, writer->out);
     else
-        write_list(dump, key, base);
-    fputs(";", dump->out);
-    write_origin(dump, origin);
+        write_list(writer, key, parent_struct);
+    fputs(";", writer->out);
+    write_origin_comment(writer, origin);
 }
 
-static void write_group(struct dump_writer *dump, const struct config_key *keys, const void *base);
+static void write_group(struct dump_writer *writer, const struct config_key *keys,
+                        const void *parent_struct);
 
 /*
  * Writes the environment variables that regha itself sets for the registry. They are written as
  * comments, because they have no configuration key. The secret is masked.
  */
-static void write_generated_environment(struct dump_writer *dump,
+static void write_generated_environment(struct dump_writer *writer,
                                         const struct settings_registry *registry)
 {
     if (registry->has_generated_secret) {
-        write_indent(dump);
-        fputs("# REGISTRY_HTTP_SECRET: (derived from the cluster key)\n", dump->out);
+        write_indent(writer);
+        fputs("# REGISTRY_HTTP_SECRET: (derived from the cluster key)\n", writer->out);
     }
     if (registry->redirects_disabled) {
-        write_indent(dump);
+        write_indent(writer);
         fputs("# REGISTRY_STORAGE_REDIRECT_DISABLE=true: (no client can follow to its storage)\n",
-              dump->out);
+              writer->out);
     }
 }
 
-static void write_group_list(struct dump_writer *dump, const struct config_key *key,
-                             const void *base)
+static void write_group_list(struct dump_writer *writer, const struct config_key *key,
+                             const void *parent_struct)
 {
-    const size_t count = key_list_length(key, base);
+    const size_t count = config_key_list_length(key, parent_struct);
 
-    fprintf(dump->out, "%s = (\n", key->name);
-    dump->depth++;
+    fprintf(writer->out, "%s = (\n", key->name);
+    writer->depth++;
     for (size_t i = 0; i < count; i++) {
-        const void *element = key_list_element(key, i, base);
+        const void *element = config_key_list_element(key, i, parent_struct);
         const struct value_origin *origin =
-            origin_find(dump->settings->origins, element, ORIGIN_KIND_GROUP);
-        write_indent(dump);
-        fputs("{", dump->out);
-        if (origin && origin->source == ORIGIN_COMPUTED_DEFAULT)
-            write_origin(dump, origin);
+            value_origin_find(writer->settings->origins, element, VALUE_ORIGIN_OF_GROUP);
+        write_indent(writer);
+        fputs("{", writer->out);
+        if (origin && origin->source == VALUE_ORIGIN_COMPUTED_DEFAULT)
+            write_origin_comment(writer, origin);
         else
-            fputs("\n", dump->out);
-        dump->depth++;
-        write_group(dump, key->members, element);
+            fputs("\n", writer->out);
+        writer->depth++;
+        write_group(writer, key->members, element);
         if (strcmp(key->name, "registries") == 0)
-            write_generated_environment(dump, element);
-        dump->depth--;
-        write_indent(dump);
-        fputs(i + 1 < count ? "},\n" : "}\n", dump->out);
+            write_generated_environment(writer, element);
+        writer->depth--;
+        write_indent(writer);
+        fputs(i + 1 < count ? "},\n" : "}\n", writer->out);
     }
-    dump->depth--;
-    write_indent(dump);
-    fputs(");\n", dump->out);
+    writer->depth--;
+    write_indent(writer);
+    fputs(");\n", writer->out);
 }
 
-static void write_group_member(struct dump_writer *dump, const struct config_key *key,
-                               const void *base)
+static void write_group_member(struct dump_writer *writer, const struct config_key *key,
+                               const void *parent_struct)
 {
-    if (key->kind == KEY_KIND_GROUP_LIST && key->omit_if_unset && key_list_length(key, base) == 0)
+    if (key->kind == CONFIG_KEY_KIND_GROUP_LIST && key->omit_if_unset &&
+        config_key_list_length(key, parent_struct) == 0)
         return;
-    if (key->kind == KEY_KIND_GROUP_LIST) {
-        write_indent(dump);
-        write_group_list(dump, key, base);
-    } else if (key->kind == KEY_KIND_GROUP) {
-        write_indent(dump);
-        fprintf(dump->out, "%s = {\n", key->name);
-        dump->depth++;
-        write_group(dump, key->members, (const char *)base + key->offset);
-        dump->depth--;
-        write_indent(dump);
-        fputs("};\n", dump->out);
+    if (key->kind == CONFIG_KEY_KIND_GROUP_LIST) {
+        write_indent(writer);
+        write_group_list(writer, key, parent_struct);
+    } else if (key->kind == CONFIG_KEY_KIND_GROUP) {
+        write_indent(writer);
+        fprintf(writer->out, "%s = {\n", key->name);
+        writer->depth++;
+        write_group(writer, key->members, (const char *)parent_struct + key->offset);
+        writer->depth--;
+        write_indent(writer);
+        fputs("};\n", writer->out);
     } else {
-        write_value(dump, key, base);
+        write_value(writer, key, parent_struct);
     }
 }
 
-static void write_group(struct dump_writer *dump, const struct config_key *keys, const void *base)
+static void write_group(struct dump_writer *writer, const struct config_key *keys,
+                        const void *parent_struct)
 {
     for (const struct config_key *key = keys; key->name; key++)
-        write_group_member(dump, key, base);
+        write_group_member(writer, key, parent_struct);
 }
 
 static void write_header(const struct settings *settings, FILE *out)
@@ -166,10 +170,10 @@ static void write_header(const struct settings *settings, FILE *out)
                     settings->registries[i].params.config_path);
 }
 
-void dump_write(const struct settings *settings, FILE *out)
+void dump_write_effective_config(const struct settings *settings, FILE *out)
 {
-    struct dump_writer dump = {.settings = settings, .out = out};
+    struct dump_writer writer = {.settings = settings, .out = out};
 
     write_header(settings, out);
-    write_group(&dump, settings_keys_get_root_table(), settings);
+    write_group(&writer, settings_keys_get_root_table(), settings);
 }

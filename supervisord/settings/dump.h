@@ -11,6 +11,6 @@
 
 #include "supervisord/settings/model/model.h"
 
-void dump_write(const struct settings *settings, FILE *out);
+void dump_write_effective_config(const struct settings *settings, FILE *out);
 
 #endif

@@ -27,8 +27,8 @@
  * Mode bits that a secret file must not have. A systemd credential may be group-readable, because
  * systemd grants access through an ACL, whose mask appears in the group bits.
  */
-#define SECRET_FILE_FORBIDDEN_MODE (S_IRWXG | S_IRWXO)
-#define FORBIDDEN_CREDENTIAL_MODE  (S_IWGRP | S_IRWXO)
+#define SECRET_FILE_FORBIDDEN_MODE        (S_IRWXG | S_IRWXO)
+#define SYSTEMD_CREDENTIAL_FORBIDDEN_MODE (S_IWGRP | S_IRWXO)
 
 struct registry_info_entry {
     char path[REGISTRY_PATH_BYTES];
@@ -129,19 +129,20 @@ static int parse_config_with_environment(const struct registry_params *params,
                                          struct registry_config_info *info,
                                          struct registry_storage *storage, struct err *err)
 {
-    char lines[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
+    char environment_text[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
     struct registry_environment environment;
     const struct registry_config_source source = {
         config->bytes, config->length_bytes, environment.variables,
         registry_binary_detect_major_version(params->argv)};
     struct err environment_err;
-    const int environment_result = registry_environment_file_load_and_merge(
-        REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params), lines, &environment, &environment_err);
+    const int environment_result =
+        registry_environment_file_load_and_merge(REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params),
+                                                 environment_text, &environment, &environment_err);
     const bool is_invalid = environment_result == -EINVAL || environment_result == -EFBIG;
     const int r = is_invalid ? err_set(err, EINVAL, "%s", environment_err.text)
                              : registry_yaml_parse_with_environment(&source, info, storage, err);
 
-    explicit_bzero(lines, sizeof(lines));
+    explicit_bzero(environment_text, sizeof(environment_text));
     if (environment_result == 0 || is_invalid)
         return r;
     const unsigned version = source.major_version == 2   ? REGISTRY_2
@@ -182,7 +183,7 @@ static int read_registry_info(struct registry_info_entry *entry,
     return 0;
 }
 
-static struct registry_info_entry *find_entry(struct host *host, const char *path)
+static struct registry_info_entry *find_registry_info_entry(struct host *host, const char *path)
 {
     for (size_t i = 0; i < host->registry_entry_count; i++)
         if (strcmp(host->registry_entries[i].path, path) == 0)
@@ -194,7 +195,7 @@ static int get_registry_info(void *owner, const struct registry_params *params,
                              const struct registry_config_info **ret_info)
 {
     struct host *host = owner;
-    struct registry_info_entry *entry = find_entry(host, params->config_path);
+    struct registry_info_entry *entry = find_registry_info_entry(host, params->config_path);
 
     if (!entry && host->registry_entry_count == SETTINGS_REGISTRIES_MAX)
         return -ENOMEM;
@@ -208,8 +209,8 @@ static int get_registry_info(void *owner, const struct registry_params *params,
     return entry->result;
 }
 
-int host_skip_registry_info(void *owner, const struct registry_params *params,
-                            const struct registry_config_info **ret_info)
+int host_get_registry_info_stub(void *owner, const struct registry_params *params,
+                                const struct registry_config_info **ret_info)
 {
     (void)owner;
     (void)params;
@@ -219,7 +220,7 @@ int host_skip_registry_info(void *owner, const struct registry_params *params,
 
 static const char *get_registry_error(void *owner, const char *path)
 {
-    const struct registry_info_entry *entry = find_entry(owner, path);
+    const struct registry_info_entry *entry = find_registry_info_entry(owner, path);
 
     return entry && entry->result < 0 ? entry->err.text : NULL;
 }
@@ -264,16 +265,16 @@ static int read_key_file(const char *path, mode_t forbidden_mode,
 
 int host_read_cluster_key(const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES])
 {
-    const char *credentials = getenv("CREDENTIALS_DIRECTORY");
+    const char *credentials_dir = getenv("CREDENTIALS_DIRECTORY");
     const char *name = strrchr(path, '/');
     char credential_path[PATH_MAX];
 
-    if (credentials && name) {
+    if (credentials_dir && name) {
         const int length =
-            snprintf(credential_path, sizeof(credential_path), "%s%s", credentials, name);
+            snprintf(credential_path, sizeof(credential_path), "%s%s", credentials_dir, name);
         if (length > 0 && (size_t)length < sizeof(credential_path) &&
             access(credential_path, F_OK) == 0)
-            return read_key_file(credential_path, FORBIDDEN_CREDENTIAL_MODE, key);
+            return read_key_file(credential_path, SYSTEMD_CREDENTIAL_FORBIDDEN_MODE, key);
     }
     return read_key_file(path, SECRET_FILE_FORBIDDEN_MODE, key);
 }
@@ -284,7 +285,7 @@ static int read_cluster_key(void *owner, const char *path, uint8_t key[HOST_CLUS
     return host_read_cluster_key(path, key);
 }
 
-static int check_user(void *owner, const char *name)
+static int check_non_root_user_exists(void *owner, const char *name)
 {
     const struct passwd *user = getpwnam(name);
 
@@ -305,10 +306,10 @@ static int check_executable(void *owner, const char *path)
 }
 
 static int check_file_as_user(void *owner, const char *user, const char *path,
-                              int64_t *ret_remaining_s)
+                              int64_t *ret_cert_validity_s)
 {
     (void)owner;
-    return host_file_check_as_user(user, path, ret_remaining_s);
+    return host_file_check_as_user(user, path, ret_cert_validity_s);
 }
 
 static int detect_registry_version(void *owner, const char *path)
@@ -406,13 +407,13 @@ static int read_password(void *owner, const char *path,
     if (r < 0)
         return r;
     const size_t length = strcspn(file.bytes, "\r\n");
-    const bool is_open_to_others = (file.stat.st_mode & SECRET_FILE_FORBIDDEN_MODE) != 0;
-    const bool is_usable = !is_open_to_others && is_valid_password(file.bytes, length);
+    const bool is_accessible_to_others = (file.stat.st_mode & SECRET_FILE_FORBIDDEN_MODE) != 0;
+    const bool is_usable = !is_accessible_to_others && is_valid_password(file.bytes, length);
     memset(password, 0, VRRP_PARAMS_PASSWORD_BYTES + 1);
     if (is_usable)
         memcpy(password, file.bytes, length);
     sodium_memzero(file.bytes, file.length_bytes);
-    if (is_open_to_others)
+    if (is_accessible_to_others)
         return err_set(err, EPERM, "%s can be read by others than its owner, must have mode 0600",
                        path);
     return is_usable ? 0
@@ -432,7 +433,7 @@ struct settings_host_ops host_get_callbacks(struct host *host)
                                       .check_credential_file = check_credential_file,
                                       .check_file_readable = check_file_readable,
                                       .read_password = read_password,
-                                      .check_user = check_user,
+                                      .check_non_root_user = check_non_root_user_exists,
                                       .check_executable = check_executable,
                                       .can_user_execute = can_user_execute,
                                       .detect_registry_version = detect_registry_version,

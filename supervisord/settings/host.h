@@ -32,8 +32,8 @@ struct settings_host_ops host_get_callbacks(struct host *host);
  * A get_registry_info callback that always returns -EAGAIN, for callers that do not need the
  * registries' config.yml.
  */
-int host_skip_registry_info(void *owner, const struct registry_params *params,
-                            const struct registry_config_info **ret_info);
+int host_get_registry_info_stub(void *owner, const struct registry_params *params,
+                                const struct registry_config_info **ret_info);
 
 /*
  * host_parse_registry_config() parses a registry's config.yml together with its environment. A

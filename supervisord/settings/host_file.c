@@ -19,15 +19,15 @@ struct file_check_reply {
     int64_t cert_validity_s;
 };
 
-struct check_request {
+struct file_read_check {
     const struct passwd *user;
     const char *path;
     int reply_fd; /* Pipe to which the child writes its reply. */
 };
 
-static int check_request(void *argument)
+static int file_read_check(void *argument)
 {
-    const struct check_request *request = argument;
+    const struct file_read_check *request = argument;
     struct file_check_reply reply = {-ENOSYS, INT64_MAX};
     struct file file;
     struct err err;
@@ -50,7 +50,7 @@ int host_file_check_as_user(const char *user, const char *path, int64_t *ret_cer
     int fds[2];
 
     *ret_cert_validity_s = INT64_MAX;
-    struct check_request request = {geteuid() == 0 ? getpwnam(user) : NULL, path, -1};
+    struct file_read_check request = {geteuid() == 0 ? getpwnam(user) : NULL, path, -1};
     if (!request.user || pipe(fds) < 0)
         return -ENOSYS;
     CLEANUP(cleanup_close)
@@ -58,7 +58,7 @@ int host_file_check_as_user(const char *user, const char *path, int64_t *ret_cer
     CLEANUP(cleanup_close)
     int reply_fd = fds[1];
     request.reply_fd = reply_fd;
-    const int child = process_start_child(check_request, &request);
+    const int child = process_start_child(file_read_check, &request);
     if (child < 0 || process_reap_child(child) != 0 ||
         read(read_fd, &reply, sizeof(reply)) != sizeof(reply))
         return -ENOSYS;

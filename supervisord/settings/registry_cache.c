@@ -41,9 +41,9 @@ static int get_cached_registry_info(void *owner, const struct registry_params *p
     const struct registry_cache_entry *entry =
         registry_cache_find(host_get_user_data(owner), params->config_path);
 
-    if (!entry || !(entry->has_local_info || entry->has_bundle_info))
+    if (!entry || !(entry->has_local_file_info || entry->has_bundle_info))
         return -EAGAIN;
-    *ret_info = entry->has_bundle_info ? &entry->merged_info : &entry->local_info;
+    *ret_info = entry->has_bundle_info ? &entry->merged_info : &entry->local_file_info;
     return 0;
 }
 
@@ -147,23 +147,23 @@ static int parse_memfd(int fd, size_t length_bytes, struct parsed_config *ret_pa
     return r;
 }
 
-static void merge_local_and_bundle_info(struct registry_cache_entry *entry)
+static void merge_local_and_bundle_config(struct registry_cache_entry *entry)
 {
     entry->merged_info = entry->bundle_info;
-    if (!entry->has_local_info)
+    if (!entry->has_local_file_info)
         return;
-    entry->merged_info.has_http_secret = entry->local_info.has_http_secret;
-    entry->merged_info.referenced_files_bytes = entry->local_info.referenced_files_bytes;
-    memcpy(entry->merged_info.referenced_files, entry->local_info.referenced_files,
+    entry->merged_info.has_http_secret = entry->local_file_info.has_http_secret;
+    entry->merged_info.referenced_files_bytes = entry->local_file_info.referenced_files_bytes;
+    memcpy(entry->merged_info.referenced_files, entry->local_file_info.referenced_files,
            sizeof(entry->merged_info.referenced_files));
     /*
      * Take the redirect settings from this node's files, because regha uses them to decide whether
      * to disable redirects in the local registry's environment.
      */
-    entry->merged_info.download_redirect_target = entry->local_info.download_redirect_target;
+    entry->merged_info.download_redirect_target = entry->local_file_info.download_redirect_target;
     entry->merged_info.has_explicit_redirect_setting =
-        entry->local_info.has_explicit_redirect_setting;
-    entry->merged_info.has_redirect_endpoint = entry->local_info.has_redirect_endpoint;
+        entry->local_file_info.has_explicit_redirect_setting;
+    entry->merged_info.has_redirect_endpoint = entry->local_file_info.has_redirect_endpoint;
 }
 
 int registry_cache_update(struct registry_cache *cache, const char *path, int fd,
@@ -179,19 +179,19 @@ int registry_cache_update(struct registry_cache *cache, const char *path, int fd
     memset(&parsed_config, 0, sizeof(parsed_config));
     const int r = parse_memfd(fd, length_bytes, &parsed_config, err);
     if (r < 0) {
-        snprintf(entry->error, sizeof(entry->error), "%.191s", err->text);
+        snprintf(entry->parse_error, sizeof(entry->parse_error), "%.191s", err->text);
         return r;
     }
-    entry->error[0] = '\0';
+    entry->parse_error[0] = '\0';
     const bool is_unchanged =
-        entry->has_local_info &&
-        memcmp(&entry->local_info, &parsed_config.info, sizeof(parsed_config.info)) == 0 &&
+        entry->has_local_file_info &&
+        memcmp(&entry->local_file_info, &parsed_config.info, sizeof(parsed_config.info)) == 0 &&
         memcmp(&entry->local_s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3)) == 0;
-    memcpy(&entry->local_info, &parsed_config.info, sizeof(parsed_config.info));
+    memcpy(&entry->local_file_info, &parsed_config.info, sizeof(parsed_config.info));
     memcpy(&entry->local_s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3));
     explicit_bzero(&parsed_config, sizeof(parsed_config));
-    entry->has_local_info = true;
-    merge_local_and_bundle_info(entry);
+    entry->has_local_file_info = true;
+    merge_local_and_bundle_config(entry);
     return !is_unchanged;
 }
 
@@ -216,7 +216,7 @@ bool registry_cache_set_active_bundle(struct registry_cache *cache, const char *
     memcpy(&entry->bundle_info, &parsed_config.info, sizeof(parsed_config.info));
     memcpy(&entry->bundle_s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3));
     explicit_bzero(&parsed_config, sizeof(parsed_config));
-    merge_local_and_bundle_info(entry);
+    merge_local_and_bundle_config(entry);
     return has_changed;
 }
 
@@ -228,7 +228,7 @@ int registry_cache_get_s3_config(const struct registry_cache *cache, const char 
     if (!entry)
         return -ENOENT;
     const struct registry_config_info *active_info =
-        entry->has_bundle_info ? &entry->bundle_info : &entry->local_info;
+        entry->has_bundle_info ? &entry->bundle_info : &entry->local_file_info;
     if (!active_info->is_storage_accessible || active_info->bucket[0] == '\0')
         return -ENOENT;
     *ret_s3 = entry->has_bundle_info ? entry->bundle_s3 : entry->local_s3;

@@ -18,8 +18,8 @@
 struct registry_cache_entry {
     /* Path of the registry's configuration; "" if the entry is unused. */
     char path[REGISTRY_PATH_BYTES];
-    bool has_local_info;
-    struct registry_config_info local_info;
+    bool has_local_file_info;
+    struct registry_config_info local_file_info;
     bool has_bundle_info;
     char bundle_digest[DIGEST_TEXT_BYTES];
     /*
@@ -34,7 +34,7 @@ struct registry_cache_entry {
     struct registry_config_info merged_info;
     /* S3 settings from this node's files and from the active bundle. Both contain secrets. */
     struct s3_config local_s3, bundle_s3;
-    char error[192]; /* Why the files last read by the launcher could not be parsed, or "". */
+    char parse_error[192]; /* Why the files last read by the launcher could not be parsed, or "". */
 };
 
 struct registry_cache {

@@ -8,7 +8,7 @@
 
 #include "probes/message.h"
 #include "supervisord/distribution/registry_endpoint.h"
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 #include "supervisord/settings/dump.h"
 #include "supervisord/settings/keys.h"
 #include "supervisord/settings/model/router_family.h"
@@ -26,36 +26,36 @@ struct settings_loader {
 
 static int fill_defaults_and_validate(struct settings_loader *loader)
 {
-    struct derive_context derive = {.settings = loader->settings,
-                                    .host = loader->host,
-                                    .reporter = {.settings = loader->settings,
-                                                 .main_path = loader->path,
-                                                 .errors = &loader->errors,
-                                                 .warnings = &loader->warnings}};
+    struct defaults_context defaults = {.settings = loader->settings,
+                                        .host = loader->host,
+                                        .reporter = {.settings = loader->settings,
+                                                     .main_config_path = loader->path,
+                                                     .errors = &loader->errors,
+                                                     .warnings = &loader->warnings}};
 
-    derive_all_defaults(&derive);
-    if (settings_report_all(&derive.reporter) < 0 ||
-        origin_table_is_incomplete(loader->settings->origins))
+    settings_all_fill_defaults(&defaults);
+    if (settings_report_all_findings(&defaults.reporter) < 0 ||
+        value_origin_table_is_incomplete(loader->settings->origins))
         return -ENOMEM;
     return loader->errors.count > 0 ? -EINVAL : 0;
 }
 
 static int load_settings_file(struct settings_loader *loader)
 {
-    struct settings_parser parse = {.arena = loader->arena, .errors = &loader->errors};
+    struct settings_parser parser = {.arena = loader->arena, .errors = &loader->errors};
     struct settings_text text;
 
     loader->settings = arena_allocate(loader->arena, 1, sizeof(*loader->settings));
-    parse.origins = origin_table_new(loader->arena);
-    if (!loader->settings || !parse.origins)
+    parser.origins = value_origin_table_new(loader->arena);
+    if (!loader->settings || !parser.origins)
         return -ENOMEM;
     loader->settings->arena = loader->arena;
-    loader->settings->origins = parse.origins;
+    loader->settings->origins = parser.origins;
     int result = settings_text_read(loader->path, loader->arena, &loader->errors, &text);
     if (result < 0)
         return result;
     loader->settings->config_text_hash = settings_text_hash(&text);
-    result = settings_parse_text(&parse, &text, settings_keys_get_root_table(), loader->settings);
+    result = settings_parse_text(&parser, &text, settings_keys_get_root_table(), loader->settings);
     return result < 0 ? result : fill_defaults_and_validate(loader);
 }
 
@@ -153,12 +153,12 @@ void settings_free(struct settings *settings)
 
 void settings_dump(const struct settings *settings, FILE *out)
 {
-    dump_write(settings, out);
+    dump_write_effective_config(settings, out);
 }
 
 void settings_write_key_reference(FILE *out)
 {
-    key_write_reference(settings_keys_get_root_table(), "", out);
+    config_key_write_documentation(settings_keys_get_root_table(), "", out);
 }
 
 /*
@@ -172,19 +172,21 @@ struct allowlist_writer {
     FILE *out;
 };
 
-static void allow_program(struct allowlist_writer *writer, const char *kind, const char *path)
+static void write_program_allowlist_entry(struct allowlist_writer *writer, const char *program_kind,
+                                          const char *path)
 {
     char line[SETTINGS_PATH_BYTES + SETTINGS_NAME_BYTES + 16];
 
-    snprintf(line, sizeof(line), "\n@%s %s %s\n", kind, writer->user, path);
+    snprintf(line, sizeof(line), "\n@%s %s %s\n", program_kind, writer->user, path);
     if (fflush(writer->out) == 0 && !strstr(writer->text, line))
         fputs(line + 1, writer->out);
 }
 
-static void allow_hooks(struct allowlist_writer *writer, const char *paths, size_t paths_bytes)
+static void write_hook_allowlist_entries(struct allowlist_writer *writer, const char *paths,
+                                         size_t paths_bytes)
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        allow_program(writer, "hook", paths + i);
+        write_program_allowlist_entry(writer, "hook", paths + i);
 }
 
 static void write_allowlist_entries(const struct settings *settings,
@@ -195,14 +197,17 @@ static void write_allowlist_entries(const struct settings *settings,
         fprintf(writer->out, "%s %s %s\n", settings->registries[i].params.name,
                 settings->registries[i].user, settings->registries[i].params.argv);
     for (size_t i = 0; i < settings->router_count; i++)
-        allow_hooks(writer, settings->routers[i].hook_paths, settings->routers[i].hook_paths_bytes);
+        write_hook_allowlist_entries(writer, settings->routers[i].hook_paths,
+                                     settings->routers[i].hook_paths_bytes);
     for (size_t i = 0; i < settings->registry_count; i++)
-        allow_hooks(writer, settings->registries[i].hook_paths,
-                    settings->registries[i].hook_paths_bytes);
-    allow_hooks(writer, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
+        write_hook_allowlist_entries(writer, settings->registries[i].hook_paths,
+                                     settings->registries[i].hook_paths_bytes);
+    write_hook_allowlist_entries(writer, settings->hooks.hook_paths,
+                                 settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (settings->probes[i].type == PROBE_TYPE_EXEC)
-            allow_program(writer, "exec", probe_target_url_get_program(&settings->probes[i]));
+            write_program_allowlist_entry(writer, "exec",
+                                          probe_target_url_get_program(&settings->probes[i]));
 }
 
 void settings_write_allowlist(const struct settings *settings, FILE *out)

@@ -202,7 +202,7 @@ int setup_machine_inspect(struct setup_machine *machine,
     if (r < 0)
         return r;
     machine->host_ops = host_get_callbacks(machine->host);
-    machine->host_ops.get_registry_info = host_skip_registry_info;
+    machine->host_ops.get_registry_info = host_get_registry_info_stub;
     read_regha_config(machine);
     read_registry_config(machine);
     read_minio_config(&machine->guessed_values);

@@ -22,11 +22,11 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
     char names[NODE_NAMES_BYTES] = "";
     size_t reachable_count = 0, unreachable_count = 0, pull_failure_count = 0;
 
-    for (size_t i = 0; i < world->node_count && registry->settings.vip_probe[0] != '\0'; i++) {
+    for (size_t i = 0; i < world->node_count && registry->settings.vip_probe_name[0] != '\0'; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *result =
             world_node_has_recent_status(node, now)
-                ? peer_status_probe(&node->status, registry->settings.vip_probe)
+                ? peer_status_probe(&node->status, registry->settings.vip_probe_name)
                 : NULL;
 
         reachable_count += result && result->health == PROBE_HEALTH_UP;
@@ -62,7 +62,7 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *result =
-            peer_status_probe(&node->status, registry->settings.vip_probe);
+            peer_status_probe(&node->status, registry->settings.vip_probe_name);
 
         if (!result || result->image_pull_error == PROBE_PULL_ERROR_NONE ||
             !world_node_has_recent_status(node, now))
@@ -79,7 +79,7 @@ const struct world_registry *world_vip_health_find_probed_registry(const struct 
                                                                    const char *probe_name)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (strcmp(world->registries[i]->settings.vip_probe, probe_name) == 0)
+        if (strcmp(world->registries[i]->settings.vip_probe_name, probe_name) == 0)
             return world->registries[i];
     return NULL;
 }

@@ -206,7 +206,7 @@ struct settings_host_ops host_fixture_settings(struct host_fixture *fixture)
                                       .read_password = read_password,
                                       .check_file_readable = find_file,
                                       .check_file_as_user = inspect_file,
-                                      .check_user = find_user,
+                                      .check_non_root_user = find_user,
                                       .check_executable = find_binary,
                                       .detect_registry_version = find_release,
                                       .can_user_execute = may_run,

@@ -484,7 +484,7 @@ void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_inde
 {
     struct world_node *node = &fixture->peers[node_index];
 
-    SET_TEXT(fixture->registries[0].settings.vip_probe, "registry-vip");
+    SET_TEXT(fixture->registries[0].settings.vip_probe_name, "registry-vip");
     node->status_received_at = fixture->now;
     node->status.probe_count = 1;
     node->status.probes[0] =

@@ -51,7 +51,8 @@ static int64_t get_worst_case_takeover_ns(const struct settings *settings,
         const int64_t node_skew_ns =
             node->is_witness
                 ? 0
-                : get_skew_time_ns(router, *router_family_node_priority(&router->settings, node));
+                : get_skew_time_ns(router,
+                                   *router_family_get_node_priority(&router->settings, node));
 
         max_skew_ns = MAX(node_skew_ns, max_skew_ns);
     }
@@ -119,16 +120,16 @@ static void add_probe_timer_rows(struct field_iterator *iterator, const struct p
 }
 
 static void add_breaker_timer_rows(struct field_iterator *iterator,
-                                   const struct settings_breaker *breaker)
+                                   const struct settings_circuit_breaker *breaker)
 {
     if (breaker->monitored_peer_count == 0 || breaker->max_blocked_peers == 0)
         return;
     add_timer_row(iterator, "breaker-connect", "", breaker->connect_timeout_ns,
                   "without a connection until a peer is in doubt");
-    add_timer_row(iterator, "breaker-silence", "", breaker->min_host_silence_ns,
+    add_timer_row(iterator, "breaker-silence", "", breaker->min_host_unreachable_ns,
                   "nothing heard of its host until that is silent");
     add_timer_row(
-        iterator, "breaker-answer", "", breaker->answer_timeout_ns,
+        iterator, "breaker-answer", "", breaker->response_timeout_ns,
         "without an answer until it is cut off though its host is heard; longer after slow answers");
 }
 

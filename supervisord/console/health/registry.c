@@ -352,7 +352,7 @@ static bool check_for_failing_image_pulls(struct health_report *report,
 
     if (!cause)
         return false;
-    snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe,
+    snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe_name,
              reporting_node ? " on " : "", reporting_node ? reporting_node->settings.name : "");
     health_report_add_issue(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
                             "pulls from registry %s %s at its virtual address: %s",
@@ -369,7 +369,7 @@ static void check_vip_reachability(struct health_report *report,
 {
     const struct probe_state *local_vip_probe =
         report->world->probes
-            ? probe_set_find_state(report->world->probes, registry->settings.vip_probe)
+            ? probe_set_find_state(report->world->probes, registry->settings.vip_probe_name)
             : NULL;
     const bool fails_locally = local_vip_probe && local_vip_probe->health == PROBE_HEALTH_DOWN;
     char names[128], hint[80];
@@ -381,7 +381,7 @@ static void check_vip_reachability(struct health_report *report,
         return;
     if (names[0] == '\0')
         return;
-    snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
+    snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe_name,
              fails_locally ? "" : " on these nodes");
     health_report_add_issue(
         report, reachability == WORLD_VIP_UNREACHABLE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,

@@ -243,15 +243,15 @@ collect_peer_inputs(const struct monitored_storage_peer *peer)
 static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inputs *inputs,
                                    struct monotime now)
 {
-    const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
+    const struct settings_circuit_breaker *settings = &breakers->core->world.settings->breaker;
 
     memset(inputs, 0, sizeof(*inputs));
     inputs->params = (struct breaker_params){
         .probe_interval_ns = HEALTHY_PEER_PROBE_INTERVAL_NS,
         .suspect_probe_interval_ns = SUSPECT_PEER_PROBE_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
-        .answer_timeout_ns = settings->answer_timeout_ns,
-        .host_silence_timeout_ns = settings->min_host_silence_ns,
+        .answer_timeout_ns = settings->response_timeout_ns,
+        .host_silence_timeout_ns = settings->min_host_unreachable_ns,
         .max_open_breakers = (unsigned)settings->max_blocked_peers,
         .drives_per_node = (unsigned)settings->drives_per_node,
         .drives_per_erasure_set = (unsigned)settings->drives_per_set,
@@ -501,7 +501,7 @@ static void rebuild_storage_peer_list(struct breakers *breakers,
                                       struct monitored_storage_peer **old_peers,
                                       size_t old_peer_count)
 {
-    const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
+    const struct settings_circuit_breaker *settings = &breakers->core->world.settings->breaker;
     size_t old_peer_indexes[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;

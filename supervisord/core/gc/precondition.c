@@ -93,15 +93,15 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
  * Returns the values read from the registry's configuration, such as its bucket and root directory;
  * NULL if they are unknown.
  */
-static const struct registry_info *find_registry_info(const struct core *core,
-                                                      const struct world_registry *registry)
+static const struct registry_config_info *find_registry_info(const struct core *core,
+                                                             const struct world_registry *registry)
 {
     const struct registry_cache_entry *entry =
         registry_cache_find(&core->registry_cache, registry->settings.params.config_path);
 
     if (entry && entry->has_bundle_info)
         return &entry->bundle_info;
-    return entry && entry->has_local_info ? &entry->local_info : NULL;
+    return entry && entry->has_local_file_info ? &entry->local_file_info : NULL;
 }
 
 /* Compares two paths, ignoring slashes. */
@@ -119,11 +119,11 @@ static int check_no_other_registry_uses_storage(const struct core *core,
                                                 const struct world_registry *registry,
                                                 struct err *err)
 {
-    const struct registry_info *own_config = find_registry_info(core, registry);
+    const struct registry_config_info *own_config = find_registry_info(core, registry);
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *other_registry = core->world.registries[i];
-        const struct registry_info *other_config = find_registry_info(core, other_registry);
+        const struct registry_config_info *other_config = find_registry_info(core, other_registry);
 
         /*
          * Compare only the bucket and root directory, because different S3 endpoints may lead to

@@ -64,7 +64,7 @@ static struct handover_peer collect_handover_candidate(const struct world *world
 
     return (struct handover_peer){
         .node = (int)i,
-        .priority = *router_family_node_priority(&router->settings, &node->settings),
+        .priority = *router_family_get_node_priority(&router->settings, &node->settings),
         .can_take_over = !blocked_reason,
         .allows_forced_takeover = !world_candidate_blocked_reason(world, router, node, true, now),
         .is_ready = world_candidate_has_ready_registries(world, router, node),
@@ -229,7 +229,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
     if (handover->phase == HANDOVER_PREPARING)
         handover->max_syn_drop_ns =
             !handover->is_forced && syn_hold_is_needed_for_handover(core, router)
-                ? core->world.settings->policy.handover_syn_hold_ns
+                ? core->world.settings->policy.handover_max_syn_drop_ns
                 : 0;
     if (handover_advance(handover, &inputs, now)) {
         log_handover_phase_change(core, router, previous_handover.phase,
@@ -319,7 +319,7 @@ static void pin_router_after_forced_handover(struct core *core, struct world_rou
 
     if (failover_inputs->inputs.handover == HANDOVER_TO_THIS_NODE && is_forced)
         group_leader->pinned_until =
-            monotime_add(now, core->world.settings->policy.failure_lifetime_ns);
+            monotime_add(now, core->world.settings->policy.failure_expiry_ns);
     else if (failover_inputs->inputs.handover == HANDOVER_FROM_THIS_NODE)
         group_leader->pinned_until = (struct monotime){0};
     failover_inputs->inputs.is_forced_active =

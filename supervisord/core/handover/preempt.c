@@ -64,7 +64,7 @@ static bool may_start_preemption_handover(const struct core *core,
     const struct world *world = &core->world;
     const struct handover *handover = &router->handover;
     const struct monotime retry_allowed_at =
-        monotime_add(handover->phase_started_at, world->settings->policy.failure_lifetime_ns);
+        monotime_add(handover->phase_started_at, world->settings->policy.failure_expiry_ns);
 
     return router->status.state == VRRP_ACTIVE && !core_preempt_uses_plain_vrrp(core, router) &&
            world->overrides.mode == OPERATOR_MODE_READY &&
@@ -90,7 +90,7 @@ static int find_higher_priority_node(const struct core *core, const struct world
     return node >= 0 &&
                    core->world.nodes[node]->status.settings_hash ==
                        core->world.settings->config_text_hash &&
-                   *router_family_node_priority(settings, &core->world.nodes[node]->settings) >
+                   *router_family_get_node_priority(settings, &core->world.nodes[node]->settings) >
                        settings->params.priority
                ? node
                : -1;

@@ -330,7 +330,7 @@ static void gather_peer_registry_states(
 
         if (peer_registry && peer_registry->last_failure_age_ns >= 0 &&
             peer_registry->last_failure_age_ns + status_age_ns <
-                core->world.settings->policy.failure_lifetime_ns)
+                core->world.settings->policy.failure_expiry_ns)
             peer->failed_registry_mask |= UINT32_C(1) << i;
         if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_STOPPED)
             peer->stopped_registry_mask |= UINT32_C(1) << i;
@@ -412,7 +412,7 @@ static size_t count_higher_priority_nodes(const struct settings *settings,
     for (size_t i = 0; i < settings->node_count; i++)
         count +=
             !settings->nodes[i].is_witness &&
-            *router_family_node_priority(router, &settings->nodes[i]) > router->params.priority;
+            *router_family_get_node_priority(router, &settings->nodes[i]) > router->params.priority;
     return count;
 }
 
@@ -420,7 +420,7 @@ static struct failover_policy convert_policy_settings(const struct settings_poli
 {
     return (struct failover_policy){
         .startup_wait_ns = policy->startup_wait_ns,
-        .failure_expiry_ns = policy->failure_lifetime_ns,
+        .failure_expiry_ns = policy->failure_expiry_ns,
         .readonly_delay_ns = policy->readonly_delay_ns,
         .on_storage_readonly = policy->on_storage_readonly,
         .on_storage_down = policy->on_storage_down == SETTINGS_STORAGE_DOWN_STOP_REGISTRY

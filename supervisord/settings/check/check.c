@@ -16,8 +16,8 @@
 static bool has_common_family(const struct vrrp_params *a, const struct vrrp_params *b)
 {
     for (size_t i = 0; i < ROUTER_FAMILY_COUNT; i++)
-        if (router_family_count_addresses(a, router_families[i]) > 0 &&
-            router_family_count_addresses(b, router_families[i]) > 0)
+        if (router_family_count_addresses(a, router_address_families[i]) > 0 &&
+            router_family_count_addresses(b, router_address_families[i]) > 0)
             return true;
     return false;
 }
@@ -26,9 +26,9 @@ static bool has_common_family(const struct vrrp_params *a, const struct vrrp_par
  * A VRID must be unique per network and address family (RFC 9568 section 1.2). The check is skipped
  * if this host has none of the node addresses, because the routers' interfaces are then unknown.
  */
-static void check_vrid(struct settings_check_state *check, size_t router_index)
+static void check_vrid(struct settings_checker *checker, size_t router_index)
 {
-    const struct settings_router *routers = check->settings->routers;
+    const struct settings_router *routers = checker->settings->routers;
     const struct vrrp_params *params = &routers[router_index].params;
 
     for (size_t earlier_index = 0;
@@ -37,7 +37,7 @@ static void check_vrid(struct settings_check_state *check, size_t router_index)
             routers[earlier_index].params.vrid == params->vrid &&
             has_common_family(&routers[earlier_index].params, params) &&
             strcmp(routers[earlier_index].params.interface, params->interface) == 0) {
-            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, &params->vrid,
+            settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, &params->vrid,
                                        &routers[earlier_index].params.vrid);
             return;
         }
@@ -62,8 +62,7 @@ find_earlier_priority_entry(const struct settings_router *router, size_t end)
     return NULL;
 }
 
-static void check_priorities(struct settings_check_state *check,
-                             const struct settings_router *router)
+static void check_priorities(struct settings_checker *checker, const struct settings_router *router)
 {
     for (size_t i = 0; i < router->priority_count; i++) {
         const struct settings_priority_override *entry = &router->priorities[i];
@@ -71,12 +70,12 @@ static void check_priorities(struct settings_check_state *check,
             find_earlier_priority_entry(router, i);
 
         if (earlier_entry)
-            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, entry->node,
+            settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, entry->node,
                                        earlier_entry->node);
-        else if (entry->node[0] && !is_node_name(check->settings, entry->node))
-            settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
+        else if (entry->node[0] && !is_node_name(checker->settings, entry->node))
+            settings_check_add_finding(checker, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
         if (entry->priority == VRRP_PRIORITY_OWNER)
-            settings_check_add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority,
+            settings_check_add_finding(checker, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority,
                                        NULL);
     }
 }
@@ -95,7 +94,7 @@ static const int *find_equal_priority(const struct settings *settings,
             return &other->priority;
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        if (router_family_node_priority(router, node) == &node->priority && !node->is_witness &&
+        if (router_family_get_node_priority(router, node) == &node->priority && !node->is_witness &&
             node->priority == entry->priority)
             return &node->priority;
     }
@@ -106,16 +105,17 @@ static const int *find_equal_priority(const struct settings *settings,
  * With equal priorities the higher address wins, which is rarely intended. One warning per router
  * is enough.
  */
-static void warn_equal_priorities(struct settings_check_state *check,
+static void warn_equal_priorities(struct settings_checker *checker,
                                   const struct settings_router *router)
 {
     for (size_t i = 0; i < router->priority_count; i++) {
         const struct settings_priority_override *entry = &router->priorities[i];
-        const int *equal_priority = find_equal_priority(check->settings, router, entry);
+        const int *equal_priority = find_equal_priority(checker->settings, router, entry);
 
         if (equal_priority && entry->priority > VRRP_PRIORITY_MIN &&
-            !find_earlier_priority_entry(router, i) && is_node_name(check->settings, entry->node)) {
-            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority,
+            !find_earlier_priority_entry(router, i) &&
+            is_node_name(checker->settings, entry->node)) {
+            settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority,
                                        equal_priority);
             return;
         }
@@ -130,15 +130,15 @@ static const struct address *find_first_ipv6(const struct vrrp_params *params)
     return NULL;
 }
 
-static void check_vrrp_version(struct settings_check_state *check, const struct vrrp_params *params)
+static void check_vrrp_version(struct settings_checker *checker, const struct vrrp_params *params)
 {
     if (params->version != VRRP_PROTOCOL_VERSION_2)
         return;
     if (find_first_ipv6(params))
-        settings_check_add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, find_first_ipv6(params),
+        settings_check_add_finding(checker, SETTINGS_FAULT_VERSION_2_IPV6, find_first_ipv6(params),
                                    NULL);
     if (params->advert_interval_ns % NS_PER_S != 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_SECONDS,
+        settings_check_add_finding(checker, SETTINGS_FAULT_INTERVAL_SECONDS,
                                    &params->advert_interval_ns, NULL);
 }
 
@@ -146,24 +146,25 @@ static void check_vrrp_version(struct settings_check_state *check, const struct 
  * The first IPv6 address must be link-local. If none is configured, regha generates one, which
  * needs a free entry in the address list.
  */
-static void check_link_local(struct settings_check_state *check, const struct vrrp_params *params)
+static void check_link_local_vip(struct settings_checker *checker, const struct vrrp_params *params)
 {
-    const struct address *first = find_first_ipv6(params);
+    const struct address *first_ipv6 = find_first_ipv6(params);
 
-    if (!first || params->version == VRRP_PROTOCOL_VERSION_2 || address_is_link_local(first))
+    if (!first_ipv6 || params->version == VRRP_PROTOCOL_VERSION_2 ||
+        address_is_link_local(first_ipv6))
         return;
     for (size_t i = 0; i < params->address_count; i++) {
         if (address_is_link_local(&params->addresses[i])) {
-            settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ORDER,
+            settings_check_add_finding(checker, SETTINGS_FAULT_LINK_LOCAL_ORDER,
                                        &params->addresses[i], NULL);
             return;
         }
     }
     if (router_family_count_addresses(params, AF_INET6) == VRRP_PARAMS_ADDRESSES_MAX)
-        settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first_ipv6, NULL);
 }
 
-static void check_password(struct settings_check_state *check, const struct settings_router *router)
+static void check_password(struct settings_checker *checker, const struct settings_router *router)
 {
     const bool has_inline_password = router->legacy_password[0] != '\0';
     const bool has_file = router->legacy_password_file[0] != '\0';
@@ -173,12 +174,12 @@ static void check_password(struct settings_check_state *check, const struct sett
     if (!has_inline_password && !has_file)
         return;
     if (has_inline_password && has_file)
-        settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PASSWORD,
+        settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE_PASSWORD,
                                    router->legacy_password_file, NULL);
     else if (router->params.version == VRRP_PROTOCOL_VERSION_2)
-        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
     else
-        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
 }
 
 static bool is_in_group(const struct settings_router *router, const char *group)
@@ -186,8 +187,8 @@ static bool is_in_group(const struct settings_router *router, const char *group)
     return strcmp(router->params.group, group) == 0;
 }
 
-static const struct vrrp_params *find_first_in_group(const struct settings *settings,
-                                                     const char *group)
+static const struct vrrp_params *find_first_router_in_group(const struct settings *settings,
+                                                            const char *group)
 {
     for (size_t i = 0; i < settings->router_count; i++)
         if (is_in_group(&settings->routers[i], group))
@@ -195,7 +196,8 @@ static const struct vrrp_params *find_first_in_group(const struct settings *sett
     return NULL;
 }
 
-static bool is_required_earlier(const struct settings_router *router, size_t end, const char *probe)
+static bool is_probe_required_earlier(const struct settings_router *router, size_t end,
+                                      const char *probe)
 {
     for (size_t i = 0; i < end; i++)
         if (strcmp(router->required_probes[i], probe) == 0)
@@ -214,14 +216,16 @@ static size_t count_new_required_probes(const struct settings *settings, size_t 
     size_t count = 0;
 
     for (size_t j = 0; j < router->required_probe_count; j++) {
-        bool is_known = is_required_earlier(router, j, router->required_probes[j]);
+        bool is_already_counted = is_probe_required_earlier(router, j, router->required_probes[j]);
 
-        for (size_t earlier_index = 0; earlier_index < router_index && !is_known; earlier_index++)
-            is_known = is_in_group(&settings->routers[earlier_index], group) &&
-                       is_required_earlier(&settings->routers[earlier_index],
-                                           settings->routers[earlier_index].required_probe_count,
-                                           router->required_probes[j]);
-        count += !is_known;
+        for (size_t earlier_index = 0; earlier_index < router_index && !is_already_counted;
+             earlier_index++)
+            is_already_counted =
+                is_in_group(&settings->routers[earlier_index], group) &&
+                is_probe_required_earlier(&settings->routers[earlier_index],
+                                          settings->routers[earlier_index].required_probe_count,
+                                          router->required_probes[j]);
+        count += !is_already_counted;
     }
     return count;
 }
@@ -230,34 +234,36 @@ static size_t count_new_required_probes(const struct settings *settings, size_t 
  * Checks that a router group does not require too many probes in total. `first` is the group's
  * first virtual router.
  */
-static void check_group_required_probes(struct settings_check_state *check,
-                                        const struct vrrp_params *first)
+static void check_group_required_probes(struct settings_checker *checker,
+                                        const struct vrrp_params *first_router)
 {
-    const struct settings *settings = check->settings;
+    const struct settings *settings = checker->settings;
     size_t count = 0;
 
     for (size_t i = 0; i < settings->router_count; i++)
-        if (is_in_group(&settings->routers[i], first->group))
-            count += count_new_required_probes(settings, i, first->group);
+        if (is_in_group(&settings->routers[i], first_router->group))
+            count += count_new_required_probes(settings, i, first_router->group);
     if (count > SETTINGS_GROUP_REQUIRED_PROBES_MAX)
-        settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_GROUP_REQUIRES, first_router->group,
+                                   NULL);
 }
 
 /*
  * The routers of a sync group fail over together in one election, so they must have the same advert
  * interval.
  */
-static void check_sync_group(struct settings_check_state *check, const struct vrrp_params *params)
+static void check_sync_group(struct settings_checker *checker, const struct vrrp_params *params)
 {
-    const struct vrrp_params *first =
-        params->group[0] != '\0' ? find_first_in_group(check->settings, params->group) : NULL;
+    const struct vrrp_params *first_router =
+        params->group[0] != '\0' ? find_first_router_in_group(checker->settings, params->group)
+                                 : NULL;
 
-    if (!first)
+    if (!first_router)
         return;
-    if (params == first)
-        check_group_required_probes(check, first);
-    if (params->advert_interval_ns != first->advert_interval_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_GROUP_MISMATCH,
+    if (params == first_router)
+        check_group_required_probes(checker, first_router);
+    if (params->advert_interval_ns != first_router->advert_interval_ns)
+        settings_check_add_finding(checker, SETTINGS_FAULT_GROUP_MISMATCH,
                                    &params->advert_interval_ns, NULL);
 }
 
@@ -279,10 +285,10 @@ static bool has_earlier_multicast_router(const struct settings *settings,
  * Checks that every node has an address of this family. A node without one cannot receive unicast
  * adverts, and its own adverts look like those of an unknown sender.
  */
-static void check_nodes_have_address_family(struct settings_check_state *check,
+static void check_nodes_have_address_family(struct settings_checker *checker,
                                             const struct vrrp_params *params, uint8_t family)
 {
-    const struct settings *settings = check->settings;
+    const struct settings *settings = checker->settings;
     const bool is_unicast = params->transport == VRRP_TRANSPORT_UNICAST;
 
     if (router_family_count_addresses(params, family) == 0 || settings->node_count < 2 ||
@@ -294,57 +300,57 @@ static void check_nodes_have_address_family(struct settings_check_state *check,
             router_family_find_node_address(node, family, params->transport).family != 0)
             continue;
         if (is_unicast)
-            settings_check_add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
+            settings_check_add_finding(checker, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
         else if (!has_earlier_multicast_router(settings, params, family))
             settings_check_add_finding(
-                check, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
+                checker, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
                 &node->address, NULL);
         return;
     }
 }
 
-static void check_router_vrrp_rules(struct settings_check_state *check, size_t router_index)
+static void check_router_vrrp_rules(struct settings_checker *checker, size_t router_index)
 {
-    const struct settings_router *router = &check->settings->routers[router_index];
+    const struct settings_router *router = &checker->settings->routers[router_index];
 
-    check_vrid(check, router_index);
-    check_priorities(check, router);
-    check_vrrp_version(check, &router->params);
-    check_link_local(check, &router->params);
-    check_password(check, router);
-    check_sync_group(check, &router->params);
+    check_vrid(checker, router_index);
+    check_priorities(checker, router);
+    check_vrrp_version(checker, &router->params);
+    check_link_local_vip(checker, &router->params);
+    check_password(checker, router);
+    check_sync_group(checker, &router->params);
     for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
-        check_nodes_have_address_family(check, &router->params, router_families[family]);
-    warn_equal_priorities(check, router);
+        check_nodes_have_address_family(checker, &router->params, router_address_families[family]);
+    warn_equal_priorities(checker, router);
 }
 
-static void check_node_vrrp_rules(struct settings_check_state *check,
+static void check_node_vrrp_rules(struct settings_checker *checker,
                                   const struct settings_node *node)
 {
     if (address_is_link_local(&node->address))
-        settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
     for (size_t j = 0; j < node->address_count; j++)
         if (address_is_link_local(&node->addresses[j]))
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j],
+            settings_check_add_finding(checker, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j],
                                        NULL);
     if (node->link_local.family != 0 && !address_is_link_local(&node->link_local))
-        settings_check_add_finding(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
     if (node->priority == VRRP_PRIORITY_OWNER)
-        settings_check_add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
 }
 
 /*
  * Reports the name at `position` if an earlier array element has it too. The names are `stride`
  * bytes apart.
  */
-static void check_unique_name(struct settings_check_state *check, const char *names, size_t stride,
+static void check_unique_name(struct settings_checker *checker, const char *names, size_t stride,
                               size_t position)
 {
     const char *name = names + position * stride;
 
     for (size_t earlier_index = 0; *name && earlier_index < position; earlier_index++) {
         if (strcmp(names + earlier_index * stride, name) == 0) {
-            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, name,
+            settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, name,
                                        names + earlier_index * stride);
             return;
         }
@@ -366,15 +372,15 @@ static bool is_ipv6_host_address(const struct address *address)
  * Requires a unicast address that is valid as both source and destination (RFC 1122 section
  * 3.2.1.3).
  */
-static void check_host_address(struct settings_check_state *check, const struct address *address)
+static void check_host_address(struct settings_checker *checker, const struct address *address)
 {
     if (address->family == AF_INET6 && !is_ipv6_host_address(address))
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
     if (address->family != AF_INET)
         return;
     const uint8_t first_octet = address->bytes[0];
     if (first_octet == 0 || first_octet == 127 || first_octet >= 224)
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
 }
 
 /* Returns the first node address in the settings that equals `address`, or NULL. */
@@ -393,52 +399,52 @@ static const struct address *find_node_address(const struct settings *settings,
 }
 
 /* If two nodes have the same address, the error is reported for the second one. */
-static void check_node_address(struct settings_check_state *check, const struct address *address)
+static void check_node_address(struct settings_checker *checker, const struct address *address)
 {
-    const struct address *first = find_node_address(check->settings, address);
+    const struct address *first_match = find_node_address(checker->settings, address);
 
-    check_host_address(check, address);
-    if (first && first != address)
-        settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, first);
+    check_host_address(checker, address);
+    if (first_match && first_match != address)
+        settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, address, first_match);
 }
 
-static void check_node(struct settings_check_state *check, size_t node_index)
+static void check_node(struct settings_checker *checker, size_t node_index)
 {
-    const struct settings_node *nodes = check->settings->nodes;
+    const struct settings_node *nodes = checker->settings->nodes;
     const struct settings_node *node = &nodes[node_index];
 
-    check_unique_name(check, nodes->name, sizeof(*nodes), node_index);
-    check_node_address(check, &node->address);
+    check_unique_name(checker, nodes->name, sizeof(*nodes), node_index);
+    check_node_address(checker, &node->address);
     for (size_t j = 0; j < node->address_count; j++)
-        check_node_address(check, &node->addresses[j]);
+        check_node_address(checker, &node->addresses[j]);
     for (size_t earlier_index = 0; earlier_index < node_index; earlier_index++) {
         if (!node->is_witness && !nodes[earlier_index].is_witness &&
             node->priority > VRRP_PRIORITY_MIN && nodes[earlier_index].priority == node->priority) {
-            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
+            settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
                                        &nodes[earlier_index].priority);
             break;
         }
     }
 }
 
-static void check_nodes(struct settings_check_state *check)
+static void check_nodes(struct settings_checker *checker)
 {
-    const struct settings *settings = check->settings;
+    const struct settings *settings = checker->settings;
     size_t witness_count = 0;
 
     for (size_t i = 0; i < settings->node_count; i++) {
-        check_node(check, i);
-        check_node_vrrp_rules(check, &settings->nodes[i]);
+        check_node(checker, i);
+        check_node_vrrp_rules(checker, &settings->nodes[i]);
         witness_count += settings->nodes[i].is_witness;
     }
     if (settings->node_count > 0 && witness_count == settings->node_count)
-        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES,
+        settings_check_add_finding(checker, SETTINGS_FAULT_ONLY_WITNESSES,
                                    &settings->nodes[0].is_witness, NULL);
 }
 
 /* Returns an earlier occurrence of the address, in this or a preceding virtual router, or NULL. */
-static const struct address *find_earlier_address(const struct settings *settings,
-                                                  size_t router_index, size_t address_index)
+static const struct address *find_earlier_duplicate_vip(const struct settings *settings,
+                                                        size_t router_index, size_t address_index)
 {
     const struct address *address =
         &settings->routers[router_index].params.addresses[address_index];
@@ -457,40 +463,40 @@ static const struct address *find_earlier_address(const struct settings *setting
  * Adds the address to the Bloom filter. Returns false if the address is certainly new, which saves
  * a search through thousands of addresses.
  */
-static bool bloom_test_and_add_address(struct settings_check_state *check,
+static bool bloom_test_and_add_address(struct settings_checker *checker,
                                        const struct address *address)
 {
     const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_size_bytes(address));
     uint8_t *const byte =
-        &check->seen_vips_bloom_filter[hash / 8 % sizeof(check->seen_vips_bloom_filter)];
+        &checker->seen_vips_bloom_filter[hash / 8 % sizeof(checker->seen_vips_bloom_filter)];
     const uint8_t old_bits = *byte;
     *byte |= (uint8_t)(1u << hash % 8);
     return *byte == old_bits;
 }
 
-static void check_router_addresses(struct settings_check_state *check, size_t router_index)
+static void check_router_addresses(struct settings_checker *checker, size_t router_index)
 {
-    const struct vrrp_params *params = &check->settings->routers[router_index].params;
+    const struct vrrp_params *params = &checker->settings->routers[router_index].params;
 
     for (size_t i = 0; i < params->address_count; i++) {
         const struct address *address = &params->addresses[i];
-        const struct address *node_address = find_node_address(check->settings, address);
+        const struct address *node_address = find_node_address(checker->settings, address);
         const struct address *earlier_address =
-            bloom_test_and_add_address(check, address)
-                ? find_earlier_address(check->settings, router_index, i)
+            bloom_test_and_add_address(checker, address)
+                ? find_earlier_duplicate_vip(checker->settings, router_index, i)
                 : NULL;
-        check_host_address(check, address);
+        check_host_address(checker, address);
         if (node_address)
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_address);
+            settings_check_add_finding(checker, SETTINGS_FAULT_NODE_ADDRESS, address, node_address);
         if (earlier_address)
-            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
+            settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
     }
     for (size_t i = 0; i < params->foreign_router_count; i++) {
         const struct address *node_address =
-            find_node_address(check->settings, &params->foreign_routers[i]);
-        check_host_address(check, &params->foreign_routers[i]);
+            find_node_address(checker->settings, &params->foreign_routers[i]);
+        check_host_address(checker, &params->foreign_routers[i]);
         if (node_address)
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS,
+            settings_check_add_finding(checker, SETTINGS_FAULT_NODE_ADDRESS,
                                        &params->foreign_routers[i], node_address);
     }
 }
@@ -508,51 +514,53 @@ static const struct probe_params *find_probe_by_name(const struct settings *sett
  * Checks that a probe with this name exists. No error is reported if some probe's name was rejected
  * and is empty, because that probe may be the intended one.
  */
-static void check_probe_exists(struct settings_check_state *check, const char *name)
+static void check_probe_exists(struct settings_checker *checker, const char *name)
 {
-    if (*name && !find_probe_by_name(check->settings, name) &&
-        !find_probe_by_name(check->settings, ""))
-        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
+    if (*name && !find_probe_by_name(checker->settings, name) &&
+        !find_probe_by_name(checker->settings, ""))
+        settings_check_add_finding(checker, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
 }
 
-static void check_required_probes(struct settings_check_state *check,
+static void check_required_probes(struct settings_checker *checker,
                                   const struct settings_router *router)
 {
     for (size_t i = 0; i < router->required_probe_count; i++) {
         const struct probe_params *probe =
-            find_probe_by_name(check->settings, router->required_probes[i]);
-        check_probe_exists(check, router->required_probes[i]);
-        check_unique_name(check, router->required_probes[0], sizeof(router->required_probes[0]), i);
+            find_probe_by_name(checker->settings, router->required_probes[i]);
+        check_probe_exists(checker, router->required_probes[i]);
+        check_unique_name(checker, router->required_probes[0], sizeof(router->required_probes[0]),
+                          i);
         if (probe && probe->name[0] && probe->failure_scope == PROBE_FAILURE_SCOPE_SHARED)
-            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED,
+            settings_check_add_finding(checker, SETTINGS_FAULT_SHARED_REQUIRED,
                                        router->required_probes[i], &probe->failure_scope);
     }
 }
 
-static void check_router(struct settings_check_state *check, size_t router_index)
+static void check_router(struct settings_checker *checker, size_t router_index)
 {
-    const struct settings_router *routers = check->settings->routers;
+    const struct settings_router *routers = checker->settings->routers;
     const struct settings_router *router = &routers[router_index];
 
-    check_router_vrrp_rules(check, router_index);
-    check_unique_name(check, routers->params.name, sizeof(*routers), router_index);
+    check_router_vrrp_rules(checker, router_index);
+    check_unique_name(checker, routers->params.name, sizeof(*routers), router_index);
     if (router->params.advert_interval_ns % NS_PER_CENTISECOND != 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_STEP,
+        settings_check_add_finding(checker, SETTINGS_FAULT_INTERVAL_STEP,
                                    &router->params.advert_interval_ns, NULL);
-    if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&
+    if (router->params.transport == VRRP_TRANSPORT_UNICAST && checker->settings->node_count == 1 &&
         router->params.foreign_router_count == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
-    check_router_addresses(check, router_index);
-    check_required_probes(check, router);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NO_PEERS, &router->params.transport,
+                                   NULL);
+    check_router_addresses(checker, router_index);
+    check_required_probes(checker, router);
 }
 
 /*
  * The self-fencing timeout (guard.timeout) applies to all virtual routers, so it must suit the one
  * with the longest advert interval.
  */
-static void check_self_fencing_timeout(struct settings_check_state *check)
+static void check_self_fencing_timeout(struct settings_checker *checker)
 {
-    const struct settings *settings = check->settings;
+    const struct settings *settings = checker->settings;
     const int64_t *longest_interval_ns = NULL;
 
     for (size_t i = 0; i < settings->router_count; i++) {
@@ -561,8 +569,8 @@ static void check_self_fencing_timeout(struct settings_check_state *check)
             longest_interval_ns = interval_ns;
     }
     if (longest_interval_ns && settings->guard.timeout_ns > 0 &&
-        settings->guard.timeout_ns < SETTINGS_SELF_FENCING_ADVERT_INTERVALS * *longest_interval_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_GUARD_TOO_SHORT,
+        settings->guard.timeout_ns < SETTINGS_FENCING_TIMEOUT_IN_ADVERTS * *longest_interval_ns)
+        settings_check_add_finding(checker, SETTINGS_FAULT_GUARD_TOO_SHORT,
                                    &settings->guard.timeout_ns, longest_interval_ns);
 }
 
@@ -582,56 +590,56 @@ static bool may_timeout_exceed_interval(const struct probe_params *probe)
  * Checks the probe's `depends` setting. If two probes depend on each other, the error is reported
  * for the second probe.
  */
-static void check_probe_dependency(struct settings_check_state *check,
+static void check_probe_dependency(struct settings_checker *checker,
                                    const struct probe_params *probe)
 {
     const struct probe_params *dependency =
         probe->storage_probe_name[0]
-            ? find_probe_by_name(check->settings, probe->storage_probe_name)
+            ? find_probe_by_name(checker->settings, probe->storage_probe_name)
             : NULL;
 
-    check_probe_exists(check, probe->storage_probe_name);
+    check_probe_exists(checker, probe->storage_probe_name);
     if (dependency == probe)
-        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF,
+        settings_check_add_finding(checker, SETTINGS_FAULT_DEPENDS_ON_ITSELF,
                                    probe->storage_probe_name, NULL);
     else if (dependency && dependency < probe &&
              strcmp(dependency->storage_probe_name, probe->name) == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDENCY_CYCLE,
+        settings_check_add_finding(checker, SETTINGS_FAULT_DEPENDENCY_CYCLE,
                                    probe->storage_probe_name, dependency->storage_probe_name);
 }
 
-static void check_probe(struct settings_check_state *check, size_t probe_index)
+static void check_probe(struct settings_checker *checker, size_t probe_index)
 {
-    const struct probe_params *probes = check->settings->probes;
+    const struct probe_params *probes = checker->settings->probes;
     const struct probe_params *probe = &probes[probe_index];
 
-    check_unique_name(check, probes->name, sizeof(*probes), probe_index);
-    settings_check_probe_url(check, probe);
-    settings_check_probe_keys(check, probe);
+    check_unique_name(checker, probes->name, sizeof(*probes), probe_index);
+    settings_check_probe_url(checker, probe);
+    settings_check_probe_keys(checker, probe);
     if (probe->interval_ns > 0 && probe->timeout_ns > probe->interval_ns &&
         !may_timeout_exceed_interval(probe))
-        settings_check_add_finding(check, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL,
+        settings_check_add_finding(checker, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL,
                                    &probe->timeout_ns, &probe->interval_ns);
-    check_probe_dependency(check, probe);
+    check_probe_dependency(checker, probe);
 }
 
 /*
  * Checks the limits on the number of shared-scope probes and of exec probes. Only the first probe
  * over each limit is reported.
  */
-static void check_probe_counts(struct settings_check_state *check)
+static void check_probe_counts(struct settings_checker *checker)
 {
-    const struct settings *settings = check->settings;
+    const struct settings *settings = checker->settings;
     size_t shared_probe_count = 0, exec_probe_count = 0;
 
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (probe->failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
-            ++shared_probe_count == SETTINGS_SHARED_PROBES_MAX + 1)
-            settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES,
+            ++shared_probe_count == SETTINGS_SHARED_SCOPE_PROBES_MAX + 1)
+            settings_check_add_finding(checker, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES,
                                        &probe->failure_scope, NULL);
         if (probe->type == PROBE_TYPE_EXEC && ++exec_probe_count == REGISTRY_EXEC_PROBES_MAX + 1)
-            settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type,
+            settings_check_add_finding(checker, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type,
                                        NULL);
     }
 }
@@ -645,14 +653,14 @@ static bool is_router_name(const struct settings *settings, const char *name)
     return false;
 }
 
-static void check_registry_router(struct settings_check_state *check,
+static void check_registry_router(struct settings_checker *checker,
                                   const struct settings_registry *registry)
 {
-    if (registry->router_name[0] == '\0' && check->settings->router_count > 1)
-        settings_check_add_finding(check, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->router_name,
+    if (registry->router_name[0] == '\0' && checker->settings->router_count > 1)
+        settings_check_add_finding(checker, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->router_name,
                                    NULL);
-    else if (registry->router_name[0] && !is_router_name(check->settings, registry->router_name))
-        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->router_name,
+    else if (registry->router_name[0] && !is_router_name(checker->settings, registry->router_name))
+        settings_check_add_finding(checker, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->router_name,
                                    NULL);
 }
 
@@ -660,12 +668,13 @@ static void check_registry_router(struct settings_check_state *check,
  * Rejects the placeholder "{bundle}", which is allowed only in commands, in any of the consecutive
  * NUL-terminated strings.
  */
-static void check_no_bundle_placeholder(struct settings_check_state *check, const char *texts,
-                                        size_t texts_bytes)
+static void check_no_bundle_placeholder(struct settings_checker *checker,
+                                        const char *packed_strings, size_t packed_bytes)
 {
-    for (size_t i = 0; i < texts_bytes; i += strlen(texts + i) + 1)
-        if (strstr(texts + i, "{bundle}"))
-            settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, texts + i, NULL);
+    for (size_t i = 0; i < packed_bytes; i += strlen(packed_strings + i) + 1)
+        if (strstr(packed_strings + i, "{bundle}"))
+            settings_check_add_finding(checker, SETTINGS_FAULT_BUNDLE_PLACEHOLDER,
+                                       packed_strings + i, NULL);
 }
 
 /*
@@ -680,94 +689,96 @@ static bool is_valid_allowlist_path(const char *text)
     return text[0] == '/';
 }
 
-static void check_environment(struct settings_check_state *check,
+static void check_environment(struct settings_checker *checker,
                               const struct settings_registry *registry)
 {
     for (const char *text = registry->environment;
          text < registry->environment + registry->environment_bytes; text += strlen(text) + 1) {
         const enum settings_fault fault = settings_check_environment_variable(registry, text);
         if (fault != SETTINGS_FAULT_NONE)
-            settings_check_add_finding(check, fault, text, NULL);
+            settings_check_add_finding(checker, fault, text, NULL);
     }
 }
 
-static void check_hooks(struct settings_check_state *check, const char *paths, size_t paths_bytes)
+static void check_hooks(struct settings_checker *checker, const char *paths, size_t paths_bytes)
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
         if (!is_valid_allowlist_path(paths + i))
-            settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
+            settings_check_add_finding(checker, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
 }
 
-static void check_registry(struct settings_check_state *check, size_t i)
+static void check_registry(struct settings_checker *checker, size_t i)
 {
-    const struct settings_registry *registries = check->settings->registries;
+    const struct settings_registry *registries = checker->settings->registries;
     const struct settings_registry *registry = &registries[i];
     const struct registry_params *params = &registry->params;
 
-    check_unique_name(check, registries->params.name, sizeof(*registries), i);
-    check_registry_router(check, registry);
-    check_probe_exists(check, registry->readiness_probe);
-    check_environment(check, registry);
-    check_no_bundle_placeholder(check, params->files, params->files_bytes);
-    check_hooks(check, registry->hook_paths, registry->hook_paths_bytes);
+    check_unique_name(checker, registries->params.name, sizeof(*registries), i);
+    check_registry_router(checker, registry);
+    check_probe_exists(checker, registry->readiness_probe);
+    check_environment(checker, registry);
+    check_no_bundle_placeholder(checker, params->files, params->files_bytes);
+    check_hooks(checker, registry->hook_paths, registry->hook_paths_bytes);
     if (strstr(params->config_path, "{bundle}"))
-        settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config_path,
+        settings_check_add_finding(checker, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config_path,
                                    NULL);
     if (params->argv_bytes > 0 && !is_valid_allowlist_path(params->argv))
-        settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
     if (strcmp(registry->user, "root") == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user,
+                                   NULL);
     if (params->restart_policy.max_delay_ns > 0 &&
         params->restart_policy.initial_delay_ns > params->restart_policy.max_delay_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX,
+        settings_check_add_finding(checker, SETTINGS_FAULT_RESTART_MAX,
                                    &params->restart_policy.max_delay_ns,
                                    &params->restart_policy.initial_delay_ns);
 }
 
-static void check_breaker(struct settings_check_state *check)
+static void check_circuit_breaker(struct settings_checker *checker)
 {
-    const struct settings_breaker *breaker = &check->settings->breaker;
+    const struct settings_circuit_breaker *breaker = &checker->settings->breaker;
     const int *drives_per_node = &breaker->drives_per_node,
               *drives_per_set = &breaker->drives_per_set;
 
     if (breaker->max_blocked_peers > 1 && (*drives_per_node == 0 || *drives_per_set == 0))
-        settings_check_add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_blocked_peers,
+        settings_check_add_finding(checker, SETTINGS_FAULT_MAX_OPEN, &breaker->max_blocked_peers,
                                    NULL);
     if ((*drives_per_node == 0) != (*drives_per_set == 0))
-        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_INCOMPLETE,
+        settings_check_add_finding(checker, SETTINGS_FAULT_DRIVES_INCOMPLETE,
                                    *drives_per_node == 0 ? drives_per_set : drives_per_node, NULL);
     else if (*drives_per_node > *drives_per_set)
-        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_EXCEED_SET, drives_per_node,
+        settings_check_add_finding(checker, SETTINGS_FAULT_DRIVES_EXCEED_SET, drives_per_node,
                                    drives_per_set);
-    if (breaker->answer_timeout_ns > 0 &&
-        breaker->answer_timeout_ns < 2 * breaker->connect_timeout_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_ANSWER_TIMEOUT_TOO_SHORT,
-                                   &breaker->answer_timeout_ns, &breaker->connect_timeout_ns);
+    if (breaker->response_timeout_ns > 0 &&
+        breaker->response_timeout_ns < 2 * breaker->connect_timeout_ns)
+        settings_check_add_finding(checker, SETTINGS_FAULT_ANSWER_TIMEOUT_TOO_SHORT,
+                                   &breaker->response_timeout_ns, &breaker->connect_timeout_ns);
 }
 
 size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
                           size_t capacity)
 {
-    struct settings_check_state check = {
+    struct settings_checker checker = {
         .settings = settings, .findings = findings, .capacity = capacity};
 
-    check_nodes(&check);
+    check_nodes(&checker);
     for (size_t i = 0; i < settings->router_count; i++)
-        check_router(&check, i);
+        check_router(&checker, i);
     for (size_t i = 0; i < settings->probe_count; i++)
-        check_probe(&check, i);
-    check_probe_counts(&check);
+        check_probe(&checker, i);
+    check_probe_counts(&checker);
     for (size_t i = 0; i < settings->registry_count; i++)
-        check_registry(&check, i);
-    check_self_fencing_timeout(&check);
-    check_breaker(&check);
-    check_hooks(&check, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
+        check_registry(&checker, i);
+    check_self_fencing_timeout(&checker);
+    check_circuit_breaker(&checker);
+    check_hooks(&checker, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->router_count; i++)
-        check_hooks(&check, settings->routers[i].hook_paths, settings->routers[i].hook_paths_bytes);
+        check_hooks(&checker, settings->routers[i].hook_paths,
+                    settings->routers[i].hook_paths_bytes);
     if (strcmp(settings->hooks.user, "root") == 0)
-        settings_check_add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
+        settings_check_add_finding(&checker, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
     if (settings->metrics.port != 0 && settings->metrics.port == settings->cluster.port)
-        settings_check_add_finding(&check, SETTINGS_FAULT_DUPLICATE_PORT, &settings->metrics.port,
+        settings_check_add_finding(&checker, SETTINGS_FAULT_DUPLICATE_PORT, &settings->metrics.port,
                                    &settings->cluster.port);
-    return check.count;
+    return checker.count;
 }

@@ -6,7 +6,7 @@
 #include "base/macro.h"
 
 /* Name prefixes of environment variables that regha.conf must not set for a registry. */
-static const char *const reserved_prefixes[] = {"REGISTRY_STORAGE_MAINTENANCE"};
+static const char *const reserved_variable_prefixes[] = {"REGISTRY_STORAGE_MAINTENANCE"};
 static const char *const config_yml_only_prefixes[] = {
     "REGISTRY_AUTH",      "REGISTRY_HTTP_ADDR", "REGISTRY_HTTP_DRAINTIMEOUT",
     "REGISTRY_HTTP_HOST", "REGISTRY_HTTP_NET",  "REGISTRY_HTTP_TLS",
@@ -16,7 +16,7 @@ static const char *const config_yml_only_prefixes[] = {
  * Variables with these prefixes only cause a warning. They override values that regha reads from
  * config.yml, so regha and the registry may disagree.
  */
-static const char *const discouraged_prefixes[] = {
+static const char *const discouraged_variable_prefixes[] = {
     "REGISTRY_HTTP_DEBUG_ADDR",
     "REGISTRY_HTTP_PREFIX",
     "REGISTRY_MIDDLEWARE",
@@ -71,7 +71,7 @@ enum settings_fault settings_check_environment_variable(const struct settings_re
         return SETTINGS_FAULT_ENVIRONMENT;
     if (looks_like_secret(text, length))
         return SETTINGS_FAULT_ENVIRONMENT_SECRET;
-    if (HAS_ANY_PREFIX(text, length, reserved_prefixes))
+    if (HAS_ANY_PREFIX(text, length, reserved_variable_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_RESERVED;
     if (HAS_ANY_PREFIX(text, length, config_yml_only_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_OF_FILE;
@@ -80,7 +80,7 @@ enum settings_fault settings_check_environment_variable(const struct settings_re
         if (variable_name_length(earlier_entry) == length &&
             memcmp(earlier_entry, text, length) == 0)
             return SETTINGS_FAULT_DUPLICATE_VARIABLE;
-    if (HAS_ANY_PREFIX(text, length, discouraged_prefixes))
+    if (HAS_ANY_PREFIX(text, length, discouraged_variable_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_BESIDE_FILE;
     return SETTINGS_FAULT_NONE;
 }

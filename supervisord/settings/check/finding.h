@@ -26,7 +26,7 @@ struct settings_finding {
  * State of a validation run with the findings so far. `count` may exceed `capacity`; the excess
  * findings are not stored.
  */
-struct settings_check_state {
+struct settings_checker {
     const struct settings *settings;
     struct settings_finding *findings;
     size_t capacity;
@@ -38,13 +38,13 @@ struct settings_check_state {
     uint8_t seen_vips_bloom_filter[1 << 15];
 };
 
-static inline void settings_check_add_finding(struct settings_check_state *check,
+static inline void settings_check_add_finding(struct settings_checker *checker,
                                               enum settings_fault fault, const void *field,
-                                              const void *other)
+                                              const void *other_field)
 {
-    if (check->count < check->capacity)
-        check->findings[check->count] = (struct settings_finding){fault, field, other};
-    check->count++;
+    if (checker->count < checker->capacity)
+        checker->findings[checker->count] = (struct settings_finding){fault, field, other_field};
+    checker->count++;
 }
 
 #endif

@@ -70,13 +70,13 @@ static const void *get_field_at_offset(const struct probe_params *probe, size_t 
                                                       : (const char *)probe + offset;
 }
 
-static void check_keys_match_probe_type(struct settings_check_state *check,
+static void check_keys_match_probe_type(struct settings_checker *checker,
                                         const struct probe_params *probe)
 {
     for (size_t i = 0; i < ARRAY_SIZE(type_specific_keys); i++)
         if (((const char *)probe)[type_specific_keys[i].offset] != 0 &&
             !(type_specific_keys[i].probe_type_mask & 1u << probe->type))
-            settings_check_add_finding(check, type_specific_keys[i].fault,
+            settings_check_add_finding(checker, type_specific_keys[i].fault,
                                        get_field_at_offset(probe, type_specific_keys[i].offset),
                                        NULL);
 }
@@ -130,29 +130,29 @@ static bool is_registry_config(const struct settings *settings, const char *path
     return false;
 }
 
-static void check_s3_probe(struct settings_check_state *check, const struct probe_params *probe)
+static void check_s3_probe(struct settings_checker *checker, const struct probe_params *probe)
 {
     const struct probe_bucket_params *bucket = &probe->bucket;
 
     if (probe->registry_config_path[0] &&
-        !is_registry_config(check->settings, probe->registry_config_path))
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path,
+        !is_registry_config(checker->settings, probe->registry_config_path))
+        settings_check_add_finding(checker, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path,
                                    NULL);
     if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
         (probe->credential_name[0] == '\0' && probe->registry_config_path[0] == '\0'))
-        settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
     if (!is_valid_s3_name(bucket->name, false))
-        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
     if (!is_valid_s3_name(bucket->read_key, true))
-        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
     if (!is_valid_s3_name(bucket->write_key, true))
-        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
     /*
      * The read and write objects must differ: a hanging write locks its object, so the read would
      * hang too.
      */
     if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, bucket->write_key,
+        settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, bucket->write_key,
                                    bucket->read_key);
 }
 
@@ -180,39 +180,38 @@ static bool is_visible_ascii(const char *text)
     return *text == '\0';
 }
 
-static void check_http_probe(struct settings_check_state *check, const struct probe_params *probe)
+static void check_http_probe(struct settings_checker *checker, const struct probe_params *probe)
 {
     const struct probe_expected_response *expected = &probe->expected;
 
     if (expected->header[0] && !is_valid_header_pattern(expected->header))
-        settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
     if (expected->json_pointer[0] && expected->json_pointer[0] != '/')
-        settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json_pointer,
+        settings_check_add_finding(checker, SETTINGS_FAULT_POINTER_FORM, expected->json_pointer,
                                    NULL);
     if (expected->json_value[0] && !expected->json_pointer[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value,
+        settings_check_add_finding(checker, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value,
                                    NULL);
     if (!is_visible_ascii(probe->host_header))
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host_header, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_URL_BYTES, probe->host_header, NULL);
     if (probe->method == PROBE_METHOD_HEAD &&
         (expected->body_pattern[0] || expected->json_pointer[0]))
-        settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
 }
 
-static void check_registry_probe(struct settings_check_state *check,
-                                 const struct probe_params *probe)
+static void check_registry_probe(struct settings_checker *checker, const struct probe_params *probe)
 {
     struct url url;
 
     if (probe->image_reference[0] && !is_image_reference(probe->image_reference))
-        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->image_reference, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_READ_FORM, probe->image_reference, NULL);
     if (probe->debug_url[0] &&
         (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
          url.has_path || url.scheme[0] != 'h'))
-        settings_check_add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
 }
 
-static void check_tls(struct settings_check_state *check, const struct probe_params *probe)
+static void check_tls(struct settings_checker *checker, const struct probe_params *probe)
 {
     const bool is_tls =
         strncmp(probe->url, "https://", 8) == 0 || strncmp(probe->url, "rediss://", 9) == 0;
@@ -220,29 +219,30 @@ static void check_tls(struct settings_check_state *check, const struct probe_par
     if (probe->url[0] == '\0')
         return;
     if (!is_tls && probe->cert_file[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
     if (!is_tls && probe->server_name[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
     if (probe->key_file[0] && !probe->cert_file[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_KEY_WITHOUT_CERTIFICATE, probe->key_file,
+        settings_check_add_finding(checker, SETTINGS_FAULT_KEY_WITHOUT_CERTIFICATE, probe->key_file,
                                    NULL);
 }
 
-void settings_check_probe_keys(struct settings_check_state *check, const struct probe_params *probe)
+void settings_check_probe_keys(struct settings_checker *checker, const struct probe_params *probe)
 {
-    check_keys_match_probe_type(check, probe);
+    check_keys_match_probe_type(checker, probe);
     if (probe->file.max_age_ns != 0 && probe->type != PROBE_TYPE_FILE)
-        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns,
+                                   NULL);
     if (probe->type == PROBE_TYPE_S3)
-        check_s3_probe(check, probe);
+        check_s3_probe(checker, probe);
     if (probe->type == PROBE_TYPE_HTTP)
-        check_http_probe(check, probe);
+        check_http_probe(checker, probe);
     if (probe->type == PROBE_TYPE_REGISTRY)
-        check_registry_probe(check, probe);
+        check_registry_probe(checker, probe);
     if (TLS_PROBE_TYPES_MASK & 1u << probe->type)
-        check_tls(check, probe);
+        check_tls(checker, probe);
     else if (!probe->tls_verify)
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
 }
 
 static const enum settings_fault url_faults[URL_ERROR_COUNT] = {
@@ -270,40 +270,40 @@ static enum settings_fault type_specific_url_fault(const struct probe_params *pr
     return probe->type == PROBE_TYPE_REDIS ? SETTINGS_FAULT_URL_NOT_REDIS : SETTINGS_FAULT_NONE;
 }
 
-void settings_check_probe_url(struct settings_check_state *check, const struct probe_params *probe)
+void settings_check_probe_url(struct settings_checker *checker, const struct probe_params *probe)
 {
-    const enum settings_fault type_fault = type_specific_url_fault(probe);
+    const enum settings_fault invalid_url_fault = type_specific_url_fault(probe);
 
     struct url url;
-    const enum url_error fault = url_parse(probe->url, &url);
+    const enum url_error url_error = url_parse(probe->url, &url);
 
     if (probe->url[0] == '\0')
         return;
     if (!is_visible_ascii(probe->url)) {
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
         return;
     }
-    if (type_fault != SETTINGS_FAULT_NONE) {
+    if (invalid_url_fault != SETTINGS_FAULT_NONE) {
         if (probe_request_validate_url(probe) != NULL ||
             (probe->type == PROBE_TYPE_EXEC && strstr(probe->url, "#")))
-            settings_check_add_finding(check, type_fault, probe->url, NULL);
+            settings_check_add_finding(checker, invalid_url_fault, probe->url, NULL);
         return;
     }
     /* An http probe may have a query string. */
-    if (fault == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
+    if (url_error == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
         return;
-    if (fault != URL_OK) {
-        settings_check_add_finding(check, url_faults[fault], probe->url, NULL);
+    if (url_error != URL_OK) {
+        settings_check_add_finding(checker, url_faults[url_error], probe->url, NULL);
         return;
     }
     const bool is_tcp = strcmp(url.scheme, "tcp") == 0;
     if (is_tcp != (probe->type == PROBE_TYPE_TCP))
         settings_check_add_finding(
-            check, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP, probe->url,
+            checker, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP, probe->url,
             NULL);
     else if (url.port == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
     if (url.has_path && probe->type != PROBE_TYPE_HTTP && probe->type != PROBE_TYPE_REGISTRY &&
         probe->type != PROBE_TYPE_S3)
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
+        settings_check_add_finding(checker, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
 }

@@ -10,11 +10,10 @@
 #include "supervisord/settings/check/finding.h"
 
 /* Checks that the probe's configuration keys, except `url`, apply to its type and are valid. */
-void settings_check_probe_keys(struct settings_check_state *check,
-                               const struct probe_params *probe);
+void settings_check_probe_keys(struct settings_checker *checker, const struct probe_params *probe);
 
 /* Checks that the URL is well formed and that its scheme suits the probe's type. */
-void settings_check_probe_url(struct settings_check_state *check, const struct probe_params *probe);
+void settings_check_probe_url(struct settings_checker *checker, const struct probe_params *probe);
 
 /*
  * Returns an error code if the probe's type does not support the key stored at `offset`, otherwise

@@ -14,7 +14,7 @@
 static const struct {
     const char *text;
     bool is_warning;
-} messages[SETTINGS_FAULT_NONE] = {
+} fault_messages[SETTINGS_FAULT_NONE] = {
 #define REFUSED(name, message) [SETTINGS_FAULT_##name] = {message, false},
 #define WARNED(name, message)  [SETTINGS_FAULT_##name] = {message, true},
 #include "supervisord/settings/check/faults.h"
@@ -28,44 +28,46 @@ static const struct value_origin *find_origin(const struct settings_reporter *re
                                               const void *field)
 {
     const struct value_origin *origin =
-        origin_find(reporter->settings->origins, field, ORIGIN_KIND_LIST_ELEMENT);
+        value_origin_find(reporter->settings->origins, field, VALUE_ORIGIN_OF_LIST_ELEMENT);
 
     if (!origin)
-        origin = origin_find(reporter->settings->origins, field, ORIGIN_KIND_VALUE);
-    return origin ? origin : origin_find(reporter->settings->origins, field, ORIGIN_KIND_GROUP);
+        origin = value_origin_find(reporter->settings->origins, field, VALUE_ORIGIN_OF_FIELD);
+    return origin ? origin
+                  : value_origin_find(reporter->settings->origins, field, VALUE_ORIGIN_OF_GROUP);
 }
 
-static FILE *begin_diagnostic(const struct settings_reporter *reporter, struct diagnostics *list,
-                              const void *field)
+static FILE *begin_diagnostic(const struct settings_reporter *reporter,
+                              struct diagnostics *diagnostics, const void *field)
 {
     const struct value_origin *origin = field ? find_origin(reporter, field) : NULL;
-    struct source_location location = {reporter->main_path, 0};
+    struct source_location location = {reporter->main_config_path, 0};
 
     if (origin)
         location = (struct source_location){origin->file, origin->line};
-    return diagnostic_begin(list, location, origin ? origin->path : "");
+    return diagnostic_begin(diagnostics, location, origin ? origin->path : "");
 }
 
-void settings_report_field(const struct settings_reporter *reporter, struct diagnostics *list,
-                           const void *field, const char *format, ...)
+void settings_report_field_problem(const struct settings_reporter *reporter,
+                                   struct diagnostics *diagnostics, const void *field,
+                                   const char *format, ...)
 {
-    FILE *out = begin_diagnostic(reporter, list, field);
+    FILE *out = begin_diagnostic(reporter, diagnostics, field);
     va_list args;
 
     va_start(args, format);
     vfprintf(out, format, args);
     va_end(args);
-    diagnostic_end(list);
+    diagnostic_end(diagnostics);
 }
 
 static void write_value(const struct value_origin *origin, const void *field, FILE *out)
 {
-    const bool is_list =
-        origin->kind == ORIGIN_KIND_VALUE && origin->key->arity != KEY_ARITY_SINGLE_VALUE;
+    const bool is_list = origin->kind == VALUE_ORIGIN_OF_FIELD &&
+                         origin->key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE;
 
-    if (!is_list && origin->kind != ORIGIN_KIND_GROUP)
-        key_write_value(origin->key, field, out);
-    if (origin->source == ORIGIN_FIXED_DEFAULT)
+    if (!is_list && origin->kind != VALUE_ORIGIN_OF_GROUP)
+        config_key_write_value(origin->key, field, out);
+    if (origin->source == VALUE_ORIGIN_FIXED_DEFAULT)
         fputs(" by default", out);
 }
 
@@ -122,7 +124,7 @@ static void write_placeholder(const struct settings_reporter *reporter,
 static void write_message(const struct settings_reporter *reporter,
                           const struct settings_finding *finding, FILE *out)
 {
-    const char *text = messages[finding->fault].text;
+    const char *text = fault_messages[finding->fault].text;
     const char *placeholder = strchr(text, '$');
 
     if (placeholder) {
@@ -148,9 +150,9 @@ static void report_finding(const struct settings_reporter *reporter,
                            const struct settings_finding *finding)
 {
     const struct value_origin *origin = find_origin(reporter, finding->field);
-    struct diagnostics *list =
-        messages[finding->fault].is_warning ? reporter->warnings : reporter->errors;
-    FILE *out = begin_diagnostic(reporter, list, finding->field);
+    struct diagnostics *diagnostics =
+        fault_messages[finding->fault].is_warning ? reporter->warnings : reporter->errors;
+    FILE *out = begin_diagnostic(reporter, diagnostics, finding->field);
 
     if (origin && may_show_value(finding)) {
         fputs("is ", out);
@@ -158,26 +160,26 @@ static void report_finding(const struct settings_reporter *reporter,
         fputs(", ", out);
     }
     write_message(reporter, finding, out);
-    diagnostic_end(list);
+    diagnostic_end(diagnostics);
 }
 
 /*
  * Reports check = "live" or method = "GET" on a probe type that has no such key. Both values are
  * stored as 0, so the general checks cannot distinguish them from unset keys.
  */
-static void report_zero_valued_keys(const struct settings_reporter *reporter,
-                                    const struct probe_params *probe)
+static void report_inapplicable_zero_keys(const struct settings_reporter *reporter,
+                                          const struct probe_params *probe)
 {
-    for (const struct config_key *key = settings_keys_probe_table; key->name; key++) {
+    for (const struct config_key *key = settings_keys_for_probe; key->name; key++) {
         const char *field = (const char *)probe + key->offset;
         const enum settings_fault fault = settings_check_probe_key_applies(probe, key->offset);
         if (fault != SETTINGS_FAULT_NONE && *field == 0 &&
-            origin_is_set_in_file(reporter->settings->origins, field))
+            value_origin_is_set_in_file(reporter->settings->origins, field))
             report_finding(reporter, &(struct settings_finding){fault, field, NULL});
     }
 }
 
-int settings_report_all(const struct settings_reporter *reporter)
+int settings_report_all_findings(const struct settings_reporter *reporter)
 {
     const size_t finding_count = settings_check_all(reporter->settings, NULL, 0);
     struct settings_finding *findings = calloc(finding_count + 1, sizeof(*findings));
@@ -189,7 +191,7 @@ int settings_report_all(const struct settings_reporter *reporter)
     for (size_t i = 0; i < finding_count; i++)
         report_finding(reporter, &findings[i]);
     for (size_t i = 0; i < reporter->settings->probe_count; i++)
-        report_zero_valued_keys(reporter, &reporter->settings->probes[i]);
+        report_inapplicable_zero_keys(reporter, &reporter->settings->probes[i]);
     free(findings);
     return 0;
 }

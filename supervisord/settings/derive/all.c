@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
 #include <string.h>
@@ -13,40 +13,42 @@
  * Identifies this node: the first configured node whose address is local. A second match is a
  * misconfiguration, or a test on a single host.
  */
-static void identify_local_node(struct derive_context *derive)
+static void identify_local_node(struct defaults_context *defaults)
 {
-    struct settings *settings = derive->settings;
+    struct settings *settings = defaults->settings;
 
     settings->self_index = SETTINGS_NO_NODE;
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct address *address = &settings->nodes[i].address;
         char interface[IFNAMSIZ];
-        if (address->family == 0 ||
-            derive->host->find_interface_by_address(derive->host->owner, address, interface) < 0)
+        if (address->family == 0 || defaults->host->find_interface_by_address(
+                                        defaults->host->owner, address, interface) < 0)
             continue;
         if (settings->self_index != SETTINGS_NO_NODE) {
-            derive_warn(derive, address, "is local, as that of a node before is, which counts");
+            report_config_warning(defaults, address,
+                                  "is local, as that of a node before is, which counts");
             continue;
         }
         settings->self_index = (int)i;
-        memcpy(derive->node_interface, interface, sizeof(interface));
+        memcpy(defaults->node_interface, interface, sizeof(interface));
     }
     if (settings->self_index == SETTINGS_NO_NODE && settings->node_count > 0)
-        derive_warn(derive, &settings->nodes,
-                    "none of the nodes' addresses is local, so this host is no node (yet)");
+        report_config_warning(
+            defaults, &settings->nodes,
+            "none of the nodes' addresses is local, so this host is no node (yet)");
 }
 
-static void set_default_node_priorities(struct derive_context *derive)
+static void set_default_node_priorities(struct defaults_context *defaults)
 {
-    struct settings *settings = derive->settings;
+    struct settings *settings = defaults->settings;
 
     for (size_t i = 0; i < settings->node_count; i++) {
         struct settings_node *node = &settings->nodes[i];
         const int priority = FIRST_NODE_DEFAULT_PRIORITY - DEFAULT_PRIORITY_STEP * (int)i;
-        if (derive_is_field_set(derive, &node->priority) || node->priority != 0)
+        if (defaults_is_field_set(defaults, &node->priority) || node->priority != 0)
             continue;
         node->priority = MAX(priority, VRRP_PRIORITY_MIN);
-        derive_record_origin(derive, node, "priority", "the position in the list");
+        defaults_record_origin(defaults, node, "priority", "the position in the list");
     }
 }
 
@@ -70,59 +72,61 @@ static const char *key_file_error_text(int code)
  * Reads a cluster key file. A file that is invalid or readable by others is an error. A missing
  * file is only a warning; the nodes then exchange nothing but VRRP adverts.
  */
-static bool read_cluster_key_file(struct derive_context *derive, const char *path,
+static bool read_cluster_key_file(struct defaults_context *defaults, const char *path,
                                   uint8_t key[CLUSTER_SECRET_KEY_BYTES])
 {
-    const int result = derive->host->read_cluster_key(derive->host->owner, path, key);
+    const int result = defaults->host->read_cluster_key(defaults->host->owner, path, key);
     const bool is_error = result == -EPERM || result == -EINVAL;
-    struct diagnostics *list = is_error ? derive->reporter.errors : derive->reporter.warnings;
+    struct diagnostics *diagnostics =
+        is_error ? defaults->reporter.errors : defaults->reporter.warnings;
 
     if (result == 0)
         return true;
-    derive->is_key_unreadable = result == -EACCES;
-    settings_report_field(
-        &derive->reporter, list, path, "%s %s%s", path, key_file_error_text(result),
+    defaults->is_cluster_key_unreadable = result == -EACCES;
+    settings_report_field_problem(
+        &defaults->reporter, diagnostics, path, "%s %s%s", path, key_file_error_text(result),
         is_error ? "" : ": without a key the nodes tell each other nothing but adverts");
     return false;
 }
 
-static void load_cluster_key(struct derive_context *derive)
+static void load_cluster_key(struct defaults_context *defaults)
 {
-    const struct settings_cluster *cluster = &derive->settings->cluster;
+    const struct settings_cluster *cluster = &defaults->settings->cluster;
     uint8_t old_key[CLUSTER_SECRET_KEY_BYTES];
 
     if (cluster->key_file[0] == '\0') /* The parser has already reported an error. */
         return;
-    derive->has_cluster_key = read_cluster_key_file(derive, cluster->key_file, derive->cluster_key);
+    defaults->has_cluster_key =
+        read_cluster_key_file(defaults, cluster->key_file, defaults->cluster_key);
     if (cluster->old_key_file[0])
-        (void)read_cluster_key_file(derive, cluster->old_key_file,
+        (void)read_cluster_key_file(defaults, cluster->old_key_file,
                                     old_key); /* The old key is read only to validate its file. */
     explicit_bzero(old_key, sizeof(old_key));
 }
 
-void derive_all_defaults(struct derive_context *derive)
+void settings_all_fill_defaults(struct defaults_context *defaults)
 {
-    struct settings *settings = derive->settings;
+    struct settings *settings = defaults->settings;
 
-    derive->configured_probe_count = settings->probe_count;
-    if (derive->host->exclude_vips)
-        settings->networks_hash = derive->host->exclude_vips(derive->host->owner, settings);
-    identify_local_node(derive);
-    load_cluster_key(derive);
-    set_default_node_priorities(derive);
-    derive_node_networks_resolve(derive);
+    defaults->configured_probe_count = settings->probe_count;
+    if (defaults->host->exclude_vips)
+        settings->networks_hash = defaults->host->exclude_vips(defaults->host->owner, settings);
+    identify_local_node(defaults);
+    load_cluster_key(defaults);
+    set_default_node_priorities(defaults);
+    settings_node_networks_resolve(defaults);
     for (size_t i = 0; i < settings->router_count; i++)
-        derive_router_defaults(derive, &settings->routers[i]);
-    derive_router_mark_vrid_clashes(settings);
+        settings_router_fill_defaults(defaults, &settings->routers[i]);
+    settings_router_mark_vrid_clashes(settings);
     for (size_t i = 0; i < settings->registry_count; i++)
-        derive_registry_defaults(derive, i);
-    derive_probes_add_gateway(derive);
+        settings_registry_fill_defaults(defaults, i);
+    settings_probes_add_gateway_ping(defaults);
     for (size_t i = 0; i < settings->probe_count; i++)
-        derive_probe_keys_set_defaults(derive, &settings->probes[i]);
-    derive_registry_drop_pending_probes(derive);
-    derive_vip_probes_add(derive);
-    derive_lb_add_configured_ports(derive);
-    derive_breaker_peers(derive);
-    derive_host_resources_check(derive);
-    explicit_bzero(derive->cluster_key, sizeof(derive->cluster_key));
+        settings_probe_keys_fill_defaults(defaults, &settings->probes[i]);
+    settings_registry_drop_pending_probes(defaults);
+    settings_vip_probes_generate(defaults);
+    settings_lb_add_configured_ports(defaults);
+    settings_breaker_resolve_peers(defaults);
+    settings_host_resources_check_exist(defaults);
+    explicit_bzero(defaults->cluster_key, sizeof(defaults->cluster_key));
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
@@ -12,15 +12,15 @@
  * Returns true if the address belongs to this host. The circuit breaker never monitors this host,
  * because that could cut off all local programs from the storage.
  */
-static bool is_local_address(const struct derive_context *derive, const struct address *address)
+static bool is_local_address(const struct defaults_context *defaults, const struct address *address)
 {
     char interface[IFNAMSIZ];
 
-    return address_is_loopback(address) ||
-           derive->host->find_interface_by_address(derive->host->owner, address, interface) == 0;
+    return address_is_loopback(address) || defaults->host->find_interface_by_address(
+                                               defaults->host->owner, address, interface) == 0;
 }
 
-static bool is_peer_monitored(const struct settings_breaker *breaker,
+static bool is_peer_monitored(const struct settings_circuit_breaker *breaker,
                               const struct settings_breaker_peer *peer)
 {
     for (size_t i = 0; i < breaker->monitored_peer_count; i++)
@@ -30,13 +30,13 @@ static bool is_peer_monitored(const struct settings_breaker *breaker,
     return false;
 }
 
-static void add_monitored_peer(struct derive_context *derive,
+static void add_monitored_peer(struct defaults_context *defaults,
                                const struct settings_breaker_peer *peer)
 {
-    struct settings_breaker *breaker = &derive->settings->breaker;
+    struct settings_circuit_breaker *breaker = &defaults->settings->breaker;
 
     if (breaker->monitored_peer_count < SETTINGS_BREAKER_PEERS_MAX &&
-        !is_local_address(derive, &peer->address) && !is_peer_monitored(breaker, peer))
+        !is_local_address(defaults, &peer->address) && !is_peer_monitored(breaker, peer))
         breaker->monitored_peers[breaker->monitored_peer_count++] = *peer;
 }
 
@@ -77,24 +77,24 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
  * regha assume that the nodes are the storage servers. Names are not resolved, because DNS may be
  * down or change later.
  */
-static bool is_storage_on_nodes(const struct derive_context *derive, const char *host)
+static bool is_storage_hosted_on_nodes(const struct defaults_context *defaults, const char *host)
 {
     struct address address;
 
     if (address_parse(host, &address) < 0)
-        return registry_endpoint_is_loopback(host) || is_name_of_node(derive->settings, host);
-    return is_local_address(derive, &address) || is_node_address(derive->settings, &address) ||
-           derive_find_router_by_vip(derive, &address) != NULL;
+        return registry_endpoint_is_loopback(host) || is_name_of_node(defaults->settings, host);
+    return is_local_address(defaults, &address) || is_node_address(defaults->settings, &address) ||
+           defaults_find_router_by_vip(defaults, &address) != NULL;
 }
 
-static void add_nodes_as_storage_peers(struct derive_context *derive, uint16_t port)
+static void add_nodes_as_storage_peers(struct defaults_context *defaults, uint16_t port)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_breaker_peer peer = {settings->nodes[i].address, port};
         if (!settings->nodes[i].is_witness && peer.address.family != 0)
-            add_monitored_peer(derive, &peer);
+            add_monitored_peer(defaults, &peer);
     }
 }
 
@@ -103,7 +103,7 @@ static void add_nodes_as_storage_peers(struct derive_context *derive, uint16_t p
  * with a non-standard port. Such a name may stand for the cluster's nodes, but regha does not
  * resolve it.
  */
-static void warn_storage_hostname(struct derive_context *derive, const char *path,
+static void warn_storage_hostname(struct defaults_context *defaults, const char *path,
                                   const struct url *url)
 {
     struct address address;
@@ -111,16 +111,16 @@ static void warn_storage_hostname(struct derive_context *derive, const char *pat
     if (url->port == 0 || url->port == 80 || url->port == 443 ||
         address_parse(url->host, &address) == 0)
         return;
-    derive_warn(
-        derive, path,
+    report_config_warning(
+        defaults, path,
         "%s has its storage at the name %s, so no storage peer is known and none can be cut "
         "off: write breaker.peers as address:port, or () for none",
         path, url->host);
 }
 
-static void add_peers_from_s3_endpoints(struct derive_context *derive)
+static void add_peers_from_s3_endpoints(struct defaults_context *defaults)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct registry_params *params = &settings->registries[i].params;
@@ -129,30 +129,30 @@ static void add_peers_from_s3_endpoints(struct derive_context *derive)
         struct url url;
 
         if (path[0] == '\0' ||
-            derive->host->get_registry_info(derive->host->owner, params, &info) < 0 ||
+            defaults->host->get_registry_info(defaults->host->owner, params, &info) < 0 ||
             info->s3_url[0] == '\0' || url_parse(info->s3_url, &url) != URL_OK)
             continue;
-        if (!is_storage_on_nodes(derive, url.host))
-            warn_storage_hostname(derive, path, &url);
+        if (!is_storage_hosted_on_nodes(defaults, url.host))
+            warn_storage_hostname(defaults, path, &url);
         else if (url.port != 0)
-            add_nodes_as_storage_peers(derive, url.port);
+            add_nodes_as_storage_peers(defaults, url.port);
     }
 }
 
-void derive_breaker_peers(struct derive_context *derive)
+void settings_breaker_resolve_peers(struct defaults_context *defaults)
 {
-    struct settings_breaker *breaker = &derive->settings->breaker;
+    struct settings_circuit_breaker *breaker = &defaults->settings->breaker;
 
     breaker->monitored_peer_count = 0;
     for (size_t i = 0; i < breaker->peer_count; i++) {
         struct settings_breaker_peer peer;
 
         if (strcmp(breaker->peers[i], SETTINGS_BREAKER_ALL_NODES_KEYWORD) == 0)
-            add_peers_from_s3_endpoints(derive);
+            add_peers_from_s3_endpoints(defaults);
         else if (parse_peer(breaker->peers[i], &peer))
-            add_monitored_peer(derive, &peer);
+            add_monitored_peer(defaults, &peer);
         else
-            derive_report_error(derive, breaker->peers[i],
+            report_config_error(defaults, breaker->peers[i],
                                 "must be address:port, as in \"10.0.0.11:9000\", or \"%s\"",
                                 SETTINGS_BREAKER_ALL_NODES_KEYWORD);
     }

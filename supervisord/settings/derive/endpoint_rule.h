@@ -14,7 +14,7 @@
 
 enum endpoint_location {
     ENDPOINT_AT_LOOPBACK, /* A loopback address. */
-    ENDPOINT_AT_NODE,
+    ENDPOINT_AT_SINGLE_NODE,
     ENDPOINT_AT_VIP,
     ENDPOINT_AT_EXTERNAL_HOST,
     ENDPOINT_LOCATION_COUNT,
@@ -24,16 +24,16 @@ enum endpoint_advice {
     ENDPOINT_ADVICE_USE_WILDCARD, /* Suggest listening on all addresses. */
     ENDPOINT_ADVICE_USE_VIP,      /* Suggest the virtual address that clients use. */
     /* Suggest running the server on each node at 127.0.0.1, or reaching it through a VIP. */
-    ENDPOINT_ADVICE_USE_LOCAL_OR_VIP,
+    ENDPOINT_ADVICE_USE_LOOPBACK_OR_VIP,
 };
 
-struct endpoint_rule {
+struct endpoint_warning_rule {
     const char *key;
     /* Warning text for each endpoint location; NULL if that location is fine. */
     const char *warning_by_location[ENDPOINT_LOCATION_COUNT];
     enum endpoint_advice advice;
 };
 
-const struct endpoint_rule *endpoint_rule_get(enum registry_endpoint_kind kind);
+const struct endpoint_warning_rule *endpoint_rule_get(enum registry_endpoint_kind kind);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
@@ -11,7 +11,7 @@
 
 /* The registry whose configuration is being checked. */
 struct endpoint_check_context {
-    struct derive_context *derive;
+    struct defaults_context *defaults;
     struct settings_registry *registry;
     const struct registry_config_info *info;
 };
@@ -48,7 +48,7 @@ static const struct settings_node *find_node(const struct settings *settings, co
     return NULL;
 }
 
-static enum endpoint_location classify_endpoint_location(const struct derive_context *derive,
+static enum endpoint_location classify_endpoint_location(const struct defaults_context *defaults,
                                                          const struct registry_endpoint *endpoint,
                                                          const struct settings_node **ret_node)
 {
@@ -57,17 +57,18 @@ static enum endpoint_location classify_endpoint_location(const struct derive_con
     *ret_node = NULL;
     if (registry_endpoint_is_loopback(endpoint->host))
         return ENDPOINT_AT_LOOPBACK;
-    if (address_parse(endpoint->host, &address) == 0 && derive_find_router_by_vip(derive, &address))
+    if (address_parse(endpoint->host, &address) == 0 &&
+        defaults_find_router_by_vip(defaults, &address))
         return ENDPOINT_AT_VIP;
-    *ret_node = find_node(derive->settings, endpoint->host);
-    return *ret_node ? ENDPOINT_AT_NODE : ENDPOINT_AT_EXTERNAL_HOST;
+    *ret_node = find_node(defaults->settings, endpoint->host);
+    return *ret_node ? ENDPOINT_AT_SINGLE_NODE : ENDPOINT_AT_EXTERNAL_HOST;
 }
 
 /* Formats the virtual address at which clients reach this registry. */
 static void format_registry_vip(const struct endpoint_check_context *context,
                                 char text[ADDRESS_TEXT_BYTES])
 {
-    const struct settings *settings = context->derive->settings;
+    const struct settings *settings = context->defaults->settings;
 
     snprintf(text, ADDRESS_TEXT_BYTES, "the virtual address");
     for (size_t i = 0; i < settings->router_count; i++) {
@@ -96,8 +97,8 @@ static void format_advice(const struct endpoint_check_context *context, enum end
  * Returns true for a listen address that is not tied to one host: a wildcard, or an unknown name,
  * which may resolve differently on each node.
  */
-static bool is_portable_listen_address(const struct registry_endpoint *endpoint,
-                                       enum endpoint_location location)
+static bool is_listen_address_host_neutral(const struct registry_endpoint *endpoint,
+                                           enum endpoint_location location)
 {
     struct address address;
 
@@ -109,24 +110,26 @@ static bool is_portable_listen_address(const struct registry_endpoint *endpoint,
 static void check_endpoint(const struct endpoint_check_context *context,
                            const struct registry_endpoint *endpoint)
 {
-    const struct endpoint_rule *rule =
+    const struct endpoint_warning_rule *rule =
         endpoint_rule_get((enum registry_endpoint_kind)endpoint->kind);
-    const char *config = context->registry->params.config_path;
+    const char *config_path = context->registry->params.config_path;
     const struct settings_node *node;
     const enum endpoint_location location =
-        classify_endpoint_location(context->derive, endpoint, &node);
+        classify_endpoint_location(context->defaults, endpoint, &node);
     char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
 
     /* In a single-node cluster, depending on one node is not a problem. */
-    if (!rule->warning_by_location[location] || is_portable_listen_address(endpoint, location) ||
-        (location != ENDPOINT_AT_LOOPBACK && context->derive->settings->node_count < 2))
+    if (!rule->warning_by_location[location] ||
+        is_listen_address_host_neutral(endpoint, location) ||
+        (location != ENDPOINT_AT_LOOPBACK && context->defaults->settings->node_count < 2))
         return;
     format_advice(context, rule->advice, advice);
     if (endpoint->line != 0)
         snprintf(origin, sizeof(origin), "line %u", endpoint->line);
-    derive_warn(context->derive, config, "%s, %s: %s is %s%s%s%s, and %s: write %s", config, origin,
-                rule->key, endpoint->host, node ? " (node " : "", node ? node->name : "",
-                node ? ")" : "", rule->warning_by_location[location], advice);
+    report_config_warning(context->defaults, config_path,
+                          "%s, %s: %s is %s%s%s%s, and %s: write %s", config_path, origin,
+                          rule->key, endpoint->host, node ? " (node " : "", node ? node->name : "",
+                          node ? ")" : "", rule->warning_by_location[location], advice);
 }
 
 /*
@@ -149,21 +152,21 @@ static bool has_redirect_override(const struct settings_registry *registry)
  */
 static bool check_redirect_endpoint(const struct endpoint_check_context *context)
 {
-    const struct settings_host_ops *host = context->derive->host;
+    const struct settings_host_ops *host = context->defaults->host;
     const struct registry_params *params = &context->registry->params;
     const int version = host->detect_registry_version
                             ? host->detect_registry_version(host->owner, params->argv)
                             : 0;
 
     if (version == 2)
-        derive_warn(
-            context->derive, params->config_path,
+        report_config_warning(
+            context->defaults, params->config_path,
             "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
             "middleware named redirect, with a baseurl, instead",
             params->config_path);
     if (version == 0 && !context->info->has_explicit_redirect_setting)
-        derive_warn(
-            context->derive, params->config_path,
+        report_config_warning(
+            context->defaults, params->config_path,
             "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
             "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
             params->config_path, context->info->download_redirect_target.host);
@@ -178,7 +181,7 @@ static void check_redirects(const struct endpoint_check_context *context)
 {
     const struct registry_endpoint *storage_endpoint = &context->info->download_redirect_target;
     struct registry_params *params = &context->registry->params;
-    const char *config = params->config_path;
+    const char *config_path = params->config_path;
 
     if (storage_endpoint->kind == REGISTRY_ENDPOINT_NONE ||
         has_redirect_override(context->registry))
@@ -187,24 +190,25 @@ static void check_redirects(const struct endpoint_check_context *context)
         return;
     if (!registry_endpoint_is_loopback(storage_endpoint->host)) {
         if (!context->info->has_explicit_redirect_setting)
-            derive_warn(context->derive, config,
-                        "%s, line %u: clients are sent to %s for images: write redirect: "
-                        "{disable: true} under storage, or false if all of them reach it",
-                        config, storage_endpoint->line, storage_endpoint->host);
+            report_config_warning(context->defaults, config_path,
+                                  "%s, line %u: clients are sent to %s for images: write redirect: "
+                                  "{disable: true} under storage, or false if all of them reach it",
+                                  config_path, storage_endpoint->line, storage_endpoint->host);
         return;
     }
     context->registry->redirects_disabled =
         string_list_add(params->environment, &params->environment_bytes,
                         sizeof(params->environment), DISABLE_REDIRECT_VARIABLE);
     if (!context->registry->redirects_disabled)
-        derive_report_error(context->derive, context->registry->environment,
+        report_config_error(context->defaults, context->registry->environment,
                             "leaves no room for " DISABLE_REDIRECT_VARIABLE);
     else
-        derive_warn(context->derive, config,
-                    "%s, line %u: no client can follow to %s for images, so the registry is "
-                    "started with " DISABLE_REDIRECT_VARIABLE
-                    ": write redirect: {disable: true} under storage",
-                    config, storage_endpoint->line, storage_endpoint->host);
+        report_config_warning(
+            context->defaults, config_path,
+            "%s, line %u: no client can follow to %s for images, so the registry is "
+            "started with " DISABLE_REDIRECT_VARIABLE
+            ": write redirect: {disable: true} under storage",
+            config_path, storage_endpoint->line, storage_endpoint->host);
 }
 
 /*
@@ -217,7 +221,7 @@ static void check_version_accepts_config(const struct endpoint_check_context *co
                                         [REGISTRY_3] = "Distribution 3 refuses it",
                                         [REGISTRY_ANY] =
                                             "no release of the registry starts with it"};
-    const struct settings_host_ops *host = context->derive->host;
+    const struct settings_host_ops *host = context->defaults->host;
     const struct registry_config_info *info = context->info;
     const struct registry_params *params = &context->registry->params;
     const int version = info->rejecting_version_mask != 0 && host->detect_registry_version
@@ -230,11 +234,13 @@ static void check_version_accepts_config(const struct endpoint_check_context *co
     if ((info->rejecting_version_mask & installed_versions) == 0)
         return;
     if (version != 0 && host->get_registry_error)
-        derive_report_error(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                            names[info->rejecting_version_mask], info->reject_reason);
+        report_config_error(context->defaults, params->config_path, "%s: %s: %s",
+                            params->config_path, names[info->rejecting_version_mask],
+                            info->reject_reason);
     else
-        derive_warn(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                    names[info->rejecting_version_mask], info->reject_reason);
+        report_config_warning(context->defaults, params->config_path, "%s: %s: %s",
+                              params->config_path, names[info->rejecting_version_mask],
+                              info->reject_reason);
 }
 
 /*
@@ -243,7 +249,7 @@ static void check_version_accepts_config(const struct endpoint_check_context *co
  */
 static void check_storage_driver(const struct endpoint_check_context *context)
 {
-    const struct settings_host_ops *host = context->derive->host;
+    const struct settings_host_ops *host = context->defaults->host;
     const struct registry_params *params = &context->registry->params;
     const char *driver = context->info->storage_driver;
 
@@ -252,21 +258,22 @@ static void check_storage_driver(const struct endpoint_check_context *context)
         host->detect_registry_version(host->owner, params->argv) == 0 ||
         host->has_storage_driver(host->owner, params->argv, driver))
         return;
-    derive_report_error(context->derive, params->config_path,
+    report_config_error(context->defaults, params->config_path,
                         "%s stores in %s, and %s was built without that: it does not start",
                         params->config_path, driver, params->argv);
 }
 
-void derive_endpoints_check(struct derive_context *derive, struct settings_registry *registry,
-                            const struct registry_config_info *info)
+void settings_endpoints_check_reachability(struct defaults_context *defaults,
+                                           struct settings_registry *registry,
+                                           const struct registry_config_info *info)
 {
-    const struct endpoint_check_context context = {derive, registry, info};
-    const char *config = registry->params.config_path;
+    const struct endpoint_check_context context = {defaults, registry, info};
+    const char *config_path = registry->params.config_path;
 
     check_version_accepts_config(&context);
     check_storage_driver(&context);
     for (size_t i = 0; i < info->warnings_bytes; i += strlen(info->warnings + i) + 1)
-        derive_warn(derive, config, "%s, %s", config, info->warnings + i);
+        report_config_warning(defaults, config_path, "%s, %s", config_path, info->warnings + i);
     for (size_t i = 0; i < info->endpoint_count; i++)
         check_endpoint(&context, &info->endpoints[i]);
     check_redirects(&context);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
 #include <string.h>
@@ -9,61 +9,65 @@
 
 #define SECONDS_PER_DAY (24 * 3600)
 
-static void warn_cert_expiry(struct derive_context *derive,
+static void warn_cert_expiry(struct defaults_context *defaults,
                              const struct settings_registry *registry, const char *path,
-                             int64_t remaining_s)
+                             int64_t cert_validity_s)
 {
-    const char *config = registry->params.config_path;
+    const char *config_path = registry->params.config_path;
 
-    if (remaining_s < 0)
-        derive_warn(derive, config, "the certificate %s has ended %lld days ago: clients refuse it",
-                    path, (long long)(-remaining_s / SECONDS_PER_DAY));
-    else if (remaining_s < CERTIFICATE_EXPIRY_WARNING_S)
-        derive_warn(derive, config, "the certificate %s ends in %lld days", path,
-                    (long long)(remaining_s / SECONDS_PER_DAY));
+    if (cert_validity_s < 0)
+        report_config_warning(defaults, config_path,
+                              "the certificate %s has ended %lld days ago: clients refuse it", path,
+                              (long long)(-cert_validity_s / SECONDS_PER_DAY));
+    else if (cert_validity_s < CERTIFICATE_EXPIRY_WARNING_S)
+        report_config_warning(defaults, config_path, "the certificate %s ends in %lld days", path,
+                              (long long)(cert_validity_s / SECONDS_PER_DAY));
 }
 
-static void warn_file_too_large(struct derive_context *derive,
+static void warn_file_too_large(struct defaults_context *defaults,
                                 const struct settings_registry *registry, const char *path)
 {
     if (!string_list_contains(registry->local_files, registry->local_files_bytes, path))
-        derive_warn(derive, registry->params.config_path,
-                    "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
+        report_config_warning(defaults, registry->params.config_path,
+                              "%s is larger than the 1 MiB of a bundle: name it in local_files",
+                              path);
 }
 
 /*
  * Warns if the registry's user cannot read the file. A directory (EISDIR) is accepted, because the
  * registry may create a file in it, as with Debian's sample configuration.
  */
-static void check_file(struct derive_context *derive, const struct settings_registry *registry,
-                       const char *path)
+static void check_registry_file(struct defaults_context *defaults,
+                                const struct settings_registry *registry, const char *path)
 {
-    int64_t remaining_s;
-    const int result =
-        derive->host->check_file_as_user(derive->host->owner, registry->user, path, &remaining_s);
+    int64_t cert_validity_s;
+    const int result = defaults->host->check_file_as_user(defaults->host->owner, registry->user,
+                                                          path, &cert_validity_s);
 
     if (result == 0)
-        warn_cert_expiry(derive, registry, path, remaining_s);
+        warn_cert_expiry(defaults, registry, path, cert_validity_s);
     else if (result == -ENOENT)
-        derive_warn(derive, registry->params.config_path, "%s, which %s names, does not exist",
-                    path, registry->params.config_path);
+        report_config_warning(defaults, registry->params.config_path,
+                              "%s, which %s names, does not exist", path,
+                              registry->params.config_path);
     else if (result == -EFBIG)
-        warn_file_too_large(derive, registry, path);
+        warn_file_too_large(defaults, registry, path);
     else if (result != -ENOSYS && result != -EISDIR)
-        derive_warn(derive, registry->params.config_path,
-                    "%s cannot be read by the user %s, as which the registry runs", path,
-                    registry->user);
+        report_config_warning(defaults, registry->params.config_path,
+                              "%s cannot be read by the user %s, as which the registry runs", path,
+                              registry->user);
 }
 
-void derive_files_check(struct derive_context *derive, const struct settings_registry *registry,
-                        const struct registry_config_info *info)
+void settings_files_check_readable(struct defaults_context *defaults,
+                                   const struct settings_registry *registry,
+                                   const struct registry_config_info *info)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
-    if (!derive->host->check_file_as_user || settings->self_index == SETTINGS_NO_NODE ||
+    if (!defaults->host->check_file_as_user || settings->self_index == SETTINGS_NO_NODE ||
         settings->nodes[settings->self_index].is_witness)
         return;
     for (size_t i = 0; i < info->referenced_files_bytes;
          i += strlen(info->referenced_files + i) + 1)
-        check_file(derive, registry, info->referenced_files + i);
+        check_registry_file(defaults, registry, info->referenced_files + i);
 }

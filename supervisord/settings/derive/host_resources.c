@@ -1,70 +1,71 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
 #include <string.h>
 
 #include "probes/message.h"
 
-static void check_interface(struct derive_context *derive, const char *interface)
+static void check_interface(struct defaults_context *defaults, const char *interface)
 {
-    const struct settings_host_ops *host = derive->host;
+    const struct settings_host_ops *host = defaults->host;
     char name[IFNAMSIZ];
 
-    if (!origin_is_set_in_file(derive->settings->origins, interface) ||
+    if (!value_origin_is_set_in_file(defaults->settings->origins, interface) ||
         !host->resolve_interface_name ||
         host->resolve_interface_name(host->owner, interface, name) == 0)
         return;
-    derive_warn(derive, interface, "there is no interface %s on this host", interface);
+    report_config_warning(defaults, interface, "there is no interface %s on this host", interface);
 }
 
 /*
  * Warns if the program at `path` is missing or the hook user may not run it. `field` is the setting
  * that the warning refers to.
  */
-static void check_program(struct derive_context *derive, const char *path, const char *field)
+static void check_program(struct defaults_context *defaults, const char *path, const char *field)
 {
-    const struct settings_host_ops *host = derive->host;
-    const char *const user = derive->settings->hooks.user;
+    const struct settings_host_ops *host = defaults->host;
+    const char *const user = defaults->settings->hooks.user;
     const int r = host->check_executable(host->owner, path);
 
     if (r == 0 && (!host->can_user_execute || host->can_user_execute(host->owner, user, path)))
         return;
     if (r == 0)
-        derive_warn(derive, field,
-                    "user %s, who runs it, may not run %s: see the modes of its path", user, path);
+        report_config_warning(defaults, field,
+                              "user %s, who runs it, may not run %s: see the modes of its path",
+                              user, path);
     else if (r == -ENOENT)
-        derive_warn(derive, field, "there is no program %s on this host", path);
+        report_config_warning(defaults, field, "there is no program %s on this host", path);
     else
-        derive_warn(derive, field, "%s is no program that this user may run", path);
+        report_config_warning(defaults, field, "%s is no program that this user may run", path);
 }
 
-static void check_hooks(struct derive_context *derive, const char *paths, size_t paths_bytes)
+static void check_hooks(struct defaults_context *defaults, const char *paths, size_t paths_bytes)
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        check_program(derive, paths + i, paths + i);
+        check_program(defaults, paths + i, paths + i);
 }
 
-void derive_host_resources_check(struct derive_context *derive)
+void settings_host_resources_check_exist(struct defaults_context *defaults)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
     if (settings->self_index == SETTINGS_NO_NODE ||
         settings->nodes[settings->self_index].is_witness)
         return;
-    check_interface(derive, settings->nodes[settings->self_index].interface);
-    check_hooks(derive, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
+    check_interface(defaults, settings->nodes[settings->self_index].interface);
+    check_hooks(defaults, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct settings_router *router = &settings->routers[i];
-        check_interface(derive, router->params.interface);
-        check_hooks(derive, router->hook_paths, router->hook_paths_bytes);
+        check_interface(defaults, router->params.interface);
+        check_hooks(defaults, router->hook_paths, router->hook_paths_bytes);
     }
     for (size_t i = 0; i < settings->registry_count; i++)
-        check_hooks(derive, settings->registries[i].hook_paths,
+        check_hooks(defaults, settings->registries[i].hook_paths,
                     settings->registries[i].hook_paths_bytes);
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (probe->type == PROBE_TYPE_EXEC && probe_request_validate_url(probe) == NULL)
-            check_program(derive, probe_target_url_get_program(probe), probe->url);
+            check_program(defaults, probe_target_url_get_program(probe), probe->url);
     }
 }

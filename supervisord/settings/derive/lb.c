@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
@@ -28,7 +28,7 @@ static const char *add_lb_port(struct settings *settings, const struct settings_
     if (is_duplicate_lb_port(settings, lb_port))
         return "its port is shared out already at this virtual router";
     for (size_t i = 0; i < ROUTER_FAMILY_COUNT && settings->node_count >= 2; i++) {
-        lb_port->family = (uint8_t)router_families[i];
+        lb_port->family = (uint8_t)router_address_families[i];
         if (router_family_count_addresses(&router->params, lb_port->family) == 0)
             continue;
         if (settings->lb_port_count == SETTINGS_LB_PORTS_MAX) {
@@ -46,13 +46,13 @@ static const char *add_lb_port(struct settings *settings, const struct settings_
  * same directory.
  */
 static const char *find_load_balancing_problem(const struct registry_config_info *info,
-                                               bool is_explicit)
+                                               bool is_lb_explicit)
 {
     if (info->is_pull_through_cache)
         return "it is a pull-through cache, and each of those expires what it fetched by itself";
     if (strcmp(info->storage_driver, "inmemory") == 0)
         return "it stores in its own memory";
-    if (strcmp(info->storage_driver, "filesystem") == 0 && !is_explicit)
+    if (strcmp(info->storage_driver, "filesystem") == 0 && !is_lb_explicit)
         return "it stores on a local disk; write share = true if all nodes mount that folder";
     if (info->host[0] != '\0' && strcmp(info->host, "0.0.0.0") != 0 &&
         strcmp(info->host, "::") != 0)
@@ -77,38 +77,41 @@ static const char *add_registry_port(struct settings *settings,
  * deleted through another node. Only a flag is set, which regha-launcher applies at start. The
  * replicated configuration thus stays the same as on nodes with an older regha.
  */
-static void disable_blob_descriptor_cache(struct derive_context *derive,
+static void disable_blob_descriptor_cache(struct defaults_context *defaults,
                                           struct settings_registry *registry)
 {
     registry->is_cache_disabled = true;
-    derive_warn(derive, registry->params.config_path,
-                "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
-                "would offer blobs deleted through another node: remove storage.cache or use redis",
-                registry->params.config_path);
+    report_config_warning(
+        defaults, registry->params.config_path,
+        "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
+        "would offer blobs deleted through another node: remove storage.cache or use redis",
+        registry->params.config_path);
 }
 
-void derive_lb_add_registry_port(struct derive_context *derive, struct settings_registry *registry,
-                                 const struct registry_config_info *info)
+void settings_lb_add_registry_port(struct defaults_context *defaults,
+                                   struct settings_registry *registry,
+                                   const struct registry_config_info *info)
 {
-    const bool is_explicit = derive_is_field_set(derive, &registry->is_load_balanced);
+    const bool is_lb_explicit = defaults_is_field_set(defaults, &registry->is_load_balanced);
 
     if (registry->mode != RUN_MODE_ACTIVE_ACTIVE && registry->is_load_balanced)
-        derive_report_error(derive, &registry->is_load_balanced, "needs mode = \"active-active\"");
-    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE || (is_explicit && !registry->is_load_balanced) ||
-        derive->settings->node_count < 2)
+        report_config_error(defaults, &registry->is_load_balanced,
+                            "needs mode = \"active-active\"");
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE ||
+        (is_lb_explicit && !registry->is_load_balanced) || defaults->settings->node_count < 2)
         return;
-    const char *reason = find_load_balancing_problem(info, is_explicit);
-    reason = reason ? reason : add_registry_port(derive->settings, registry, info->port);
+    const char *reason = find_load_balancing_problem(info, is_lb_explicit);
+    reason = reason ? reason : add_registry_port(defaults->settings, registry, info->port);
     if (reason)
-        derive_warn(derive, registry->params.config_path,
-                    "%s is not shared out, so the Active node answers all clients: %s",
-                    registry->params.config_path, reason);
+        report_config_warning(defaults, registry->params.config_path,
+                              "%s is not shared out, so the Active node answers all clients: %s",
+                              registry->params.config_path, reason);
     else if (info->has_inmemory_cache)
-        disable_blob_descriptor_cache(derive, registry);
-    if (is_explicit)
+        disable_blob_descriptor_cache(defaults, registry);
+    if (is_lb_explicit)
         return;
     registry->is_load_balanced = !reason;
-    derive_record_origin(derive, registry, "share", registry->params.config_path);
+    defaults_record_origin(defaults, registry, "share", registry->params.config_path);
 }
 
 /*
@@ -122,10 +125,10 @@ static const char *validate_lb_health_probe(const struct settings *settings, con
             return settings->probes[i].failure_scope == PROBE_FAILURE_SCOPE_LOCAL
                        ? NULL
                        : "must have scope = \"local\", for it says whether this node serves";
-    return derive_probes_may_be_added_later(settings, name) ? NULL : "is no probe's name";
+    return settings_probes_may_be_added_later(settings, name) ? NULL : "is no probe's name";
 }
 
-static void add_configured_lb_port(struct derive_context *derive,
+static void add_configured_lb_port(struct defaults_context *defaults,
                                    const struct settings_router *router,
                                    const struct settings_lb_port_config *port)
 {
@@ -133,21 +136,21 @@ static void add_configured_lb_port(struct derive_context *derive,
 
     if (port->port == 0 || port->probe[0] == '\0') /* The parser has already reported an error. */
         return;
-    const char *reason = validate_lb_health_probe(derive->settings, port->probe);
+    const char *reason = validate_lb_health_probe(defaults->settings, port->probe);
     if (reason)
-        derive_report_error(derive, port->probe, "\"%s\" %s", port->probe, reason);
+        report_config_error(defaults, port->probe, "\"%s\" %s", port->probe, reason);
     memcpy(lb_port.probe, port->probe, sizeof(lb_port.probe));
-    reason = add_lb_port(derive->settings, router, &lb_port);
+    reason = add_lb_port(defaults->settings, router, &lb_port);
     if (reason)
-        derive_report_error(derive, &port->port, "is one too many: %s", reason);
+        report_config_error(defaults, &port->port, "is one too many: %s", reason);
 }
 
-void derive_lb_add_configured_ports(struct derive_context *derive)
+void settings_lb_add_configured_ports(struct defaults_context *defaults)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
     for (size_t router_index = 0; router_index < settings->router_count; router_index++)
         for (size_t i = 0; i < settings->routers[router_index].lb_port_count; i++)
-            add_configured_lb_port(derive, &settings->routers[router_index],
+            add_configured_lb_port(defaults, &settings->routers[router_index],
                                    &settings->routers[router_index].lb_ports[i]);
 }

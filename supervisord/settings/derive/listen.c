@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
@@ -7,22 +7,22 @@
 
 #define UNPRIVILEGED_PORT_SYSCTL "net/ipv4/ip_unprivileged_port_start"
 
-static const char *find_regha_port_key(const struct settings *settings, uint16_t port)
+static const char *find_config_key_using_port(const struct settings *settings, uint16_t port)
 {
     if (port == settings->metrics.port)
         return "metrics.port";
     return port == settings->cluster.port ? "cluster.port" : NULL;
 }
 
-static void check_port_not_used_by_regha(struct derive_context *derive,
+static void check_port_not_used_by_regha(struct defaults_context *defaults,
                                          const struct settings_registry *registry,
                                          const struct registry_config_info *info)
 {
-    const char *port_owner = find_regha_port_key(derive->settings, info->port);
+    const char *port_owner = find_config_key_using_port(defaults->settings, info->port);
 
     if (!port_owner)
         return;
-    derive_report_error(derive, registry->params.config_path,
+    report_config_error(defaults, registry->params.config_path,
                         "%s listens on port %u, must differ from %s", registry->params.config_path,
                         info->port, port_owner);
 }
@@ -42,19 +42,19 @@ static bool may_listeners_collide(const char *listen_address, const char *other)
            (is_wildcard || strcmp(listen_address, other) == 0);
 }
 
-static void warn_port_conflict(struct derive_context *derive,
+static void warn_port_conflict(struct defaults_context *defaults,
                                const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
 
-    for (const struct settings_registry *other = derive->settings->registries; other < registry;
+    for (const struct settings_registry *other = defaults->settings->registries; other < registry;
          other++) {
         if (!may_listeners_collide(params->listen_address, other->params.listen_address) &&
             !may_listeners_collide(other->params.listen_address, params->listen_address))
             continue;
-        derive_warn(derive, params->config_path,
-                    "%s listens at %s, where %s does: on one node only one of them runs",
-                    params->config_path, params->listen_address, other->params.name);
+        report_config_warning(defaults, params->config_path,
+                              "%s listens at %s, where %s does: on one node only one of them runs",
+                              params->config_path, params->listen_address, other->params.name);
         return;
     }
 }
@@ -66,7 +66,7 @@ static const char *find_debug_port_conflict(const struct settings *settings,
                                             const struct settings_registry *registry, uint16_t port)
 {
     const char *debug_address = registry->params.debug_address;
-    const char *port_owner = find_regha_port_key(settings, port);
+    const char *port_owner = find_config_key_using_port(settings, port);
 
     for (const struct settings_registry *other = settings->registries;
          other < registry && !port_owner; other++)
@@ -84,68 +84,70 @@ static const char *find_debug_port_conflict(const struct settings *settings,
 }
 
 /* A registry exits if its debug server cannot listen. */
-static void warn_debug_port_conflict(struct derive_context *derive,
+static void warn_debug_port_conflict(struct defaults_context *defaults,
                                      const struct settings_registry *registry,
                                      const struct registry_config_info *info)
 {
-    const char *config = registry->params.config_path;
+    const char *config_path = registry->params.config_path;
     const char *port_owner =
-        info->debug_port ? find_debug_port_conflict(derive->settings, registry, info->debug_port)
+        info->debug_port ? find_debug_port_conflict(defaults->settings, registry, info->debug_port)
                          : NULL;
 
     if (port_owner)
-        derive_warn(derive, config,
-                    "%s has its http.debug.addr at %s, where %s is: it cannot run, so write "
-                    "another port",
-                    config, info->debug_address, port_owner);
+        report_config_warning(
+            defaults, config_path,
+            "%s has its http.debug.addr at %s, where %s is: it cannot run, so write "
+            "another port",
+            config_path, info->debug_address, port_owner);
 }
 
 /* The registry runs without CAP_NET_BIND_SERVICE, so it cannot bind a privileged port. */
-static void warn_privileged_port(struct derive_context *derive,
+static void warn_privileged_port(struct defaults_context *defaults,
                                  const struct settings_registry *registry,
                                  const struct registry_config_info *info)
 {
-    const char *config = registry->params.config_path;
+    const char *config_path = registry->params.config_path;
 
-    if (info->port >= derive->host->read_sysctl(derive->host->owner, UNPRIVILEGED_PORT_SYSCTL))
+    if (info->port >= defaults->host->read_sysctl(defaults->host->owner, UNPRIVILEGED_PORT_SYSCTL))
         return;
-    derive_warn(
-        derive, config,
+    report_config_warning(
+        defaults, config_path,
         "%s listens on port %u, which needs the sysctl net.ipv4.ip_unprivileged_port_start=%u",
-        config, info->port, info->port);
+        config_path, info->port, info->port);
 }
 
 /*
  * Warns if the registry listens on a VIP and cannot bind it while this node is a Backup. In a
  * planned handover, the registry must be ready before its node gets the VIP.
  */
-static void warn_listen_on_vip(struct derive_context *derive,
+static void warn_listen_on_vip(struct defaults_context *defaults,
                                const struct settings_registry *registry,
                                const struct registry_config_info *info)
 {
-    const char *config = registry->params.config_path;
+    const char *config_path = registry->params.config_path;
     struct address address;
 
-    if (address_parse(info->host, &address) < 0 || !derive_find_router_by_vip(derive, &address))
+    if (address_parse(info->host, &address) < 0 || !defaults_find_router_by_vip(defaults, &address))
         return;
     const char *family = address.family == AF_INET6 ? "ipv6" : "ipv4";
     char name[64];
     snprintf(name, sizeof(name), "net/%s/ip_nonlocal_bind", family);
-    if (derive->host->read_sysctl(derive->host->owner, name) != 0)
+    if (defaults->host->read_sysctl(defaults->host->owner, name) != 0)
         return;
-    derive_warn(
-        derive, config,
+    report_config_warning(
+        defaults, config_path,
         "%s listens at the virtual address %s, where it cannot be started before the node has "
         "it: let it listen at \":%u\", or set the sysctl net.%s.ip_nonlocal_bind=1",
-        config, info->host, info->port, family);
+        config_path, info->host, info->port, family);
 }
 
-void derive_listen_check(struct derive_context *derive, const struct settings_registry *registry,
-                         const struct registry_config_info *info)
+void settings_listen_check_address(struct defaults_context *defaults,
+                                   const struct settings_registry *registry,
+                                   const struct registry_config_info *info)
 {
-    check_port_not_used_by_regha(derive, registry, info);
-    warn_port_conflict(derive, registry);
-    warn_debug_port_conflict(derive, registry, info);
-    warn_privileged_port(derive, registry, info);
-    warn_listen_on_vip(derive, registry, info);
+    check_port_not_used_by_regha(defaults, registry, info);
+    warn_port_conflict(defaults, registry);
+    warn_debug_port_conflict(defaults, registry, info);
+    warn_privileged_port(defaults, registry, info);
+    warn_listen_on_vip(defaults, registry, info);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <assert.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "base/net/url.h"
 #include "supervisord/settings/keys.h"
 
-#define MINIO_LIVE_PROBE_NAME         "minio"
+#define MINIO_LIVENESS_PROBE_NAME     "minio"
 #define MINIO_CLUSTER_PROBE_NAME      "cluster"
 #define MINIO_CLUSTER_READ_PROBE_NAME "cluster-read"
 #define GATEWAY_PROBE_NAME            "gateway"
@@ -25,7 +25,7 @@
 
 /* The registry for which probes are being added. */
 struct registry_probe_context {
-    struct derive_context *derive;
+    struct defaults_context *defaults;
     const struct settings_registry *registry;
     const struct registry_config_info *info;
     /* Name of the probe that reads the storage as the registry does, or "". */
@@ -56,11 +56,11 @@ static void format_read_probe_name(const struct settings_registry *registry,
  * Whether `name` is that of an automatically generated storage or Redis probe. A number may follow,
  * as in "minio2".
  */
-static bool is_backend_probe_name(const char *name)
+static bool is_storage_or_redis_probe_name(const char *name)
 {
     static const char *const base_names[] = {
-        MINIO_LIVE_PROBE_NAME, MINIO_CLUSTER_PROBE_NAME, MINIO_CLUSTER_READ_PROBE_NAME,
-        REDIS_PROBE_NAME,      BUCKET_READ_PROBE_NAME,   BUCKET_WRITE_PROBE_NAME,
+        MINIO_LIVENESS_PROBE_NAME, MINIO_CLUSTER_PROBE_NAME, MINIO_CLUSTER_READ_PROBE_NAME,
+        REDIS_PROBE_NAME,          BUCKET_READ_PROBE_NAME,   BUCKET_WRITE_PROBE_NAME,
         STORAGE_DIR_PROBE_NAME};
 
     for (size_t i = 0; i < ARRAY_SIZE(base_names); i++) {
@@ -72,65 +72,66 @@ static bool is_backend_probe_name(const char *name)
     return false;
 }
 
-bool derive_probes_may_be_added_later(const struct settings *settings, const char *name)
+bool settings_probes_may_be_added_later(const struct settings *settings, const char *name)
 {
     char read_probe_name[PROBE_NAME_BYTES];
 
     for (size_t i = 0; i < settings->registry_count; i++) {
         format_read_probe_name(&settings->registries[i], read_probe_name);
         if (!settings->registries[i].is_config_parsed &&
-            (strcmp(name, read_probe_name) == 0 || is_backend_probe_name(name)))
+            (strcmp(name, read_probe_name) == 0 || is_storage_or_redis_probe_name(name)))
             return true;
     }
     return false;
 }
 
 /* Appends a generated probe with the default rise and fall counts. */
-static struct probe_params *append_probe_with_defaults(struct derive_context *derive,
+static struct probe_params *append_probe_with_defaults(struct defaults_context *defaults,
                                                        const struct probe_params *probe,
                                                        const struct value_origin *origin,
-                                                       const char *derived_from)
+                                                       const char *computed_from)
 {
-    struct probe_params *added_probe = derive_append_probe(derive, probe, origin, derived_from);
+    struct probe_params *added_probe =
+        defaults_append_probe(defaults, probe, origin, computed_from);
 
     added_probe->rise = DEFAULT_RISE_COUNT;
     added_probe->fall = DEFAULT_FALL_COUNT;
-    derive_record_origin(derive, added_probe, "rise", NULL);
-    derive_record_origin(derive, added_probe, "fall", NULL);
-    derive_record_origin(derive, added_probe, "scope", "where it asks");
+    defaults_record_origin(defaults, added_probe, "rise", NULL);
+    defaults_record_origin(defaults, added_probe, "fall", NULL);
+    defaults_record_origin(defaults, added_probe, "scope", "where it asks");
     return added_probe;
 }
 
 static struct probe_params *add_registry_probe(const struct registry_probe_context *context,
                                                const struct probe_params *probe)
 {
-    static const char origin_text[] = "the registry's configuration";
-    struct derive_context *derive = context->derive;
+    static const char origin_description[] = "the registry's configuration";
+    struct defaults_context *defaults = context->defaults;
     const struct value_origin *registry =
-        origin_find(derive->settings->origins, context->registry, ORIGIN_KIND_GROUP);
-    struct probe_params *added_probe =
-        append_probe_with_defaults(derive, probe, registry, context->registry->params.config_path);
+        value_origin_find(defaults->settings->origins, context->registry, VALUE_ORIGIN_OF_GROUP);
+    struct probe_params *added_probe = append_probe_with_defaults(
+        defaults, probe, registry, context->registry->params.config_path);
 
-    derive_record_origin(derive, added_probe, "name", "its type");
-    derive_record_origin(derive, added_probe, "type", origin_text);
-    derive_record_origin(derive, added_probe, "url", origin_text);
-    derive_record_origin(derive, added_probe, "tls_verify", origin_text);
+    defaults_record_origin(defaults, added_probe, "name", "its type");
+    defaults_record_origin(defaults, added_probe, "type", origin_description);
+    defaults_record_origin(defaults, added_probe, "url", origin_description);
+    defaults_record_origin(defaults, added_probe, "tls_verify", origin_description);
     if (added_probe->ca_file[0])
-        derive_record_origin(derive, added_probe, "ca_file", origin_text);
+        defaults_record_origin(defaults, added_probe, "ca_file", origin_description);
     if (added_probe->type == PROBE_TYPE_MINIO)
-        derive_record_origin(derive, added_probe, "check", "its name");
+        defaults_record_origin(defaults, added_probe, "check", "its name");
     if (added_probe->credential_name[0])
-        derive_record_origin(derive, added_probe, "credentials", "the registry's credentials");
+        defaults_record_origin(defaults, added_probe, "credentials", "the registry's credentials");
     if (added_probe->status_range_count != 0)
-        derive_record_origin(derive, added_probe, "status", "its url");
+        defaults_record_origin(defaults, added_probe, "status", "its url");
     if (added_probe->server_name[0])
-        derive_record_origin(derive, added_probe, "server_name", origin_text);
+        defaults_record_origin(defaults, added_probe, "server_name", origin_description);
     if (added_probe->storage_probe_name[0])
-        derive_record_origin(derive, added_probe, "depends", "the storage behind it");
+        defaults_record_origin(defaults, added_probe, "depends", "the storage behind it");
     return added_probe;
 }
 
-static enum server_location classify_server_location(const struct derive_context *derive,
+static enum server_location classify_server_location(const struct defaults_context *defaults,
                                                      const char *host,
                                                      struct settings_router **ret_router)
 {
@@ -139,43 +140,44 @@ static enum server_location classify_server_location(const struct derive_context
 
     if (address_parse(host, &address) < 0)
         return registry_endpoint_is_loopback(host) ? SERVER_ON_THIS_NODE : SERVER_ON_OTHER_HOST;
-    *ret_router = derive_find_router_by_vip(derive, &address);
+    *ret_router = defaults_find_router_by_vip(defaults, &address);
     if (*ret_router)
         return SERVER_AT_VIP;
     if (address_is_loopback(&address) ||
-        derive->host->find_interface_by_address(derive->host->owner, &address, interface) == 0)
+        defaults->host->find_interface_by_address(defaults->host->owner, &address, interface) == 0)
         return SERVER_ON_THIS_NODE;
     return SERVER_ON_OTHER_HOST;
 }
 
-#define NAME_SUFFIX_BYTES 11 /* A decimal number, including the NUL. */
+#define NUMERIC_SUFFIX_BYTES 11 /* A decimal number, including the NUL. */
 
 /* Uses `base` as the name, with a number appended if that name is taken. */
-static void make_unique_name(const struct derive_context *derive, const char *base,
+static void make_unique_name(const struct defaults_context *defaults, const char *base_name,
                              char name[PROBE_NAME_BYTES])
 {
-    snprintf(name, PROBE_NAME_BYTES, "%s", base);
-    for (unsigned number = 2; derive_has_probe(derive, name); number++)
-        snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NAME_SUFFIX_BYTES, base,
-                 number);
+    snprintf(name, PROBE_NAME_BYTES, "%s", base_name);
+    for (unsigned number = 2; defaults_has_probe(defaults, name); number++)
+        snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMERIC_SUFFIX_BYTES,
+                 base_name, number);
 }
 
 /*
  * Adds the probe to the virtual router's required probes, unless regha.conf sets `requires` for
  * that router.
  */
-static void add_required_probe(struct derive_context *derive, struct settings_router *router,
+static void add_required_probe(struct defaults_context *defaults, struct settings_router *router,
                                const char *name)
 {
-    if (origin_is_set_in_file(derive->settings->origins, router->required_probes))
+    if (value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
         return;
     if (router->required_probe_count >= SETTINGS_REQUIRED_PROBES_MAX) {
-        derive_warn(derive, router->params.name, "can require %d probes, and %s is one more",
-                    SETTINGS_REQUIRED_PROBES_MAX, name);
+        report_config_warning(defaults, router->params.name,
+                              "can require %d probes, and %s is one more",
+                              SETTINGS_REQUIRED_PROBES_MAX, name);
         return;
     }
     snprintf(router->required_probes[router->required_probe_count++], PROBE_NAME_BYTES, "%s", name);
-    derive_record_origin(derive, router, "requires", "what it serves");
+    defaults_record_origin(defaults, router, "requires", "what it serves");
 }
 
 /* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
@@ -205,14 +207,14 @@ static bool format_local_node_url(const struct settings *settings, const struct 
     return true;
 }
 
-struct probe_params *derive_probes_add_for_registry(struct derive_context *derive,
-                                                    const struct settings_registry *registry,
-                                                    const struct probe_params *probe)
+struct probe_params *settings_probes_add_for_registry(struct defaults_context *defaults,
+                                                      const struct settings_registry *registry,
+                                                      const struct probe_params *probe)
 {
-    const struct registry_probe_context context = {.derive = derive, .registry = registry};
+    const struct registry_probe_context context = {.defaults = defaults, .registry = registry};
     struct probe_params renamed_probe = *probe;
 
-    make_unique_name(derive, probe->name, renamed_probe.name);
+    make_unique_name(defaults, probe->name, renamed_probe.name);
     return add_registry_probe(&context, &renamed_probe);
 }
 
@@ -224,7 +226,7 @@ struct probe_params *derive_probes_add_for_registry(struct derive_context *deriv
 static void use_registry_ca_file(const struct registry_probe_context *context,
                                  struct probe_params *probe)
 {
-    const struct settings_host_ops *host = context->derive->host;
+    const struct settings_host_ops *host = context->defaults->host;
     const char *path = context->info->ca_file;
     struct err ignored_err;
 
@@ -240,13 +242,14 @@ static void use_registry_ca_file(const struct registry_probe_context *context,
     probe->also_trust_system_cas = probe->tls_verify;
 }
 
-static void add_minio_live_probe(const struct registry_probe_context *context,
-                                 const struct url *endpoint)
+static void add_minio_liveness_probe(const struct registry_probe_context *context,
+                                     const struct url *endpoint)
 {
-    struct derive_context *derive = context->derive;
-    struct settings *settings = derive->settings;
+    struct defaults_context *defaults = context->defaults;
+    struct settings *settings = defaults->settings;
     struct settings_router *router = NULL;
-    const enum server_location location = classify_server_location(derive, endpoint->host, &router);
+    const enum server_location location =
+        classify_server_location(defaults, endpoint->host, &router);
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .minio_check = PROBE_MINIO_CHECK_LIVE,
                                  .failure_scope = location == SERVER_ON_OTHER_HOST
@@ -262,10 +265,10 @@ static void add_minio_live_probe(const struct registry_probe_context *context,
         probe.tls_verify = false;
     }
     use_registry_ca_file(context, &probe);
-    make_unique_name(derive, MINIO_LIVE_PROBE_NAME, probe.name);
+    make_unique_name(defaults, MINIO_LIVENESS_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (location == SERVER_AT_VIP)
-        add_required_probe(derive, router, added_probe->name);
+        add_required_probe(defaults, router, added_probe->name);
 }
 
 static void add_minio_cluster_probe(const struct registry_probe_context *context,
@@ -278,15 +281,15 @@ static void add_minio_cluster_probe(const struct registry_probe_context *context
 
     snprintf(probe.url, sizeof(probe.url), "%s", context->info->s3_url);
     use_registry_ca_file(context, &probe);
-    make_unique_name(context->derive, name, probe.name);
+    make_unique_name(context->defaults, name, probe.name);
     (void)add_registry_probe(context, &probe);
 }
 
 /* If regha.conf has a redis probe, the operator has chosen how to monitor Redis. */
-static bool has_configured_redis_probe(const struct derive_context *derive)
+static bool has_configured_redis_probe(const struct defaults_context *defaults)
 {
-    for (size_t i = 0; i < derive->configured_probe_count; i++)
-        if (derive->settings->probes[i].type == PROBE_TYPE_REDIS)
+    for (size_t i = 0; i < defaults->configured_probe_count; i++)
+        if (defaults->settings->probes[i].type == PROBE_TYPE_REDIS)
             return true;
     return false;
 }
@@ -306,9 +309,9 @@ static bool is_url_probed(const struct settings *settings, const char *url)
 static void add_redis_probe(const struct registry_probe_context *context,
                             const struct registry_endpoint *redis)
 {
-    struct derive_context *derive = context->derive;
+    struct defaults_context *defaults = context->defaults;
     struct settings_router *router = NULL;
-    const enum server_location location = classify_server_location(derive, redis->host, &router);
+    const enum server_location location = classify_server_location(defaults, redis->host, &router);
     struct url endpoint = {.port = redis->port};
     struct probe_params probe = {.type = PROBE_TYPE_REDIS,
                                  .failure_scope = location == SERVER_ON_OTHER_HOST
@@ -326,13 +329,13 @@ static void add_redis_probe(const struct registry_probe_context *context,
     snprintf(probe.url, sizeof(probe.url), "%s://%s%s%s:%u", endpoint.scheme, is_ipv6 ? "[" : "",
              redis->host, is_ipv6 ? "]" : "", redis->port);
     if ((location == SERVER_AT_VIP &&
-         !format_local_node_url(derive->settings, &endpoint, probe.url)) ||
-        redis->port == 0 || is_url_probed(derive->settings, probe.url))
+         !format_local_node_url(defaults->settings, &endpoint, probe.url)) ||
+        redis->port == 0 || is_url_probed(defaults->settings, probe.url))
         return;
-    make_unique_name(derive, REDIS_PROBE_NAME, probe.name);
+    make_unique_name(defaults, REDIS_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (location == SERVER_AT_VIP)
-        add_required_probe(derive, router, added_probe->name);
+        add_required_probe(defaults, router, added_probe->name);
 }
 
 static void add_redis_probes(const struct registry_probe_context *context)
@@ -340,7 +343,7 @@ static void add_redis_probes(const struct registry_probe_context *context)
     const struct registry_config_info *info = context->info;
     size_t count = 0;
 
-    if (has_configured_redis_probe(context->derive))
+    if (has_configured_redis_probe(context->defaults))
         return;
     for (size_t i = 0; i < info->endpoint_count && count < REDIS_PROBES_MAX; i++) {
         if (info->endpoints[i].kind != REGISTRY_ENDPOINT_REDIS)
@@ -364,21 +367,21 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
 }
 
 /* If regha.conf has a minio or s3 probe, the operator has chosen how to monitor the storage. */
-static bool has_configured_storage_probe(const struct derive_context *derive)
+static bool has_configured_storage_probe(const struct defaults_context *defaults)
 {
-    for (size_t i = 0; i < derive->configured_probe_count; i++)
-        if (derive->settings->probes[i].type == PROBE_TYPE_MINIO ||
-            derive->settings->probes[i].type == PROBE_TYPE_S3)
+    for (size_t i = 0; i < defaults->configured_probe_count; i++)
+        if (defaults->settings->probes[i].type == PROBE_TYPE_MINIO ||
+            defaults->settings->probes[i].type == PROBE_TYPE_S3)
             return true;
     return false;
 }
 
 static void warn_about_config(const struct registry_probe_context *context, const char *message)
 {
-    struct derive_context *derive = context->derive;
+    struct defaults_context *defaults = context->defaults;
     const char *path = context->registry->params.config_path;
 
-    derive_warn(derive, path, "%s %s", path, message);
+    report_config_warning(defaults, path, "%s %s", path, message);
 }
 
 static void add_minio_probes(const struct registry_probe_context *context)
@@ -387,8 +390,8 @@ static void add_minio_probes(const struct registry_probe_context *context)
     struct settings_router *router;
     struct url url;
 
-    if (*endpoint == '\0' || has_configured_storage_probe(context->derive) ||
-        find_minio_probe(context->derive->settings, PROBE_MINIO_CHECK_CLUSTER_READ, endpoint))
+    if (*endpoint == '\0' || has_configured_storage_probe(context->defaults) ||
+        find_minio_probe(context->defaults->settings, PROBE_MINIO_CHECK_CLUSTER_READ, endpoint))
         return;
     if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
         warn_about_config(
@@ -401,9 +404,9 @@ static void add_minio_probes(const struct registry_probe_context *context)
      * proxy, so skip them. The S3 bucket probes are still added.
      */
     if (context->info->s3_uses_http_proxy &&
-        classify_server_location(context->derive, url.host, &router) == SERVER_ON_OTHER_HOST)
+        classify_server_location(context->defaults, url.host, &router) == SERVER_ON_OTHER_HOST)
         return;
-    add_minio_live_probe(context, &url);
+    add_minio_liveness_probe(context, &url);
     add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER, MINIO_CLUSTER_PROBE_NAME);
     add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER_READ, MINIO_CLUSTER_READ_PROBE_NAME);
 }
@@ -422,7 +425,7 @@ static const struct probe_params *find_s3_probe(const struct settings *settings)
  */
 static const char *find_storage_probe_name(const struct registry_probe_context *context)
 {
-    const struct settings *settings = context->derive->settings;
+    const struct settings *settings = context->defaults->settings;
 
     if (context->storage_probe[0])
         return context->storage_probe;
@@ -486,7 +489,7 @@ static void configure_read_probe(const struct registry_probe_context *context,
         probe->type = PROBE_TYPE_REGISTRY;
         snprintf(probe->storage_probe_name, sizeof(probe->storage_probe_name), "%s",
                  find_storage_probe_name(context));
-        memcpy(probe->credential_name, context->registry->credentials,
+        memcpy(probe->credential_name, context->registry->credential_name,
                sizeof(probe->credential_name));
         if (info->auth_backend[0] && probe->credential_name[0] == '\0')
             warn_about_config(context,
@@ -501,7 +504,7 @@ static void configure_read_probe(const struct registry_probe_context *context,
 /* Warns if the registry requires credentials but its configured readiness probe has none. */
 static void warn_missing_credentials(const struct registry_probe_context *context)
 {
-    const struct settings *settings = context->derive->settings;
+    const struct settings *settings = context->defaults->settings;
 
     if (context->info->auth_backend[0] == '\0')
         return;
@@ -518,8 +521,8 @@ static void warn_missing_credentials(const struct registry_probe_context *contex
 static void add_read_probe(const struct registry_probe_context *context,
                            struct settings_registry *registry)
 {
-    struct derive_context *derive = context->derive;
-    struct settings *settings = derive->settings;
+    struct defaults_context *defaults = context->defaults;
+    struct settings *settings = defaults->settings;
     /*
      * Skip certificate verification: the probe connects locally, but the certificate is for the
      * virtual address.
@@ -531,55 +534,55 @@ static void add_read_probe(const struct registry_probe_context *context,
         return;
     }
     format_read_probe_name(registry, probe.name);
-    if (!derive_has_probe(derive, probe.name)) {
+    if (!defaults_has_probe(defaults, probe.name)) {
         configure_read_probe(context, &probe);
         (void)add_registry_probe(context, &probe);
     }
     memcpy(registry->readiness_probe, probe.name, sizeof(registry->readiness_probe));
-    derive_record_origin(derive, registry, "ready", "its read probe");
+    defaults_record_origin(defaults, registry, "ready", "its read probe");
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
-            add_required_probe(derive, &settings->routers[i], probe.name);
+            add_required_probe(defaults, &settings->routers[i], probe.name);
 }
 
-void derive_probes_add_gateway(struct derive_context *derive)
+void settings_probes_add_gateway_ping(struct defaults_context *defaults)
 {
-    static const char derived_from[] = "policy.gateway";
-    const struct address *gateway = &derive->settings->policy.gateway;
+    static const char computed_from[] = "policy.gateway";
+    const struct address *gateway = &defaults->settings->policy.gateway;
     const struct value_origin *origin =
-        origin_find(derive->settings->origins, gateway, ORIGIN_KIND_VALUE);
+        value_origin_find(defaults->settings->origins, gateway, VALUE_ORIGIN_OF_FIELD);
     struct probe_params probe = {.name = GATEWAY_PROBE_NAME,
                                  .type = PROBE_TYPE_PING,
                                  .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
                                  .tls_verify = true};
 
-    if (gateway->family == 0 || !origin || derive_has_probe(derive, GATEWAY_PROBE_NAME))
+    if (gateway->family == 0 || !origin || defaults_has_probe(defaults, GATEWAY_PROBE_NAME))
         return;
     format_url(probe.url, "ping", gateway, 0);
     const struct probe_params *added_probe =
-        append_probe_with_defaults(derive, &probe, origin, derived_from);
-    derive_record_origin(derive, added_probe, "name", derived_from);
-    derive_record_origin(derive, added_probe, "type", derived_from);
-    derive_record_origin(derive, added_probe, "url", derived_from);
-    derive_record_origin(derive, added_probe, "tls_verify", NULL);
+        append_probe_with_defaults(defaults, &probe, origin, computed_from);
+    defaults_record_origin(defaults, added_probe, "name", computed_from);
+    defaults_record_origin(defaults, added_probe, "type", computed_from);
+    defaults_record_origin(defaults, added_probe, "url", computed_from);
+    defaults_record_origin(defaults, added_probe, "tls_verify", NULL);
 }
 
-void derive_probes_add_minio_and_redis(struct derive_context *derive,
-                                       struct settings_registry *registry,
-                                       const struct registry_config_info *info)
+void settings_probes_add_minio_and_redis(struct defaults_context *defaults,
+                                         struct settings_registry *registry,
+                                         const struct registry_config_info *info)
 {
-    struct registry_probe_context context = {derive, registry, info, ""};
+    struct registry_probe_context context = {defaults, registry, info, ""};
 
     add_minio_probes(&context);
     add_redis_probes(&context);
 }
 
-void derive_probes_add_readiness_probe(struct derive_context *derive,
-                                       struct settings_registry *registry,
-                                       const struct registry_config_info *info,
-                                       const char *storage_probe)
+void settings_probes_add_readiness_probe(struct defaults_context *defaults,
+                                         struct settings_registry *registry,
+                                         const struct registry_config_info *info,
+                                         const char *storage_probe)
 {
-    const struct registry_probe_context context = {derive, registry, info, storage_probe};
+    const struct registry_probe_context context = {defaults, registry, info, storage_probe};
 
     add_read_probe(&context, registry);
 }

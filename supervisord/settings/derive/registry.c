@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #define DRAIN_TIMEOUT_DEFAULT_NS  (30 * NS_PER_S)
 #define DRAIN_TIMEOUT_MARGIN_NS   (5 * NS_PER_S)
 #define DRAIN_TIMEOUT_MAX_NS      (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
-#define UNIT_STOP_TIMEOUT_NS      (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
+#define SYSTEMD_STOP_TIMEOUT_NS   (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
 
 _Static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
                "a cluster key is one of crypto_kdf");
@@ -27,37 +27,38 @@ static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr
                                                NULL};
 
 /* Missing users and programs are reported only on a node that may run the registry. */
-static bool may_run_registry(const struct derive_context *derive)
+static bool may_run_registry(const struct defaults_context *defaults)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
     return settings->self_index != SETTINGS_NO_NODE &&
            !settings->nodes[settings->self_index].is_witness;
 }
 
-static void set_default_name(struct derive_context *derive, struct settings_registry *registry,
+static void set_default_name(struct defaults_context *defaults, struct settings_registry *registry,
                              size_t registry_index)
 {
-    if (derive_is_field_set(derive, registry->params.name))
+    if (defaults_is_field_set(defaults, registry->params.name))
         return;
     if (registry_index == 0)
         snprintf(registry->params.name, sizeof(registry->params.name), "registry");
     else
         snprintf(registry->params.name, sizeof(registry->params.name), "registry%zu",
                  registry_index + 1);
-    derive_record_origin(derive, registry, "name", NULL);
+    defaults_record_origin(defaults, registry, "name", NULL);
 }
 
-static void set_default_router(struct derive_context *derive, struct settings_registry *registry)
+static void set_default_router(struct defaults_context *defaults,
+                               struct settings_registry *registry)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
 
-    if (derive_is_field_set(derive, registry->router_name))
+    if (defaults_is_field_set(defaults, registry->router_name))
         return;
     if (settings->router_count == 1)
         memcpy(registry->router_name, settings->routers[0].params.name,
                sizeof(registry->router_name));
-    derive_record_origin(derive, registry, "follows", "the only virtual router");
+    defaults_record_origin(defaults, registry, "follows", "the only virtual router");
 }
 
 /*
@@ -77,35 +78,37 @@ static int find_first_existing(void *owner, int (*check_exists)(void *owner, con
     return r;
 }
 
-static void set_default_user(struct derive_context *derive, struct settings_registry *registry)
+static void set_default_user(struct defaults_context *defaults, struct settings_registry *registry)
 {
-    const struct settings_host_ops *host = derive->host;
-    const bool is_default = !derive_is_field_set(derive, registry->user);
+    const struct settings_host_ops *host = defaults->host;
+    const bool is_default = !defaults_is_field_set(defaults, registry->user);
     const char *user = registry->user;
-    const int r = is_default
-                      ? find_first_existing(host->owner, host->check_user, default_users, &user)
-                      : host->check_user(host->owner, user);
+    const int r = is_default ? find_first_existing(host->owner, host->check_non_root_user,
+                                                   default_users, &user)
+                             : host->check_non_root_user(host->owner, user);
 
     if (is_default) {
         snprintf(registry->user, sizeof(registry->user), "%s", user);
-        derive_record_origin(derive, registry, "user",
-                             r < 0 ? "Debian's package" : "who exists here");
+        defaults_record_origin(defaults, registry, "user",
+                               r < 0 ? "Debian's package" : "who exists here");
     }
     if (r == -EPERM && strcmp(user, "root") != 0) {
-        derive_report_error(derive, registry->user,
+        report_config_error(defaults, registry->user,
                             "is \"%s\", must be another user: this one is root by another name",
                             user);
-    } else if (r < 0 && r != -EPERM && may_run_registry(derive)) {
-        derive_warn(derive, registry->user, "there is no user \"%s\" on this host", user);
+    } else if (r < 0 && r != -EPERM && may_run_registry(defaults)) {
+        report_config_warning(defaults, registry->user, "there is no user \"%s\" on this host",
+                              user);
     }
 }
 
 /* Returns true if the default command is used, false if the operator configured one. */
-static bool set_default_command(struct derive_context *derive, struct settings_registry *registry)
+static bool set_default_command(struct defaults_context *defaults,
+                                struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
-    const struct settings_host_ops *host = derive->host;
-    const bool is_default = !derive_is_field_set(derive, params->argv);
+    const struct settings_host_ops *host = defaults->host;
+    const bool is_default = !defaults_is_field_set(defaults, params->argv);
     const char *binary = params->argv;
     const int r = is_default ? find_first_existing(host->owner, host->check_executable,
                                                    default_binaries, &binary)
@@ -116,11 +119,12 @@ static bool set_default_command(struct derive_context *derive, struct settings_r
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv), "serve");
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv),
                               REGISTRY_BUNDLE_CONFIG_PATH);
-        derive_record_origin(derive, registry, "command",
-                             r < 0 ? "Debian's package" : "what exists here");
+        defaults_record_origin(defaults, registry, "command",
+                               r < 0 ? "Debian's package" : "what exists here");
     }
-    if (r < 0 && may_run_registry(derive))
-        derive_warn(derive, params->argv, "there is no program %s on this host", binary);
+    if (r < 0 && may_run_registry(defaults))
+        report_config_warning(defaults, params->argv, "there is no program %s on this host",
+                              binary);
     return is_default;
 }
 
@@ -128,27 +132,29 @@ static bool set_default_command(struct derive_context *derive, struct settings_r
  * Rejects a command that names config.yml directly, because it would bypass the replicated
  * configuration bundle.
  */
-static void check_command(struct derive_context *derive, const struct settings_registry *registry)
+static void check_command_uses_bundle(struct defaults_context *defaults,
+                                      const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
 
-    if (!derive_is_field_set(derive, params->argv) || params->config_path[0] == '\0')
+    if (!defaults_is_field_set(defaults, params->argv) || params->config_path[0] == '\0')
         return;
     for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1) {
         if (strstr(params->argv + i, params->config_path) == NULL)
             continue;
-        derive_report_error(derive, params->argv + i,
+        report_config_error(defaults, params->argv + i,
                             "names %s, must name " REGISTRY_BUNDLE_CONFIG_PATH,
                             params->config_path);
         return;
     }
 }
 
-static void add_files_from_config(struct derive_context *derive, struct settings_registry *registry,
+static void add_files_from_config(struct defaults_context *defaults,
+                                  struct settings_registry *registry,
                                   const struct registry_config_info *info)
 {
     struct registry_params *params = &registry->params;
-    const bool is_default = !derive_is_field_set(derive, params->files);
+    const bool is_default = !defaults_is_field_set(defaults, params->files);
 
     for (size_t i = 0; i < info->referenced_files_bytes;
          i += strlen(info->referenced_files + i) + 1) {
@@ -156,12 +162,12 @@ static void add_files_from_config(struct derive_context *derive, struct settings
         if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
             string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
-        derive_report_error(derive, params->config_path, "%s names too many files",
+        report_config_error(defaults, params->config_path, "%s names too many files",
                             params->config_path);
         return;
     }
     if (is_default)
-        derive_record_origin(derive, registry, "files", "its own configuration");
+        defaults_record_origin(defaults, registry, "files", "its own configuration");
 }
 
 /*
@@ -170,25 +176,25 @@ static void add_files_from_config(struct derive_context *derive, struct settings
  * free its port early. It is off for a custom command, which may lock resources other than the
  * port.
  */
-static void set_default_overlapping_restart(struct derive_context *derive,
+static void set_default_overlapping_restart(struct defaults_context *defaults,
                                             struct settings_registry *registry,
                                             const struct registry_config_info *info,
                                             bool is_default_command)
 {
     struct registry_params *params = &registry->params;
 
-    if (derive_is_field_set(derive, &params->supports_overlapping_restart))
+    if (defaults_is_field_set(defaults, &params->supports_overlapping_restart))
         return;
     params->supports_overlapping_restart = info && info->drain_timeout_ns > 0 && is_default_command;
-    derive_record_origin(derive, registry, "handover",
-                         params->supports_overlapping_restart ? "its http.draintimeout" : NULL);
+    defaults_record_origin(defaults, registry, "handover",
+                           params->supports_overlapping_restart ? "its http.draintimeout" : NULL);
 }
 
 /*
  * Copies the registry's environment settings. environment_file is added to the replicated files,
  * because it must be the same on every node.
  */
-static void copy_environment_settings(struct derive_context *derive,
+static void copy_environment_settings(struct defaults_context *defaults,
                                       struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
@@ -199,7 +205,7 @@ static void copy_environment_settings(struct derive_context *derive,
     if (path[0] == '\0' ||
         string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
         return;
-    derive_report_error(derive, path, "is one file too many, must be one of fewer");
+    report_config_error(defaults, path, "is one file too many, must be one of fewer");
 }
 
 static const char *find_drain_timeout_warning(int64_t drain_ns,
@@ -207,30 +213,30 @@ static const char *find_drain_timeout_warning(int64_t drain_ns,
 {
     if (info && info->drain_timeout_ns > drain_ns)
         return "is shorter than its own http.draintimeout, so it will be killed while it drains";
-    if (drain_ns > UNIT_STOP_TIMEOUT_NS)
+    if (drain_ns > SYSTEMD_STOP_TIMEOUT_NS)
         return "is more than the \"5m\" of its unit and of regha-launcher.service: without a "
                "longer TimeoutStopSec= systemd kills it at a shutdown";
     return NULL;
 }
 
-static void set_default_drain_timeout(struct derive_context *derive,
+static void set_default_drain_timeout(struct defaults_context *defaults,
                                       struct settings_registry *registry,
                                       const struct registry_config_info *info)
 {
     int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
-    if (!derive_is_field_set(derive, drain_ns)) {
+    if (!defaults_is_field_set(defaults, drain_ns)) {
         const bool has_drain_timeout = info && info->drain_timeout_ns > 0;
         *drain_ns = has_drain_timeout ? info->drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS
                                       : DRAIN_TIMEOUT_DEFAULT_NS;
         if (*drain_ns > DRAIN_TIMEOUT_MAX_NS)
             *drain_ns = DRAIN_TIMEOUT_MAX_NS;
-        derive_record_origin(derive, registry, "drain_timeout",
-                             has_drain_timeout ? "its http.draintimeout" : NULL);
+        defaults_record_origin(defaults, registry, "drain_timeout",
+                               has_drain_timeout ? "its http.draintimeout" : NULL);
     }
     const char *warning = find_drain_timeout_warning(*drain_ns, info);
     if (warning)
-        derive_warn(derive, drain_ns, "%s", warning);
+        report_config_warning(defaults, drain_ns, "%s", warning);
 }
 
 /*
@@ -238,52 +244,54 @@ static void set_default_drain_timeout(struct derive_context *derive,
  * upload can continue on another node. With different secrets, the registry rejects the next chunk
  * with 404 BLOB_UPLOAD_INVALID.
  */
-static void generate_http_secret(struct derive_context *derive, struct settings_registry *registry)
+static void generate_http_secret(struct defaults_context *defaults,
+                                 struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
     uint8_t secret[CLUSTER_SECRET_KEY_BYTES];
     char hex[SECRET_HEX_BYTES], variable[SECRET_HEX_BYTES + 32];
 
-    if (derive->is_key_unreadable)
+    if (defaults->is_cluster_key_unreadable)
         return;
-    if (!derive->has_cluster_key) {
-        derive_warn(
-            derive, params->config_path,
+    if (!defaults->has_cluster_key) {
+        report_config_warning(
+            defaults, params->config_path,
             "%s has no http.secret, and without a cluster key there is none to derive: uploads "
             "will not survive a failover",
             params->config_path);
         return;
     }
     (void)crypto_kdf_derive_from_key(secret, sizeof(secret), HTTP_SECRET_KDF_SUBKEY_ID, "registry",
-                                     derive->cluster_key);
+                                     defaults->cluster_key);
     sodium_bin2hex(hex, sizeof(hex), secret, sizeof(secret));
     snprintf(variable, sizeof(variable), "REGISTRY_HTTP_SECRET=%s", hex);
     registry->has_generated_secret = string_list_add(
         params->environment, &params->environment_bytes, sizeof(params->environment), variable);
     if (!registry->has_generated_secret)
-        derive_report_error(derive, registry->environment,
+        report_config_error(defaults, registry->environment,
                             "leaves no room for the derived REGISTRY_HTTP_SECRET");
     sodium_memzero(secret, sizeof(secret));
     sodium_memzero(hex, sizeof(hex));
     sodium_memzero(variable, sizeof(variable));
 }
 
-static void warn_local_storage(struct derive_context *derive,
+static void warn_local_storage(struct defaults_context *defaults,
                                const struct settings_registry *registry,
                                const struct registry_config_info *info)
 {
     if (strcmp(info->storage_driver, "filesystem") != 0 &&
         strcmp(info->storage_driver, "inmemory") != 0)
         return;
-    derive_warn(derive, registry->params.config_path,
-                "%s stores in %s, so after a failover images are there only if all nodes share it",
-                registry->params.config_path, info->storage_driver);
+    report_config_warning(
+        defaults, registry->params.config_path,
+        "%s stores in %s, so after a failover images are there only if all nodes share it",
+        registry->params.config_path, info->storage_driver);
 }
 
-static const struct registry_config_info *load_registry_info(struct derive_context *derive,
+static const struct registry_config_info *load_registry_info(struct defaults_context *defaults,
                                                              struct settings_registry *registry)
 {
-    const struct settings_host_ops *host = derive->host;
+    const struct settings_host_ops *host = defaults->host;
     const char *path = registry->params.config_path;
     const struct registry_config_info *info = NULL;
 
@@ -302,10 +310,11 @@ static const struct registry_config_info *load_registry_info(struct derive_conte
         host->get_registry_error ? host->get_registry_error(host->owner, path) : NULL;
     reason = reason ? reason : strerror(-result);
     if (result == -EACCES) {
-        derive_warn(derive, path, "%s %s, so what comes of it is not checked", path, reason);
+        report_config_warning(defaults, path, "%s %s, so what comes of it is not checked", path,
+                              reason);
         return NULL;
     }
-    derive_report_error(derive, path, "%s: %s", path, reason);
+    report_config_error(defaults, path, "%s: %s", path, reason);
     return NULL;
 }
 
@@ -313,27 +322,28 @@ static const struct registry_config_info *load_registry_info(struct derive_conte
  * Warns if two registries use the same config.yml with different environments. regha caches the
  * parsed values by file path, so it would use the same values for both.
  */
-static void warn_duplicate_config_path(struct derive_context *derive,
+static void warn_duplicate_config_path(struct defaults_context *defaults,
                                        const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
 
-    for (const struct settings_registry *other = derive->settings->registries; other < registry;
+    for (const struct settings_registry *other = defaults->settings->registries; other < registry;
          other++) {
         if (strcmp(other->params.config_path, params->config_path) != 0 ||
             (strcmp(other->params.environment_file, params->environment_file) == 0 &&
              other->environment_bytes == registry->environment_bytes &&
              memcmp(other->environment, registry->environment, other->environment_bytes) == 0))
             continue;
-        derive_warn(
-            derive, params->config_path,
+        report_config_warning(
+            defaults, params->config_path,
             "registry %s uses %s with another environment, so probes and gc cannot distinguish their storage: give each registry its own file",
             other->params.name, params->config_path);
         return;
     }
 }
 
-static void apply_registry_info(struct derive_context *derive, struct settings_registry *registry,
+static void apply_registry_info(struct defaults_context *defaults,
+                                struct settings_registry *registry,
                                 const struct registry_config_info *info)
 {
     registry->is_config_parsed = true;
@@ -343,53 +353,53 @@ static void apply_registry_info(struct derive_context *derive, struct settings_r
              info->listen_address);
     snprintf(registry->params.debug_address, sizeof(registry->params.debug_address), "%s",
              info->debug_address);
-    add_files_from_config(derive, registry, info);
+    add_files_from_config(defaults, registry, info);
     if (!info->has_http_secret)
-        generate_http_secret(derive, registry);
+        generate_http_secret(defaults, registry);
     if (strlen(info->certificate_path) < sizeof(registry->params.certificate_path))
         memcpy(registry->params.certificate_path, info->certificate_path,
                sizeof(registry->params.certificate_path));
-    derive_endpoints_check(derive, registry, info);
-    derive_files_check(derive, registry, info);
-    derive_listen_check(derive, registry, info);
-    warn_local_storage(derive, registry, info);
-    warn_duplicate_config_path(derive, registry);
-    derive_probes_add_minio_and_redis(derive, registry, info);
-    derive_probes_add_readiness_probe(derive, registry, info,
-                                      derive_storage_probes_add(derive, registry, info));
-    derive_lb_add_registry_port(derive, registry, info);
+    settings_endpoints_check_reachability(defaults, registry, info);
+    settings_files_check_readable(defaults, registry, info);
+    settings_listen_check_address(defaults, registry, info);
+    warn_local_storage(defaults, registry, info);
+    warn_duplicate_config_path(defaults, registry);
+    settings_probes_add_minio_and_redis(defaults, registry, info);
+    settings_probes_add_readiness_probe(defaults, registry, info,
+                                        settings_storage_probes_generate(defaults, registry, info));
+    settings_lb_add_registry_port(defaults, registry, info);
 }
 
-void derive_registry_defaults(struct derive_context *derive, size_t registry_index)
+void settings_registry_fill_defaults(struct defaults_context *defaults, size_t registry_index)
 {
-    struct settings_registry *registry = &derive->settings->registries[registry_index];
+    struct settings_registry *registry = &defaults->settings->registries[registry_index];
 
-    set_default_name(derive, registry, registry_index);
-    set_default_router(derive, registry);
-    set_default_user(derive, registry);
-    const bool is_default_command = set_default_command(derive, registry);
-    check_command(derive, registry);
-    copy_environment_settings(derive, registry);
-    const struct registry_config_info *info = load_registry_info(derive, registry);
-    set_default_drain_timeout(derive, registry, info);
-    set_default_overlapping_restart(derive, registry, info, is_default_command);
+    set_default_name(defaults, registry, registry_index);
+    set_default_router(defaults, registry);
+    set_default_user(defaults, registry);
+    const bool is_default_command = set_default_command(defaults, registry);
+    check_command_uses_bundle(defaults, registry);
+    copy_environment_settings(defaults, registry);
+    const struct registry_config_info *info = load_registry_info(defaults, registry);
+    set_default_drain_timeout(defaults, registry, info);
+    set_default_overlapping_restart(defaults, registry, info, is_default_command);
     if (info)
-        apply_registry_info(derive, registry, info);
+        apply_registry_info(defaults, registry, info);
 }
 
-static bool is_pending_probe(const struct derive_context *derive, const char *name)
+static bool is_probe_not_yet_generated(const struct defaults_context *defaults, const char *name)
 {
-    return *name && !derive_has_probe(derive, name) &&
-           derive_probes_may_be_added_later(derive->settings, name);
+    return *name && !defaults_has_probe(defaults, name) &&
+           settings_probes_may_be_added_later(defaults->settings, name);
 }
 
-static void drop_pending_required_probes(const struct derive_context *derive,
+static void drop_pending_required_probes(const struct defaults_context *defaults,
                                          struct settings_router *router)
 {
     size_t kept_count = 0;
 
     for (size_t i = 0; i < router->required_probe_count; i++)
-        if (!is_pending_probe(derive, router->required_probes[i]))
+        if (!is_probe_not_yet_generated(defaults, router->required_probes[i]))
             memmove(router->required_probes[kept_count++], router->required_probes[i],
                     sizeof(router->required_probes[i]));
     for (size_t i = kept_count; i < router->required_probe_count; i++)
@@ -397,18 +407,18 @@ static void drop_pending_required_probes(const struct derive_context *derive,
     router->required_probe_count = kept_count;
 }
 
-void derive_registry_drop_pending_probes(struct derive_context *derive)
+void settings_registry_drop_pending_probes(struct defaults_context *defaults)
 {
-    struct settings *settings = derive->settings;
+    struct settings *settings = defaults->settings;
 
     for (size_t i = 0; i < settings->router_count; i++)
-        drop_pending_required_probes(derive, &settings->routers[i]);
+        drop_pending_required_probes(defaults, &settings->routers[i]);
     for (size_t i = 0; i < settings->probe_count; i++)
-        if (is_pending_probe(derive, settings->probes[i].storage_probe_name))
+        if (is_probe_not_yet_generated(defaults, settings->probes[i].storage_probe_name))
             memset(settings->probes[i].storage_probe_name, 0,
                    sizeof(settings->probes[i].storage_probe_name));
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (is_pending_probe(derive, settings->registries[i].readiness_probe))
+        if (is_probe_not_yet_generated(defaults, settings->registries[i].readiness_probe))
             memset(settings->registries[i].readiness_probe, 0,
                    sizeof(settings->registries[i].readiness_probe));
 }

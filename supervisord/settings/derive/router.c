@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
@@ -12,25 +12,26 @@
  * If no interface has a prefix that contains the virtual address, use the interface of this node's
  * own address.
  */
-static void use_fallback_interface(struct derive_context *derive, struct settings_router *router)
+static void use_fallback_interface(struct defaults_context *defaults,
+                                   struct settings_router *router)
 {
     struct vrrp_params *params = &router->params;
     char text[ADDRESS_TEXT_BYTES];
 
-    snprintf(params->interface, sizeof(params->interface), "%s", derive->node_interface);
+    snprintf(params->interface, sizeof(params->interface), "%s", defaults->node_interface);
     router->is_interface_guessed = true;
-    derive_record_origin(derive, router, "interface", "this node's own address");
-    derive_warn(
-        derive, params->addresses,
+    defaults_record_origin(defaults, router, "interface", "this node's own address");
+    report_config_warning(
+        defaults, params->addresses,
         "no network of this host holds %s, so it is put on %s, where this node's address is",
-        address_format_host(vrrp_params_client_address(params), text), derive->node_interface);
+        address_format_host(vrrp_params_client_address(params), text), defaults->node_interface);
 }
 
 /* Replaces an alternative interface name by the primary one, which all tools display. */
-static void use_primary_interface_name(const struct derive_context *derive,
+static void use_primary_interface_name(const struct defaults_context *defaults,
                                        char interface[IFNAMSIZ])
 {
-    const struct settings_host_ops *host = derive->host;
+    const struct settings_host_ops *host = defaults->host;
     char name[IFNAMSIZ] = "";
 
     if (host->resolve_interface_name &&
@@ -38,14 +39,15 @@ static void use_primary_interface_name(const struct derive_context *derive,
         memcpy(interface, name, IFNAMSIZ);
 }
 
-static void select_router_interface(struct derive_context *derive, struct settings_router *router)
+static void select_router_interface(struct defaults_context *defaults,
+                                    struct settings_router *router)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
     struct vrrp_params *params = &router->params;
     char interface[IFNAMSIZ];
 
     if (params->interface[0] && strcmp(params->interface, "auto") != 0) {
-        use_primary_interface_name(derive, params->interface);
+        use_primary_interface_name(defaults, params->interface);
         return;
     }
     memset(params->interface, 0, sizeof(params->interface));
@@ -54,34 +56,34 @@ static void select_router_interface(struct derive_context *derive, struct settin
     const struct settings_node *local_node = &settings->nodes[settings->self_index];
     if (local_node->interface[0]) {
         memcpy(params->interface, local_node->interface, sizeof(params->interface));
-        use_primary_interface_name(derive, params->interface);
-        derive_record_origin(derive, router, "interface", "the interface of this node");
-    } else if (derive->host->find_interface_by_prefix(
-                   derive->host->owner, vrrp_params_client_address(params), interface) == 0) {
+        use_primary_interface_name(defaults, params->interface);
+        defaults_record_origin(defaults, router, "interface", "the interface of this node");
+    } else if (defaults->host->find_interface_by_prefix(
+                   defaults->host->owner, vrrp_params_client_address(params), interface) == 0) {
         snprintf(params->interface, sizeof(params->interface), "%s", interface);
-        derive_record_origin(derive, router, "interface",
-                             "the prefix that holds the first address");
+        defaults_record_origin(defaults, router, "interface",
+                               "the prefix that holds the first address");
     } else {
-        use_fallback_interface(derive, router);
+        use_fallback_interface(defaults, router);
     }
 }
 
 /* VRRPv2 counts whole seconds, so it cannot use the normal default of 100 ms. */
-static void set_default_advert_interval(struct derive_context *derive,
+static void set_default_advert_interval(struct defaults_context *defaults,
                                         struct settings_router *router)
 {
     int64_t *interval_ns = &router->params.advert_interval_ns;
 
     if (router->params.version != VRRP_PROTOCOL_VERSION_2 ||
-        origin_is_set_in_file(derive->settings->origins, interval_ns))
+        value_origin_is_set_in_file(defaults->settings->origins, interval_ns))
         return;
     *interval_ns = NS_PER_S;
-    derive_record_origin(derive, router, "advert_interval", "version 2, which counts seconds");
+    defaults_record_origin(defaults, router, "advert_interval", "version 2, which counts seconds");
 }
 
-static void load_vrrp_password(struct derive_context *derive, struct settings_router *router)
+static void load_vrrp_password(struct defaults_context *defaults, struct settings_router *router)
 {
-    const struct settings_host_ops *host = derive->host;
+    const struct settings_host_ops *host = defaults->host;
     char password[VRRP_PARAMS_PASSWORD_BYTES + 1] = "";
     struct err err;
 
@@ -89,23 +91,23 @@ static void load_vrrp_password(struct derive_context *derive, struct settings_ro
         memcpy(password, router->legacy_password, sizeof(password));
     } else if (host->read_password &&
                host->read_password(host->owner, router->legacy_password_file, password, &err) < 0) {
-        derive_report_error(derive, router->legacy_password_file, "%s", err.text);
+        report_config_error(defaults, router->legacy_password_file, "%s", err.text);
     }
     router->params.password_bytes = (uint8_t)strlen(password);
     memcpy(router->params.password, password, VRRP_PARAMS_PASSWORD_BYTES);
     explicit_bzero(password, sizeof(password));
 }
 
-static int64_t self_fencing_timeout_ns(const struct settings_self_fencing *guard,
+static int64_t self_fencing_timeout_ns(const struct settings_self_fencing *fencing,
                                        const struct vrrp_params *params)
 {
-    const int64_t default_ns = SETTINGS_SELF_FENCING_ADVERT_INTERVALS * params->advert_interval_ns;
+    const int64_t default_ns = SETTINGS_FENCING_TIMEOUT_IN_ADVERTS * params->advert_interval_ns;
 
-    if (!guard->enabled)
+    if (!fencing->enabled)
         return 0;
-    if (guard->timeout_ns > 0)
-        return guard->timeout_ns;
-    return MAX(default_ns, SETTINGS_SELF_FENCING_MIN_NS);
+    if (fencing->timeout_ns > 0)
+        return fencing->timeout_ns;
+    return MAX(default_ns, SETTINGS_FENCING_TIMEOUT_MIN_NS);
 }
 
 /*
@@ -129,16 +131,18 @@ static bool all_nodes_have_family(const struct settings *settings, const struct 
  * Warns if some node's address in this router's network is unknown. Adverts then cannot be filtered
  * by source address, so any sender is accepted.
  */
-static void warn_unknown_peer_address(struct derive_context *derive,
+static void warn_unknown_peer_address(struct defaults_context *defaults,
                                       const struct settings_router *router)
 {
     for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++) {
-        if (derive->settings->self_index == SETTINGS_NO_NODE ||
-            !all_nodes_have_family(derive->settings, &router->params, router_families[family]) ||
-            router_family_peers_are_known(derive->settings, router, router_families[family]))
+        if (defaults->settings->self_index == SETTINGS_NO_NODE ||
+            !all_nodes_have_family(defaults->settings, &router->params,
+                                   router_address_families[family]) ||
+            router_family_peers_are_known(defaults->settings, router,
+                                          router_address_families[family]))
             continue;
-        derive_warn(
-            derive, router->params.interface,
+        report_config_warning(
+            defaults, router->params.interface,
             "is %s, where not every node's address is known, so that adverts are accepted from "
             "any sender while a node is silent: name them in the nodes' addresses",
             router->params.interface);
@@ -146,24 +150,25 @@ static void warn_unknown_peer_address(struct derive_context *derive,
     }
 }
 
-void derive_router_defaults(struct derive_context *derive, struct settings_router *router)
+void settings_router_fill_defaults(struct defaults_context *defaults,
+                                   struct settings_router *router)
 {
-    const struct settings *settings = derive->settings;
+    const struct settings *settings = defaults->settings;
     struct vrrp_params *params = &router->params;
 
-    if (!derive_is_field_set(derive, params->name) && params->vrid != 0) {
+    if (!defaults_is_field_set(defaults, params->name) && params->vrid != 0) {
         snprintf(params->name, sizeof(params->name), "vr%u", params->vrid);
-        derive_record_origin(derive, router, "name", "the vrid");
+        defaults_record_origin(defaults, router, "name", "the vrid");
     }
     params->family = router_family_count_addresses(params, AF_INET) > 0 ? AF_INET : AF_INET6;
-    set_default_advert_interval(derive, router);
-    load_vrrp_password(derive, router);
+    set_default_advert_interval(defaults, router);
+    load_vrrp_password(defaults, router);
     if (settings->self_index != SETTINGS_NO_NODE)
-        params->priority =
-            (uint8_t)*router_family_node_priority(router, &settings->nodes[settings->self_index]);
+        params->priority = (uint8_t)*router_family_get_node_priority(
+            router, &settings->nodes[settings->self_index]);
     params->guard_ns = self_fencing_timeout_ns(&settings->guard, params);
-    select_router_interface(derive, router);
-    warn_unknown_peer_address(derive, router);
+    select_router_interface(defaults, router);
+    warn_unknown_peer_address(defaults, router);
 }
 
 static bool has_vrid_clash(const struct settings_router *router,
@@ -174,7 +179,7 @@ static bool has_vrid_clash(const struct settings_router *router,
            strcmp(router->params.interface, other->params.interface) == 0;
 }
 
-void derive_router_mark_vrid_clashes(struct settings *settings)
+void settings_router_mark_vrid_clashes(struct settings *settings)
 {
     for (size_t i = 0; i < settings->router_count; i++)
         for (size_t other_index = 0; other_index < settings->router_count; other_index++)

@@ -7,7 +7,7 @@
 
 #include "base/macro.h"
 #include "base/net/url.h"
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #define REGISTRY_OBJECT_KEY_PREFIX "docker/registry/v2/"
 /*
@@ -25,9 +25,9 @@
 #define READ_PROBE_TIMEOUT_NS   (2 * NS_PER_S) /* Equal to the default timeout of a registry probe. */
 #define WRITE_PROBE_INTERVAL_NS (5 * NS_PER_S)
 
-static const char config_origin_text[] = "the registry's configuration";
-static const char write_interval_origin_text[] = "how soon it is told that pushes fail";
-static const char read_timeout_origin_text[] = "what a read from the registry may take";
+static const char config_origin_description[] = "the registry's configuration";
+static const char write_interval_rationale[] = "how soon it is told that pushes fail";
+static const char read_timeout_rationale[] = "what a read from the registry may take";
 
 /*
  * Formats the URL of the S3 endpoint. If config.yml sets none, uses the regional host name of
@@ -60,11 +60,11 @@ static bool format_object_key(const char *root, const char *key, char text[PROBE
 }
 
 /* Another registry may use the same storage, so an equivalent probe may already exist. */
-static const struct probe_params *find_equivalent_probe(const struct derive_context *derive,
+static const struct probe_params *find_equivalent_probe(const struct defaults_context *defaults,
                                                         const struct probe_params *probe)
 {
-    for (size_t i = 0; i < derive->settings->probe_count; i++) {
-        const struct probe_params *other = &derive->settings->probes[i];
+    for (size_t i = 0; i < defaults->settings->probe_count; i++) {
+        const struct probe_params *other = &defaults->settings->probes[i];
 
         if (other->type == probe->type && strcmp(other->url, probe->url) == 0 &&
             strcmp(other->bucket.name, probe->bucket.name) == 0)
@@ -73,15 +73,15 @@ static const struct probe_params *find_equivalent_probe(const struct derive_cont
     return NULL;
 }
 
-static void record_bucket_origins(struct derive_context *derive,
+static void record_bucket_origins(struct defaults_context *defaults,
                                   const struct probe_params *added_probe)
 {
     static const char *const names[] = {"bucket", "region", "read_key", "keys_of"};
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        derive_record_origin(derive, added_probe, names[i], config_origin_text);
+        defaults_record_origin(defaults, added_probe, names[i], config_origin_description);
     if (added_probe->bucket.write_key[0])
-        derive_record_origin(derive, added_probe, "write_key", config_origin_text);
+        defaults_record_origin(defaults, added_probe, "write_key", config_origin_description);
 }
 
 /* Validates the probe's settings, using dummy values for those that get their defaults later. */
@@ -131,7 +131,8 @@ static bool make_bucket_probe(const struct settings_registry *registry,
  * Adds a separate probe that tests writes to the bucket. This probe runs only on a node where the
  * registry is running.
  */
-static void add_write_probe(struct derive_context *derive, const struct settings_registry *registry,
+static void add_write_probe(struct defaults_context *defaults,
+                            const struct settings_registry *registry,
                             const struct registry_config_info *info,
                             const struct probe_params *read_probe)
 {
@@ -144,52 +145,52 @@ static void add_write_probe(struct derive_context *derive, const struct settings
     probe.timeout_ns = 0;
     probe.interval_ns = WRITE_PROBE_INTERVAL_NS;
     const struct probe_params *added_probe =
-        derive_probes_add_for_registry(derive, registry, &probe);
-    record_bucket_origins(derive, added_probe);
-    derive_record_origin(derive, added_probe, "interval", write_interval_origin_text);
+        settings_probes_add_for_registry(defaults, registry, &probe);
+    record_bucket_origins(defaults, added_probe);
+    defaults_record_origin(defaults, added_probe, "interval", write_interval_rationale);
 }
 
 /*
  * Returns false, with a warning, if regha cannot read the CA file for S3. The bucket is then not
  * probed, because the probe would wrongly report it as down.
  */
-static bool can_verify_certificate(struct derive_context *derive,
+static bool can_verify_certificate(struct defaults_context *defaults,
                                    const struct settings_registry *registry,
                                    const struct registry_config_info *info)
 {
-    const struct settings_host_ops *host = derive->host;
+    const struct settings_host_ops *host = defaults->host;
     struct err err;
 
     if (info->ca_file[0] == '\0' || !info->s3_tls_verify || !host->check_file_readable ||
         strncmp(info->s3_url, "http://", strlen("http://")) == 0 ||
         host->check_file_readable(host->owner, info->ca_file, &err) == 0)
         return true;
-    derive_warn(derive, registry->params.config_path, "bucket %s is not probed: CA file %s",
-                info->bucket, err.text);
+    report_config_warning(defaults, registry->params.config_path,
+                          "bucket %s is not probed: CA file %s", info->bucket, err.text);
     return false;
 }
 
-static const char *add_bucket_probes(struct derive_context *derive,
+static const char *add_bucket_probes(struct defaults_context *defaults,
                                      const struct settings_registry *registry,
                                      const struct registry_config_info *info)
 {
     struct probe_params probe;
 
     if (!make_bucket_probe(registry, info, &probe) ||
-        !can_verify_certificate(derive, registry, info))
+        !can_verify_certificate(defaults, registry, info))
         return "";
-    const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
+    const struct probe_params *existing_probe = find_equivalent_probe(defaults, &probe);
     if (existing_probe)
         return existing_probe->name;
     const struct probe_params *added_probe =
-        derive_probes_add_for_registry(derive, registry, &probe);
-    record_bucket_origins(derive, added_probe);
-    derive_record_origin(derive, added_probe, "timeout", read_timeout_origin_text);
-    add_write_probe(derive, registry, info, &probe);
+        settings_probes_add_for_registry(defaults, registry, &probe);
+    record_bucket_origins(defaults, added_probe);
+    defaults_record_origin(defaults, added_probe, "timeout", read_timeout_rationale);
+    add_write_probe(defaults, registry, info, &probe);
     return added_probe->name;
 }
 
-static const char *add_dir_probe(struct derive_context *derive,
+static const char *add_dir_probe(struct defaults_context *defaults,
                                  const struct settings_registry *registry,
                                  const struct registry_config_info *info)
 {
@@ -204,34 +205,34 @@ static const char *add_dir_probe(struct derive_context *derive,
     const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", info->root_directory);
     if (!info->is_storage_accessible || length >= (int)sizeof(probe.url) || !is_valid_probe(&probe))
         return "";
-    const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
+    const struct probe_params *existing_probe = find_equivalent_probe(defaults, &probe);
     if (existing_probe)
         return existing_probe->name;
     const struct probe_params *added_probe =
-        derive_probes_add_for_registry(derive, registry, &probe);
-    derive_record_origin(derive, added_probe, "room", "what a push needs");
-    derive_record_origin(derive, added_probe, "timeout", read_timeout_origin_text);
-    derive_record_origin(derive, added_probe, "interval", write_interval_origin_text);
+        settings_probes_add_for_registry(defaults, registry, &probe);
+    defaults_record_origin(defaults, added_probe, "room", "what a push needs");
+    defaults_record_origin(defaults, added_probe, "timeout", read_timeout_rationale);
+    defaults_record_origin(defaults, added_probe, "interval", write_interval_rationale);
     return added_probe->name;
 }
 
 /* If regha.conf has an s3 probe, the operator has chosen how to monitor the bucket. */
-static bool has_configured_s3_probe(const struct derive_context *derive)
+static bool has_configured_s3_probe(const struct defaults_context *defaults)
 {
-    for (size_t i = 0; i < derive->configured_probe_count; i++)
-        if (derive->settings->probes[i].type == PROBE_TYPE_S3)
+    for (size_t i = 0; i < defaults->configured_probe_count; i++)
+        if (defaults->settings->probes[i].type == PROBE_TYPE_S3)
             return true;
     return false;
 }
 
-const char *derive_storage_probes_add(struct derive_context *derive,
-                                      const struct settings_registry *registry,
-                                      const struct registry_config_info *info)
+const char *settings_storage_probes_generate(struct defaults_context *defaults,
+                                             const struct settings_registry *registry,
+                                             const struct registry_config_info *info)
 {
-    if (has_configured_s3_probe(derive))
+    if (has_configured_s3_probe(defaults))
         return "";
     if (strncmp(info->storage_driver, "s3", 2) == 0)
-        return add_bucket_probes(derive, registry, info);
-    return strcmp(info->storage_driver, "filesystem") == 0 ? add_dir_probe(derive, registry, info)
+        return add_bucket_probes(defaults, registry, info);
+    return strcmp(info->storage_driver, "filesystem") == 0 ? add_dir_probe(defaults, registry, info)
                                                            : "";
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/derive/derive.h"
+#include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
@@ -36,31 +36,31 @@ static const struct probe_params *find_readiness_probe(const struct settings *se
  * Records where each value of the VIP probe comes from, for the configuration dump. Most values are
  * inherited from the registry's readiness probe.
  */
-static void record_vip_probe_origins(struct derive_context *derive,
+static void record_vip_probe_origins(struct defaults_context *defaults,
                                      const struct probe_params *probe,
                                      const struct probe_params *readiness_probe)
 {
     static const char *const keys[] = {"url", "interval", "rise", "fall", "scope"};
 
-    for (const struct config_key *key = settings_keys_probe_table; key->name; key++)
-        if (derive_is_field_set(derive, (const char *)readiness_probe + key->offset) &&
+    for (const struct config_key *key = settings_keys_for_probe; key->name; key++)
+        if (defaults_is_field_set(defaults, (const char *)readiness_probe + key->offset) &&
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
-            derive_record_origin(derive, probe, key->name, readiness_probe->name);
+            defaults_record_origin(defaults, probe, key->name, readiness_probe->name);
     if (probe->test_image_pull)
-        derive_record_origin(derive, probe, "pull", "the virtual address");
+        defaults_record_origin(defaults, probe, "pull", "the virtual address");
     if (probe->server_name[0] != '\0')
-        derive_record_origin(derive, probe, "server_name", readiness_probe->name);
+        defaults_record_origin(defaults, probe, "server_name", readiness_probe->name);
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-        derive_record_origin(derive, probe, keys[i], "the virtual address");
+        defaults_record_origin(defaults, probe, keys[i], "the virtual address");
 }
 
 /*
  * Adds a probe that checks the registry at its virtual address, unless regha.conf already has a
  * probe of that name.
  */
-static void add_vip_probe(struct derive_context *derive, struct settings_registry *registry)
+static void add_vip_probe(struct defaults_context *defaults, struct settings_registry *registry)
 {
-    struct settings *settings = derive->settings;
+    struct settings *settings = defaults->settings;
     const struct vrrp_params *router = find_registry_router(settings, registry);
     const struct probe_params *readiness_probe = find_readiness_probe(settings, registry);
     const int max_name_length = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
@@ -72,8 +72,8 @@ static void add_vip_probe(struct derive_context *derive, struct settings_registr
     memset(probe.name, 0, sizeof(probe.name));
     snprintf(probe.name, sizeof(probe.name), "%.*s%s", max_name_length, registry->params.name,
              VIP_PROBE_SUFFIX);
-    memcpy(registry->vip_probe, probe.name, sizeof(registry->vip_probe));
-    if (derive_has_probe(derive, probe.name))
+    memcpy(registry->vip_probe_name, probe.name, sizeof(registry->vip_probe_name));
+    if (defaults_has_probe(defaults, probe.name))
         return;
     /*
      * Inherit the TLS server name only if certificates are not verified, because clients may use a
@@ -88,16 +88,16 @@ static void add_vip_probe(struct derive_context *derive, struct settings_registr
     probe.rise = VIP_PROBE_RISE_COUNT;
     probe.fall = VIP_PROBE_FALL_COUNT;
     const struct value_origin *registry_origin =
-        origin_find(settings->origins, registry, ORIGIN_KIND_GROUP);
+        value_origin_find(settings->origins, registry, VALUE_ORIGIN_OF_GROUP);
     record_vip_probe_origins(
-        derive, derive_append_probe(derive, &probe, registry_origin, readiness_probe->name),
+        defaults, defaults_append_probe(defaults, &probe, registry_origin, readiness_probe->name),
         readiness_probe);
 }
 
-void derive_vip_probes_add(struct derive_context *derive)
+void settings_vip_probes_generate(struct defaults_context *defaults)
 {
-    struct settings *settings = derive->settings;
+    struct settings *settings = defaults->settings;
 
     for (size_t i = 0; i < settings->registry_count && settings->node_count >= 2; i++)
-        add_vip_probe(derive, &settings->registries[i]);
+        add_vip_probe(defaults, &settings->registries[i]);
 }

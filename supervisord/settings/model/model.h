@@ -24,7 +24,7 @@
 #define SETTINGS_NODE_ADDRESSES_MAX 8
 
 /* One address of a node, with the local network that it is attached to. */
-struct settings_address_network {
+struct settings_node_address_info {
     struct address address;
     /*
      * Local interface that has the address; "" if the address belongs to another node or is not
@@ -48,9 +48,9 @@ struct settings_node {
     char interface[IFNAMSIZ];
     bool is_witness;
     int lb_weight; /* Load-balancing weight for new connections. */
-    size_t address_network_count;
+    size_t address_info_count;
     /* The local network of each of the node's addresses, starting with link_local. */
-    struct settings_address_network address_networks[SETTINGS_NODE_ADDRESSES_MAX + 2];
+    struct settings_node_address_info address_infos[SETTINGS_NODE_ADDRESSES_MAX + 2];
 };
 
 /* Overrides a node's priority for one virtual router. */
@@ -100,13 +100,13 @@ struct settings_breaker_peer {
     uint16_t port;
 };
 
-struct settings_breaker {
+struct settings_circuit_breaker {
     size_t peer_count;
     /* The entries of breaker.peers as written in regha.conf. */
     char peers[SETTINGS_BREAKER_PEERS_MAX][SETTINGS_BREAKER_PEER_BYTES];
     int64_t connect_timeout_ns;
-    int64_t answer_timeout_ns;
-    int64_t min_host_silence_ns;
+    int64_t response_timeout_ns;
+    int64_t min_host_unreachable_ns;
     int max_blocked_peers;
     /* Drives of one MinIO erasure set, per node and in total; 0 if unknown. */
     int drives_per_node, drives_per_set;
@@ -120,12 +120,12 @@ struct settings_breaker {
 
 /* Limits for the on_transition hook programs. */
 
-#define SETTINGS_HOOKS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
-#define SETTINGS_HOOKS_MAX   4    /* Maximum number of hooks in one on_transition list. */
+#define SETTINGS_HOOK_PATHS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
+#define SETTINGS_HOOKS_MAX        4    /* Maximum number of hooks in one on_transition list. */
 
 struct settings_hooks {
     uint16_t hook_paths_bytes;
-    char hook_paths[SETTINGS_HOOKS_BYTES];
+    char hook_paths[SETTINGS_HOOK_PATHS_BYTES];
     /*
      * User that runs the hooks. regha-launcher takes this name only from its root-owned allowlist.
      */
@@ -142,13 +142,13 @@ enum settings_storage_down_action {
 
 struct settings_policy {
     int64_t startup_wait_ns;
-    int64_t failure_lifetime_ns;
+    int64_t failure_expiry_ns;
     int64_t supervisor_loss_grace_ns;
     unsigned on_storage_readonly; /* An enum role_storage_failure_action. */
     unsigned on_storage_down;     /* An enum settings_storage_down_action. */
     int64_t readonly_delay_ns;
     unsigned on_isolated; /* An enum role_isolation_action. */
-    int64_t handover_syn_hold_ns;
+    int64_t handover_max_syn_drop_ns;
     int64_t lb_drain_timeout_ns;
     /* Router that is pinged to detect isolation; family 0 if none is configured. */
     struct address gateway;
@@ -165,9 +165,9 @@ struct settings_policy {
 /* Limit for the probes in regha.conf; generated probes do not count. */
 #define SETTINGS_PROBES_MAX 1024
 /* Maximum number of probes with scope "shared" whose results are sent to other nodes. */
-#define SETTINGS_SHARED_PROBES_MAX 24
-#define SETTINGS_REGISTRIES_MAX    16
-#define SETTINGS_NO_NODE           (-1)
+#define SETTINGS_SHARED_SCOPE_PROBES_MAX 24
+#define SETTINGS_REGISTRIES_MAX          16
+#define SETTINGS_NO_NODE                 (-1)
 
 struct settings_cluster {
     char name[SETTINGS_NAME_BYTES];
@@ -207,7 +207,7 @@ struct settings_router {
                         [PROBE_NAME_BYTES]; /* Names of the required probes. */
     uint16_t hook_paths_bytes;
     /* Hook programs, as consecutive NUL-terminated paths. */
-    char hook_paths[SETTINGS_HOOKS_BYTES];
+    char hook_paths[SETTINGS_HOOK_PATHS_BYTES];
 };
 
 enum settings_bundle_publish_mode {
@@ -234,9 +234,9 @@ struct settings_registry {
     /* Name of the registry's readiness probe; "" if there is none. */
     char readiness_probe[PROBE_NAME_BYTES];
     /* Name of the probe that uses the virtual address as clients do, or "". */
-    char vip_probe[PROBE_NAME_BYTES];
+    char vip_probe_name[PROBE_NAME_BYTES];
     /* Secret file with the credentials for the default readiness probe, or "". */
-    char credentials[PROBE_NAME_BYTES];
+    char credential_name[PROBE_NAME_BYTES];
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;
@@ -245,7 +245,7 @@ struct settings_registry {
     /* Files that are specific to this node and are not replicated to other nodes. */
     char local_files[REGISTRY_STRING_LIST_BYTES];
     uint16_t hook_paths_bytes;
-    char hook_paths[SETTINGS_HOOKS_BYTES]; /* Hook programs, as in struct settings_router. */
+    char hook_paths[SETTINGS_HOOK_PATHS_BYTES]; /* Hook programs, as in struct settings_router. */
     /*
      * The registry's config.yml has been read. Until then, the defaults computed from it are
      * missing.
@@ -273,9 +273,9 @@ struct settings_registry {
  * Minimum self-fencing timeout. Kernel timers tick every 4 ms, so a shorter timeout could expire
  * between two adverts.
  */
-#define SETTINGS_SELF_FENCING_MIN_NS (50 * NS_PER_MS)
+#define SETTINGS_FENCING_TIMEOUT_MIN_NS (50 * NS_PER_MS)
 /* The self-fencing timeout is at least 3 advert intervals, so that two adverts may be lost. */
-#define SETTINGS_SELF_FENCING_ADVERT_INTERVALS 3
+#define SETTINGS_FENCING_TIMEOUT_IN_ADVERTS 3
 
 struct settings_self_fencing {
     bool enabled;
@@ -296,14 +296,14 @@ struct settings_metrics {
 struct settings {
     struct settings_cluster cluster;
     struct settings_policy policy;
-    struct settings_breaker breaker;
+    struct settings_circuit_breaker breaker;
     struct settings_self_fencing guard;
     struct settings_hooks hooks;
     struct settings_control_socket control;
     struct settings_metrics metrics;
     int self_index; /* Index of this node, or SETTINGS_NO_NODE while no node address is local. */
     /* One of this node's addresses is still missing, or this node is not identified yet. */
-    bool is_address_missing;
+    bool is_own_address_missing;
     size_t node_count;
     struct settings_node *nodes;
     size_t router_count;
@@ -317,7 +317,7 @@ struct settings {
     uint32_t networks_hash;    /* Hash of this host's networks at load time; 0 if unknown. */
     uint32_t config_text_hash; /* Hash of the configuration text without comments; never 0. */
     /* Where each value comes from, for error messages and the configuration dump. */
-    struct origin_table *origins;
+    struct value_origin_table *origins;
     struct arena *arena;
 };
 
@@ -375,12 +375,12 @@ struct settings_host_ops {
      * validity, or INT64_MAX. Optional.
      */
     int (*check_file_as_user)(void *owner, const char *user, const char *path,
-                              int64_t *ret_remaining_s);
+                              int64_t *ret_cert_validity_s);
     /*
      * check_user checks that the user exists, and returns -EPERM for root. check_executable checks
      * that the path is an executable file.
      */
-    int (*check_user)(void *owner, const char *name);
+    int (*check_non_root_user)(void *owner, const char *name);
     int (*check_executable)(void *owner, const char *path);
     /*
      * Returns true if the permissions of the program and its directories let `user` execute it.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/settings/model/router_family.h"
 
-const uint8_t router_families[ROUTER_FAMILY_COUNT] = {AF_INET, AF_INET6};
+const uint8_t router_address_families[ROUTER_FAMILY_COUNT] = {AF_INET, AF_INET6};
 
 size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family)
 {
@@ -12,8 +12,8 @@ size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t f
     return count;
 }
 
-const int *router_family_node_priority(const struct settings_router *router,
-                                       const struct settings_node *node)
+const int *router_family_get_node_priority(const struct settings_router *router,
+                                           const struct settings_node *node)
 {
     for (size_t i = 0; i < router->priority_count; i++)
         if (strcmp(router->priorities[i].node, node->name) == 0)
@@ -56,12 +56,12 @@ bool router_family_node_has_address(const struct settings_node *node, const stru
  * Returns the node's address in `network` or on the virtual router's interface, or NULL if it is
  * unknown.
  */
-static const struct settings_address_network *
+static const struct settings_node_address_info *
 find_address_in_network(const struct settings_node *node, const struct vrrp_params *params,
                         const char *network)
 {
-    for (size_t i = 0; i < node->address_network_count; i++) {
-        const struct settings_address_network *entry = &node->address_networks[i];
+    for (size_t i = 0; i < node->address_info_count; i++) {
+        const struct settings_node_address_info *entry = &node->address_infos[i];
         if (is_usable_advert_source(&entry->address, params->family, params->transport) &&
             (strcmp(entry->network_interface, network) == 0 ||
              strcmp(entry->interface, params->interface) == 0))
@@ -70,7 +70,7 @@ find_address_in_network(const struct settings_node *node, const struct vrrp_para
     return NULL;
 }
 
-static const struct settings_address_network *
+static const struct settings_node_address_info *
 find_own_source_address(const struct settings *settings, const struct vrrp_params *params)
 {
     return settings->self_index == SETTINGS_NO_NODE
@@ -86,15 +86,16 @@ find_own_source_address(const struct settings *settings, const struct vrrp_param
 static bool fill_source_and_peer_addresses(const struct settings *settings,
                                            struct vrrp_params *params)
 {
-    const struct settings_address_network *own_entry = find_own_source_address(settings, params);
-    bool are_all_known = own_entry || settings->node_count < 2;
+    const struct settings_node_address_info *own_address_info =
+        find_own_source_address(settings, params);
+    bool are_all_known = own_address_info || settings->node_count < 2;
 
-    params->source = own_entry ? own_entry->address : (struct address){0};
+    params->source = own_address_info ? own_address_info->address : (struct address){0};
     params->peer_count = 0;
-    for (size_t i = 0; own_entry && i < settings->node_count; i++) {
+    for (size_t i = 0; own_address_info && i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        const struct settings_address_network *entry =
-            find_address_in_network(node, params, own_entry->network_interface);
+        const struct settings_node_address_info *entry =
+            find_address_in_network(node, params, own_address_info->network_interface);
         if ((int)i == settings->self_index)
             continue;
         if (entry && params->peer_count < VRRP_PARAMS_PEERS_MAX)
@@ -110,11 +111,12 @@ static bool fill_source_and_peer_addresses(const struct settings *settings,
  */
 static void add_fallback_peers(const struct settings *settings, struct vrrp_params *params)
 {
-    const struct settings_address_network *own_entry = find_own_source_address(settings, params);
+    const struct settings_node_address_info *own_address_info =
+        find_own_source_address(settings, params);
 
     for (size_t i = 0; i < settings->node_count; i++) {
-        if (own_entry &&
-            find_address_in_network(&settings->nodes[i], params, own_entry->network_interface))
+        if (own_address_info && find_address_in_network(&settings->nodes[i], params,
+                                                        own_address_info->network_interface))
             continue;
         const struct address address =
             router_family_find_node_address(&settings->nodes[i], params->family, params->transport);
@@ -165,8 +167,9 @@ bool router_family_peers_are_known(const struct settings *settings,
     return fill_source_and_peer_addresses(settings, &params);
 }
 
-bool router_family_extract(const struct settings *settings, const struct settings_router *router,
-                           uint8_t family, struct settings_router *ret_router)
+bool router_family_build_vrrp_instance(const struct settings *settings,
+                                       const struct settings_router *router, uint8_t family,
+                                       struct settings_router *ret_router)
 {
     if (router_family_count_addresses(&router->params, family) == 0)
         return false;

@@ -20,15 +20,16 @@
  * The address families, in the order in which their VRRP instances are created. AF_INET is first,
  * because a registry follows the state of its router's first instance.
  */
-extern const uint8_t router_families[ROUTER_FAMILY_COUNT];
+extern const uint8_t router_address_families[ROUTER_FAMILY_COUNT];
 
 /*
  * Builds the settings of the VRRP instance for `family`. Returns false if the virtual router has no
  * address of that family. If the first IPv6 address is not link-local, a link-local address formed
  * from the virtual MAC is prepended.
  */
-bool router_family_extract(const struct settings *settings, const struct settings_router *router,
-                           uint8_t family, struct settings_router *ret_router);
+bool router_family_build_vrrp_instance(const struct settings *settings,
+                                       const struct settings_router *router, uint8_t family,
+                                       struct settings_router *ret_router);
 
 /*
  * Returns true if the source address of every node's adverts is known for this router and family.
@@ -53,8 +54,8 @@ bool router_family_node_has_address(const struct settings_node *node,
  * Returns a pointer to the priority of `node` for this router: the per-router entry if there is
  * one, otherwise the node's own.
  */
-const int *router_family_node_priority(const struct settings_router *router,
-                                       const struct settings_node *node);
+const int *router_family_get_node_priority(const struct settings_router *router,
+                                           const struct settings_node *node);
 
 /* Returns the number of the router's addresses in `family`. */
 size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family);

@@ -9,9 +9,9 @@
 
 struct diagnostic {
     struct source_location location;
-    size_t file_order;  /* Files are sorted by their first appearance. */
-    size_t sequence;    /* Keeps the order of diagnostics on the same line stable. */
-    size_t text_offset; /* Offset of the message in `messages`. */
+    size_t file_sort_index; /* Files are sorted by their first appearance. */
+    size_t insertion_index; /* Keeps the order of diagnostics on the same line stable. */
+    size_t text_offset;     /* Offset of the message in `messages`. */
 };
 
 int diagnostic_init(struct diagnostics *diagnostics)
@@ -30,18 +30,18 @@ void diagnostic_fini(struct diagnostics *diagnostics)
     *diagnostics = (struct diagnostics){.list = NULL};
 }
 
-static size_t find_file_order(const struct diagnostics *diagnostics, const char *file)
+static size_t get_file_sort_index(const struct diagnostics *diagnostics, const char *file)
 {
-    size_t next_order = 0;
+    size_t next_sort_index = 0;
 
     for (size_t i = 0; i < diagnostics->count; i++) {
         const struct diagnostic *other = &diagnostics->list[i];
         if (strcmp(other->location.file, file) == 0)
-            return other->file_order;
-        if (other->file_order >= next_order)
-            next_order = other->file_order + 1;
+            return other->file_sort_index;
+        if (other->file_sort_index >= next_sort_index)
+            next_sort_index = other->file_sort_index + 1;
     }
-    return next_order;
+    return next_sort_index;
 }
 
 /*
@@ -53,8 +53,8 @@ static void record_diagnostic(struct diagnostics *diagnostics, struct source_loc
     if (diagnostics->count < diagnostics->capacity) {
         diagnostics->list[diagnostics->count] = (struct diagnostic){
             .location = location,
-            .file_order = find_file_order(diagnostics, location.file),
-            .sequence = diagnostics->count,
+            .file_sort_index = get_file_sort_index(diagnostics, location.file),
+            .insertion_index = diagnostics->count,
             .text_offset = (size_t)ftell(diagnostics->out),
         };
     }
@@ -100,11 +100,11 @@ static int compare_diagnostics(const void *left, const void *right)
 {
     const struct diagnostic *a = left, *b = right;
 
-    if (a->file_order != b->file_order)
-        return a->file_order < b->file_order ? -1 : 1;
+    if (a->file_sort_index != b->file_sort_index)
+        return a->file_sort_index < b->file_sort_index ? -1 : 1;
     if (a->location.line != b->location.line)
         return a->location.line < b->location.line ? -1 : 1;
-    return a->sequence < b->sequence ? -1 : 1;
+    return a->insertion_index < b->insertion_index ? -1 : 1;
 }
 
 void diagnostic_write(struct diagnostics *diagnostics, FILE *out)

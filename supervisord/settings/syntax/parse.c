@@ -8,33 +8,39 @@
 
 #include "base/duration.h"
 
-#define PATH_BYTES      160
-#define NUMBER_BYTES    40
-#define SHOWN_CHARS_MAX 80 /* An invalid value is quoted up to this many characters. */
+#define SETTING_PATH_BYTES      160
+#define NUMBER_TEXT_BYTES       40
+#define ERROR_EXCERPT_CHARS_MAX 80 /* An invalid value is quoted up to this many characters. */
 
-static const int libconfig_types[KEY_KIND_COUNT] = {
-    [KEY_KIND_GROUP] = CONFIG_TYPE_GROUP,         [KEY_KIND_GROUP_LIST] = CONFIG_TYPE_LIST,
-    [KEY_KIND_BOOL] = CONFIG_TYPE_BOOL,           [KEY_KIND_INT] = CONFIG_TYPE_INT,
-    [KEY_KIND_DURATION] = CONFIG_TYPE_STRING,     [KEY_KIND_TEXT] = CONFIG_TYPE_STRING,
-    [KEY_KIND_NAME] = CONFIG_TYPE_STRING,         [KEY_KIND_PATH] = CONFIG_TYPE_STRING,
-    [KEY_KIND_HOST_ADDRESS] = CONFIG_TYPE_STRING, [KEY_KIND_CIDR_ADDRESS] = CONFIG_TYPE_STRING,
-    [KEY_KIND_ENUM] = CONFIG_TYPE_STRING,         [KEY_KIND_INTEGER_RANGE] = CONFIG_TYPE_STRING,
-    [KEY_KIND_REGEX] = CONFIG_TYPE_STRING,
+static const int libconfig_types[CONFIG_KEY_KIND_COUNT] = {
+    [CONFIG_KEY_KIND_GROUP] = CONFIG_TYPE_GROUP,
+    [CONFIG_KEY_KIND_GROUP_LIST] = CONFIG_TYPE_LIST,
+    [CONFIG_KEY_KIND_BOOL] = CONFIG_TYPE_BOOL,
+    [CONFIG_KEY_KIND_INT] = CONFIG_TYPE_INT,
+    [CONFIG_KEY_KIND_DURATION] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_TEXT] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_NAME] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_PATH] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_HOST_ADDRESS] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_CIDR_ADDRESS] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_ENUM] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_INTEGER_RANGE] = CONFIG_TYPE_STRING,
+    [CONFIG_KEY_KIND_REGEX] = CONFIG_TYPE_STRING,
 };
 
 /* State for parsing one { ... } group of regha.conf into one struct. */
 struct group_parse_context {
-    const struct settings_parser *parse;
+    const struct settings_parser *parser;
     const struct settings_text *text;
-    const struct config_key *root;
+    const struct config_key *top_level_keys;
     const config_setting_t *group; /* NULL if the file omits the group. */
     /*
      * The setting whose line appears in messages: this group, or its parent if the file omits this
      * group.
      */
-    const config_setting_t *location_setting;
+    const config_setting_t *error_location_setting;
     const struct config_key *keys;
-    void *base;
+    void *target_struct;
     const char *path; /* Key path of the group with a trailing dot, such as "nodes[0].". */
 };
 
@@ -53,28 +59,28 @@ static struct source_location get_setting_location(const struct group_parse_cont
 static FILE *begin_error_message(const struct group_parse_context *context,
                                  const config_setting_t *setting, const char *name)
 {
-    char path[PATH_BYTES];
+    char path[SETTING_PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s%.64s", context->path, name);
-    return diagnostic_begin(context->parse->errors, get_setting_location(context, setting), path);
+    return diagnostic_begin(context->parser->errors, get_setting_location(context, setting), path);
 }
 
 static void end_error_message(const struct group_parse_context *context)
 {
-    diagnostic_end(context->parse->errors);
+    diagnostic_end(context->parser->errors);
 }
 
 static void record_origin(const struct group_parse_context *context, struct value_origin origin,
                           const char *name, const config_setting_t *setting)
 {
     const struct source_location location = get_setting_location(context, setting);
-    char path[PATH_BYTES];
+    char path[SETTING_PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s%s", context->path, name);
     origin.path = path;
     origin.file = location.file;
     origin.line = config_setting_is_root(setting) ? 0 : location.line;
-    origin_set(context->parse->origins, &origin);
+    value_origin_set(context->parser->origins, &origin);
 }
 
 /*
@@ -82,12 +88,12 @@ static void record_origin(const struct group_parse_context *context, struct valu
  * file, or the enclosing group if the key is omitted.
  */
 static void record_value_origin(const struct group_parse_context *context,
-                                const struct config_key *key, enum origin_source source,
+                                const struct config_key *key, enum value_origin_source source,
                                 const config_setting_t *setting)
 {
-    const void *field = (const char *)context->base + key->offset;
+    const void *field = (const char *)context->target_struct + key->offset;
 
-    record_origin(context, (struct value_origin){field, ORIGIN_KIND_VALUE, source, .key = key},
+    record_origin(context, (struct value_origin){field, VALUE_ORIGIN_OF_FIELD, source, .key = key},
                   key->name, setting);
 }
 
@@ -98,7 +104,7 @@ static bool is_oversized_integer(const config_setting_t *setting)
 }
 
 /* Returns the value as written, without quotes. A group or list yields "a group" or "a list". */
-static const char *get_setting_text(const config_setting_t *setting, char number[NUMBER_BYTES])
+static const char *get_setting_text(const config_setting_t *setting, char number[NUMBER_TEXT_BYTES])
 {
     switch (config_setting_type(setting)) {
     case CONFIG_TYPE_STRING:
@@ -107,10 +113,10 @@ static const char *get_setting_text(const config_setting_t *setting, char number
         return config_setting_get_bool(setting) ? "true" : "false";
     case CONFIG_TYPE_INT:
     case CONFIG_TYPE_INT64:
-        snprintf(number, NUMBER_BYTES, "%lld", config_setting_get_int64(setting));
+        snprintf(number, NUMBER_TEXT_BYTES, "%lld", config_setting_get_int64(setting));
         return number;
     case CONFIG_TYPE_FLOAT:
-        snprintf(number, NUMBER_BYTES, "%g", config_setting_get_float(setting));
+        snprintf(number, NUMBER_TEXT_BYTES, "%g", config_setting_get_float(setting));
         return number;
     case CONFIG_TYPE_GROUP:
         return "a group";
@@ -124,23 +130,23 @@ static void write_sanitized_value(const config_setting_t *setting, FILE *out)
 {
     const bool needs_quotes =
         config_setting_type(setting) == CONFIG_TYPE_STRING && !is_oversized_integer(setting);
-    char number[NUMBER_BYTES];
+    char number[NUMBER_TEXT_BYTES];
     const char *text = get_setting_text(setting, number);
 
     fputs(needs_quotes ? "\"" : "", out);
-    for (int i = 0; i < SHOWN_CHARS_MAX && text[i]; i++)
+    for (int i = 0; i < ERROR_EXCERPT_CHARS_MAX && text[i]; i++)
         fputc((unsigned char)text[i] < ' ' || text[i] == '\x7f' ? '?' : text[i], out);
-    fputs(strlen(text) > SHOWN_CHARS_MAX ? "..." : "", out);
+    fputs(strlen(text) > ERROR_EXCERPT_CHARS_MAX ? "..." : "", out);
     fputs(needs_quotes ? "\"" : "", out);
 }
 
-static bool has_expected_libconfig_type(const config_setting_t *setting, enum key_kind kind)
+static bool has_expected_libconfig_type(const config_setting_t *setting, enum config_key_kind kind)
 {
     const int type = config_setting_type(setting);
 
-    if (kind == KEY_KIND_INT && type == CONFIG_TYPE_INT64)
+    if (kind == CONFIG_KEY_KIND_INT && type == CONFIG_TYPE_INT64)
         return true;
-    if (kind == KEY_KIND_INTEGER_RANGE && type == CONFIG_TYPE_INT)
+    if (kind == CONFIG_KEY_KIND_INTEGER_RANGE && type == CONFIG_TYPE_INT)
         return true;
     return type == libconfig_types[kind] && !is_oversized_integer(setting);
 }
@@ -152,16 +158,17 @@ static void write_syntax_hint(const struct config_key *key, const config_setting
     const int type = config_setting_type(setting);
     int64_t duration_ns;
 
-    if (key->kind == KEY_KIND_DURATION && type == CONFIG_TYPE_INT)
+    if (key->kind == CONFIG_KEY_KIND_DURATION && type == CONFIG_TYPE_INT)
         fprintf(out, "; a duration has a unit, as in \"%d%s\"", config_setting_get_int(setting),
                 key->max < INT64_C(60000000000) ? "ms" : "s");
-    else if (key->kind == KEY_KIND_DURATION && type == CONFIG_TYPE_STRING &&
+    else if (key->kind == CONFIG_KEY_KIND_DURATION && type == CONFIG_TYPE_STRING &&
              duration_parse(config_setting_get_string(setting), &duration_ns) == -EINVAL)
         fputs("; units are ms, s, m and h", out);
-    else if (key->arity != KEY_ARITY_SINGLE_VALUE && key->kind != KEY_KIND_GROUP_LIST &&
-             type == CONFIG_TYPE_STRING && !config_setting_is_list(config_setting_parent(setting)))
+    else if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE &&
+             key->kind != CONFIG_KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_STRING &&
+             !config_setting_is_list(config_setting_parent(setting)))
         fputs("; a list has brackets, as in ( \"...\" )", out);
-    else if (key->kind == KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_GROUP)
+    else if (key->kind == CONFIG_KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_GROUP)
         fputs("; a list has brackets, as in ( { ... } )", out);
 }
 
@@ -176,7 +183,7 @@ static void report_invalid_value(const struct group_parse_context *context,
         write_sanitized_value(setting, out);
     }
     fputs(key->is_secret ? "must be " : ", must be ", out);
-    key_write_allowed_values(key, out);
+    config_key_write_allowed_values(key, out);
     write_syntax_hint(key, setting, out);
     end_error_message(context);
 }
@@ -185,17 +192,17 @@ static int parse_group(const struct group_parse_context *context);
 
 static int parse_group_members(const struct group_parse_context *context,
                                const struct config_key *key, const config_setting_t *setting,
-                               void *base)
+                               void *target_struct)
 {
-    char path[PATH_BYTES];
+    char path[SETTING_PATH_BYTES];
     const struct group_parse_context member_context = {
-        .parse = context->parse,
+        .parser = context->parser,
         .text = context->text,
-        .root = context->root,
+        .top_level_keys = context->top_level_keys,
         .group = setting,
-        .location_setting = setting ? setting : context->location_setting,
+        .error_location_setting = setting ? setting : context->error_location_setting,
         .keys = key->members,
-        .base = base,
+        .target_struct = target_struct,
         .path = path};
 
     snprintf(path, sizeof(path), "%s%s.", context->path, key->name);
@@ -209,10 +216,10 @@ static int parse_group_members(const struct group_parse_context *context,
 static void *allocate_list(const struct group_parse_context *context, const struct config_key *key,
                            size_t count)
 {
-    void *list =
-        arena_allocate(context->parse->arena, count + key->spare_capacity + 1, key->element_bytes);
+    void *list = arena_allocate(context->parser->arena, count + key->extra_list_capacity + 1,
+                                key->element_bytes);
 
-    memcpy((char *)context->base + key->offset, &list, sizeof(list));
+    memcpy((char *)context->target_struct + key->offset, &list, sizeof(list));
     return list;
 }
 
@@ -220,7 +227,7 @@ static void *allocate_list(const struct group_parse_context *context, const stru
 static int allocate_empty_list(const struct group_parse_context *context,
                                const struct config_key *key)
 {
-    return key->kind != KEY_KIND_GROUP_LIST || allocate_list(context, key, 0) ? 0 : -ENOMEM;
+    return key->kind != CONFIG_KEY_KIND_GROUP_LIST || allocate_list(context, key, 0) ? 0 : -ENOMEM;
 }
 
 static int parse_group_list(const struct group_parse_context *context, const struct config_key *key,
@@ -234,19 +241,20 @@ static int parse_group_list(const struct group_parse_context *context, const str
     for (size_t i = 0; i < count; i++) {
         const config_setting_t *element = config_setting_get_elem(setting, (unsigned)i);
         struct config_key element_key = *key;
-        char name[PATH_BYTES];
+        char name[SETTING_PATH_BYTES];
         snprintf(name, sizeof(name), "%s[%zu]", key->name, i);
         element_key.name = name;
-        void *base = list + i * key->element_bytes;
-        record_origin(context, (struct value_origin){base, ORIGIN_KIND_GROUP, .key = key}, name,
+        void *target_struct = list + i * key->element_bytes;
+        record_origin(context,
+                      (struct value_origin){target_struct, VALUE_ORIGIN_OF_GROUP, .key = key}, name,
                       element);
-        element_key.arity = KEY_ARITY_SINGLE_VALUE;
+        element_key.arity = CONFIG_KEY_ARITY_SINGLE_VALUE;
         if (config_setting_type(element) != CONFIG_TYPE_GROUP)
             report_invalid_value(context, &element_key, element, name);
-        else if (parse_group_members(context, &element_key, element, base) < 0)
+        else if (parse_group_members(context, &element_key, element, target_struct) < 0)
             return -ENOMEM;
     }
-    key_list_set_length(key, count, context->base);
+    config_key_list_set_length(key, count, context->target_struct);
     return 0;
 }
 
@@ -254,21 +262,22 @@ static int parse_group_list(const struct group_parse_context *context, const str
 static void add_element(const struct group_parse_context *context, const struct config_key *key,
                         const config_setting_t *element, const char *name, const char *text)
 {
-    const size_t position = key_list_length(key, context->base);
+    const size_t position = config_key_list_length(key, context->target_struct);
     struct config_key element_key = *key;
 
-    element_key.arity = KEY_ARITY_SINGLE_VALUE;
-    if (!key_list_has_space(key, strlen(text), context->base)) {
+    element_key.arity = CONFIG_KEY_ARITY_SINGLE_VALUE;
+    if (!config_key_list_has_space(key, strlen(text), context->target_struct)) {
         fprintf(begin_error_message(context, element, name),
                 "is too long, all texts of %s together have room for %zu characters", key->name,
                 key->size_bytes);
         end_error_message(context);
-    } else if (!key_list_append(key, text, context->base)) {
+    } else if (!config_key_list_append(key, text, context->target_struct)) {
         report_invalid_value(context, &element_key, element, name);
     } else {
-        const void *field = key_list_element(key, position, context->base);
-        record_origin(context, (struct value_origin){field, ORIGIN_KIND_LIST_ELEMENT, .key = key},
-                      name, element);
+        const void *field = config_key_list_element(key, position, context->target_struct);
+        record_origin(context,
+                      (struct value_origin){field, VALUE_ORIGIN_OF_LIST_ELEMENT, .key = key}, name,
+                      element);
     }
 }
 
@@ -280,8 +289,9 @@ static int parse_path_entry(const struct group_parse_context *context, const str
                             const config_setting_t *element, const char *name)
 {
     struct config_key group = {
-        .name = name, .kind = KEY_KIND_GROUP, .members = key->element_group_keys};
-    struct key_path_entry *entry = arena_allocate(context->parse->arena, 1, sizeof(*entry));
+        .name = name, .kind = CONFIG_KEY_KIND_GROUP, .members = key->element_group_keys};
+    struct config_path_list_entry *entry =
+        arena_allocate(context->parser->arena, 1, sizeof(*entry));
     const struct config_key *list = key;
 
     if (!entry || parse_group_members(context, &group, element, entry) < 0)
@@ -289,8 +299,8 @@ static int parse_path_entry(const struct group_parse_context *context, const str
     if (entry->path[0] == '\0')
         return 0; /* The error has already been reported. */
     if (entry->is_node_local) {
-        list = key_find(context->keys, key->local_list_name);
-        record_value_origin(context, list, ORIGIN_CONFIG_FILE, element);
+        list = config_key_find(context->keys, key->node_local_list_key);
+        record_value_origin(context, list, VALUE_ORIGIN_CONFIG_FILE, element);
     }
     add_element(context, list, element, name, entry->path);
     return 0;
@@ -301,9 +311,9 @@ static int parse_list_element(const struct group_parse_context *context,
                               size_t position)
 {
     struct config_key element_key = *key;
-    char name[PATH_BYTES], number[NUMBER_BYTES];
+    char name[SETTING_PATH_BYTES], number[NUMBER_TEXT_BYTES];
 
-    element_key.arity = KEY_ARITY_SINGLE_VALUE;
+    element_key.arity = CONFIG_KEY_ARITY_SINGLE_VALUE;
     snprintf(name, sizeof(name), "%s[%zu]", key->name, position);
     if (key->element_group_keys && config_setting_type(element) == CONFIG_TYPE_GROUP)
         return parse_path_entry(context, key, element, name);
@@ -321,23 +331,24 @@ static int parse_list(const struct group_parse_context *context, const struct co
     const size_t count = (size_t)config_setting_length(setting);
     const int type = config_setting_type(setting);
 
-    if (key->allows_bare_value && type == CONFIG_TYPE_STRING && !is_oversized_integer(setting)) {
-        record_value_origin(context, key, ORIGIN_CONFIG_FILE, setting);
+    if (key->allows_value_without_brackets && type == CONFIG_TYPE_STRING &&
+        !is_oversized_integer(setting)) {
+        record_value_origin(context, key, VALUE_ORIGIN_CONFIG_FILE, setting);
         return parse_list_element(context, key, setting, 0);
     }
     if (type != CONFIG_TYPE_LIST && type != CONFIG_TYPE_ARRAY) {
         report_invalid_value(context, key, setting, key->name);
         return allocate_empty_list(context, key);
     }
-    if (count < key->count_min || count > key->count_max) {
+    if (count < key->min_elements || count > key->max_elements) {
         FILE *out = begin_error_message(context, setting, key->name);
         fprintf(out, "has %zu elements, must be ", count);
-        key_write_allowed_values(key, out);
+        config_key_write_allowed_values(key, out);
         end_error_message(context);
         return allocate_empty_list(context, key);
     }
-    record_value_origin(context, key, ORIGIN_CONFIG_FILE, setting);
-    if (key->kind == KEY_KIND_GROUP_LIST)
+    record_value_origin(context, key, VALUE_ORIGIN_CONFIG_FILE, setting);
+    if (key->kind == CONFIG_KEY_KIND_GROUP_LIST)
         return parse_group_list(context, key, setting);
     for (size_t i = 0; i < count; i++)
         if (parse_list_element(context, key, config_setting_get_elem(setting, (unsigned)i), i) < 0)
@@ -348,15 +359,17 @@ static int parse_list(const struct group_parse_context *context, const struct co
 static int parse_setting(const struct group_parse_context *context, const config_setting_t *setting,
                          const struct config_key *key)
 {
-    char number[NUMBER_BYTES];
+    char number[NUMBER_TEXT_BYTES];
 
-    if (key->arity != KEY_ARITY_SINGLE_VALUE)
+    if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE)
         return parse_list(context, key, setting);
     if (has_expected_libconfig_type(setting, key->kind)) {
-        if (key->kind == KEY_KIND_GROUP)
-            return parse_group_members(context, key, setting, (char *)context->base + key->offset);
-        if (key_parse_and_store(key, get_setting_text(setting, number), context->base)) {
-            record_value_origin(context, key, ORIGIN_CONFIG_FILE, setting);
+        if (key->kind == CONFIG_KEY_KIND_GROUP)
+            return parse_group_members(context, key, setting,
+                                       (char *)context->target_struct + key->offset);
+        if (config_key_parse_and_store(key, get_setting_text(setting, number),
+                                       context->target_struct)) {
+            record_value_origin(context, key, VALUE_ORIGIN_CONFIG_FILE, setting);
             return 0;
         }
     }
@@ -371,25 +384,26 @@ static int parse_setting(const struct group_parse_context *context, const config
 static int apply_default_or_report_missing(const struct group_parse_context *context,
                                            const struct config_key *key)
 {
-    if (key->kind == KEY_KIND_GROUP)
-        return parse_group_members(context, key, NULL, (char *)context->base + key->offset);
+    if (key->kind == CONFIG_KEY_KIND_GROUP)
+        return parse_group_members(context, key, NULL,
+                                   (char *)context->target_struct + key->offset);
     if (allocate_empty_list(context, key) < 0)
         return -ENOMEM;
     if (key->default_description)
         return 0;
     if (!key->default_text) {
-        FILE *out = begin_error_message(context, context->location_setting, key->name);
+        FILE *out = begin_error_message(context, context->error_location_setting, key->name);
         fputs("is missing, must be ", out);
-        key_write_allowed_values(key, out);
+        config_key_write_allowed_values(key, out);
         end_error_message(context);
         return 0;
     }
     /* Storing a default cannot fail; a unit test verifies all defaults. */
-    if (key->arity != KEY_ARITY_SINGLE_VALUE && *key->default_text)
-        (void)key_list_append(key, key->default_text, context->base);
-    else if (key->arity == KEY_ARITY_SINGLE_VALUE)
-        (void)key_parse_and_store(key, key->default_text, context->base);
-    record_value_origin(context, key, ORIGIN_FIXED_DEFAULT, context->location_setting);
+    if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE && *key->default_text)
+        (void)config_key_list_append(key, key->default_text, context->target_struct);
+    else if (key->arity == CONFIG_KEY_ARITY_SINGLE_VALUE)
+        (void)config_key_parse_and_store(key, key->default_text, context->target_struct);
+    record_value_origin(context, key, VALUE_ORIGIN_FIXED_DEFAULT, context->error_location_setting);
     return 0;
 }
 
@@ -398,11 +412,11 @@ static int parse_present_keys(const struct group_parse_context *context)
     for (int i = 0; context->group && i < config_setting_length(context->group); i++) {
         const config_setting_t *setting = config_setting_get_elem(context->group, (unsigned)i);
         const char *name = config_setting_name(setting);
-        const struct config_key *key = key_find(context->keys, name);
+        const struct config_key *key = config_key_find(context->keys, name);
 
         if (!key) {
-            key_suggest_similar_name(context->keys, context->root, name,
-                                     begin_error_message(context, setting, name));
+            config_key_suggest_similar_name(context->keys, context->top_level_keys, name,
+                                            begin_error_message(context, setting, name));
             end_error_message(context);
         } else if (parse_setting(context, setting, key) < 0) {
             return -ENOMEM;
@@ -433,37 +447,42 @@ static void write_source_line(const struct settings_text *text, unsigned line, F
     if (!p)
         return;
     p += strspn(p, " \t");
-    for (int shown_count = 0; *p && *p != '\n' && shown_count < SHOWN_CHARS_MAX; p++, shown_count++)
+    for (int shown_count = 0; *p && *p != '\n' && shown_count < ERROR_EXCERPT_CHARS_MAX;
+         p++, shown_count++)
         fputc((unsigned char)*p < ' ' || *p == '\x7f' ? '?' : *p, out);
 }
 
-static int report_syntax_error(const struct settings_parser *parse,
+static int report_syntax_error(const struct settings_parser *parser,
                                const struct settings_text *text, const config_t *file)
 {
     const struct source_location location =
         settings_text_location(text, (unsigned)config_error_line(file));
 
-    FILE *out = diagnostic_begin(parse->errors, location, "");
+    FILE *out = diagnostic_begin(parser->errors, location, "");
     fprintf(out, "%s in: ", config_error_text(file));
     write_source_line(text, (unsigned)config_error_line(file), out);
-    diagnostic_end(parse->errors);
+    diagnostic_end(parser->errors);
     return -EINVAL;
 }
 
-int settings_parse_text(const struct settings_parser *parse, const struct settings_text *text,
-                        const struct config_key *keys, void *base)
+int settings_parse_text(const struct settings_parser *parser, const struct settings_text *text,
+                        const struct config_key *keys, void *target_struct)
 {
-    struct group_parse_context context = {
-        .parse = parse, .text = text, .root = keys, .keys = keys, .base = base, .path = ""};
+    struct group_parse_context context = {.parser = parser,
+                                          .text = text,
+                                          .top_level_keys = keys,
+                                          .keys = keys,
+                                          .target_struct = target_struct,
+                                          .path = ""};
     config_t file;
     int result;
 
     config_init(&file);
     if (config_read_string(&file, text->bytes)) {
-        context.group = context.location_setting = config_root_setting(&file);
+        context.group = context.error_location_setting = config_root_setting(&file);
         result = parse_group(&context);
     } else {
-        result = report_syntax_error(parse, text, &file);
+        result = report_syntax_error(parser, text, &file);
     }
     config_destroy(&file);
     return result;

@@ -8,14 +8,14 @@
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_PARSE_H
 #define SUPERVISORD_SETTINGS_SYNTAX_PARSE_H
 
-#include "supervisord/settings/syntax/key.h"
-#include "supervisord/settings/syntax/origin.h"
+#include "supervisord/settings/syntax/config_key.h"
 #include "supervisord/settings/syntax/text.h"
+#include "supervisord/settings/syntax/value_origin.h"
 
 struct settings_parser {
     struct arena *arena;
     struct diagnostics *errors;
-    struct origin_table *origins;
+    struct value_origin_table *origins;
 };
 
 /*
@@ -23,7 +23,7 @@ struct settings_parser {
  * that the checks across keys can still report their errors. Returns -EINVAL on a syntax error, or
  * -ENOMEM.
  */
-int settings_parse_text(const struct settings_parser *parse, const struct settings_text *text,
-                        const struct config_key *keys, void *base);
+int settings_parse_text(const struct settings_parser *parser, const struct settings_text *text,
+                        const struct config_key *keys, void *target_struct);
 
 #endif

@@ -9,36 +9,36 @@
 #include <string.h>
 
 __attribute__((format(printf, 3, 4))) static enum settings_scan_result
-set_syntax_error(struct settings_scanner *scan, struct source_location location, const char *format,
-                 ...)
+set_syntax_error(struct settings_scanner *scanner, struct source_location location,
+                 const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    vsnprintf(scan->error, sizeof(scan->error), format, args);
+    vsnprintf(scanner->error, sizeof(scanner->error), format, args);
     va_end(args);
-    scan->error_location = location;
+    scanner->error_location = location;
     return SETTINGS_SCAN_ERROR;
 }
 
-static char innermost_bracket(const struct settings_scanner *scan)
+static char innermost_bracket(const struct settings_scanner *scanner)
 {
-    return scan->depth > 0 ? scan->open_brackets[scan->depth - 1] : '{';
+    return scanner->depth > 0 ? scanner->open_brackets[scanner->depth - 1] : '{';
 }
 
 /* Checks that a value, quoted or not, or an opening bracket is allowed here. */
-static enum settings_scan_result check_value_allowed(struct settings_scanner *scan,
+static enum settings_scan_result check_value_allowed(struct settings_scanner *scanner,
                                                      struct source_location location)
 {
-    if (scan->last_token == SETTINGS_TOKEN_NAME)
-        return set_syntax_error(scan, location, "syntax error: \"=\" is missing after %s",
-                                scan->name);
-    if (innermost_bracket(scan) == '{' && scan->last_token != SETTINGS_TOKEN_EQUALS)
-        return set_syntax_error(scan, location,
+    if (scanner->last_token == SETTINGS_TOKEN_NAME)
+        return set_syntax_error(scanner, location, "syntax error: \"=\" is missing after %s",
+                                scanner->name);
+    if (innermost_bracket(scanner) == '{' && scanner->last_token != SETTINGS_TOKEN_EQUALS)
+        return set_syntax_error(scanner, location,
                                 "syntax error: a name and \"=\" are missing before this value");
-    if (innermost_bracket(scan) != '{' &&
-        (scan->last_token == SETTINGS_TOKEN_VALUE || scan->last_token == SETTINGS_TOKEN_STRING))
-        return set_syntax_error(scan, location, "syntax error: a comma is missing before this");
+    if (innermost_bracket(scanner) != '{' && (scanner->last_token == SETTINGS_TOKEN_VALUE ||
+                                              scanner->last_token == SETTINGS_TOKEN_STRING))
+        return set_syntax_error(scanner, location, "syntax error: a comma is missing before this");
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -75,87 +75,87 @@ static bool is_bool_or_float(const char *word)
     return *end == '\0';
 }
 
-static enum settings_scan_result finish_value_token(struct settings_scanner *scan, FILE *out)
+static enum settings_scan_result finish_value_token(struct settings_scanner *scanner, FILE *out)
 {
-    if (check_value_allowed(scan, scan->token_location) == SETTINGS_SCAN_ERROR)
+    if (check_value_allowed(scanner, scanner->token_location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
-    scan->last_token = SETTINGS_TOKEN_VALUE;
-    if (is_integer(scan->word) && overflows_int32(scan->word))
-        fprintf(out, "\"%c%s\"", SETTINGS_SCAN_BIG_INTEGER_PREFIX, scan->word);
-    else if (is_integer(scan->word) || is_bool_or_float(scan->word))
-        fputs(scan->word, out);
+    scanner->last_token = SETTINGS_TOKEN_VALUE;
+    if (is_integer(scanner->word) && overflows_int32(scanner->word))
+        fprintf(out, "\"%c%s\"", SETTINGS_SCAN_BIG_INTEGER_PREFIX, scanner->word);
+    else if (is_integer(scanner->word) || is_bool_or_float(scanner->word))
+        fputs(scanner->word, out);
     else
-        return set_syntax_error(scan, scan->token_location,
-                                "syntax error: %s needs quotes, as in \"%s\"", scan->word,
-                                scan->word);
+        return set_syntax_error(scanner, scanner->token_location,
+                                "syntax error: %s needs quotes, as in \"%s\"", scanner->word,
+                                scanner->word);
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result finish_name_token(struct settings_scanner *scan, FILE *out)
+static enum settings_scan_result finish_name_token(struct settings_scanner *scanner, FILE *out)
 {
     static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_*";
 
-    if (scan->last_token == SETTINGS_TOKEN_NAME)
-        return set_syntax_error(scan, scan->token_location,
-                                "syntax error: \"=\" is missing after %s", scan->name);
-    if (!isalpha((unsigned char)scan->word[0]) ||
-        scan->word[strspn(scan->word, allowed_chars)] != '\0')
-        return set_syntax_error(scan, scan->token_location,
-                                "syntax error: %s is out of place, a name is due", scan->word);
-    if (++scan->key_counts_by_depth[scan->depth] > SETTINGS_SCAN_KEYS_PER_GROUP_MAX)
-        return set_syntax_error(scan, scan->token_location,
+    if (scanner->last_token == SETTINGS_TOKEN_NAME)
+        return set_syntax_error(scanner, scanner->token_location,
+                                "syntax error: \"=\" is missing after %s", scanner->name);
+    if (!isalpha((unsigned char)scanner->word[0]) ||
+        scanner->word[strspn(scanner->word, allowed_chars)] != '\0')
+        return set_syntax_error(scanner, scanner->token_location,
+                                "syntax error: %s is out of place, a name is due", scanner->word);
+    if (++scanner->key_counts_by_depth[scanner->depth] > SETTINGS_SCAN_KEYS_PER_GROUP_MAX)
+        return set_syntax_error(scanner, scanner->token_location,
                                 "has too many settings in one group, at most %d",
                                 SETTINGS_SCAN_KEYS_PER_GROUP_MAX);
-    scan->last_token = SETTINGS_TOKEN_NAME;
-    memcpy(scan->name, scan->word, sizeof(scan->name));
-    fputs(scan->word, out);
+    scanner->last_token = SETTINGS_TOKEN_NAME;
+    memcpy(scanner->name, scanner->word, sizeof(scanner->name));
+    fputs(scanner->word, out);
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result finish_word_token(struct settings_scanner *scan, FILE *out)
+static enum settings_scan_result finish_word_token(struct settings_scanner *scanner, FILE *out)
 {
-    scan->word[scan->word_bytes] = '\0';
-    scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
-    if (scan->word[0] != '@') {
+    scanner->word[scanner->word_bytes] = '\0';
+    scanner->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+    if (scanner->word[0] != '@') {
         const bool is_value =
-            scan->last_token == SETTINGS_TOKEN_EQUALS || innermost_bracket(scan) != '{';
-        return is_value ? finish_value_token(scan, out) : finish_name_token(scan, out);
+            scanner->last_token == SETTINGS_TOKEN_EQUALS || innermost_bracket(scanner) != '{';
+        return is_value ? finish_value_token(scanner, out) : finish_name_token(scanner, out);
     }
-    if (strcmp(scan->word, "@include") != 0)
-        return set_syntax_error(scan, scan->token_location,
-                                "syntax error: %s is unknown, there is @include", scan->word);
-    scan->state = SETTINGS_SCAN_BEFORE_INCLUDE_PATH;
+    if (strcmp(scanner->word, "@include") != 0)
+        return set_syntax_error(scanner, scanner->token_location,
+                                "syntax error: %s is unknown, there is @include", scanner->word);
+    scanner->state = SETTINGS_SCAN_BEFORE_INCLUDE_PATH;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_open_bracket(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_open_bracket(struct settings_scanner *scanner, char byte,
                                                    struct source_location location)
 {
-    if (check_value_allowed(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_value_allowed(scanner, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
-    if (innermost_bracket(scan) == '[')
-        return set_syntax_error(scan, location,
+    if (innermost_bracket(scanner) == '[')
+        return set_syntax_error(scanner, location,
                                 "syntax error: a list of lists or groups is written in ( )");
-    if (scan->depth >= SETTINGS_SCAN_NESTING_MAX)
-        return set_syntax_error(scan, location, "syntax error: nested too deep");
-    scan->open_brackets[scan->depth] = byte;
-    scan->bracket_locations[scan->depth++] = location;
-    scan->key_counts_by_depth[scan->depth] = 0;
-    scan->last_token = SETTINGS_TOKEN_OPEN_BRACKET;
+    if (scanner->depth >= SETTINGS_SCAN_NESTING_MAX)
+        return set_syntax_error(scanner, location, "syntax error: nested too deep");
+    scanner->open_brackets[scanner->depth] = byte;
+    scanner->bracket_locations[scanner->depth++] = location;
+    scanner->key_counts_by_depth[scanner->depth] = 0;
+    scanner->last_token = SETTINGS_TOKEN_OPEN_BRACKET;
     return SETTINGS_SCAN_CONTINUE;
 }
 
 /* Before a separator or closing bracket, checks that no setting is still waiting for its value. */
-static enum settings_scan_result check_no_value_pending(struct settings_scanner *scan,
+static enum settings_scan_result check_no_value_pending(struct settings_scanner *scanner,
                                                         struct source_location location)
 {
-    if (scan->last_token == SETTINGS_TOKEN_EQUALS)
-        return set_syntax_error(scan, location,
-                                "syntax error: a value is missing after %s =", scan->name);
-    if (scan->last_token == SETTINGS_TOKEN_NAME)
-        return set_syntax_error(scan, location, "syntax error: \"=\" is missing after %s",
-                                scan->name);
+    if (scanner->last_token == SETTINGS_TOKEN_EQUALS)
+        return set_syntax_error(scanner, location,
+                                "syntax error: a value is missing after %s =", scanner->name);
+    if (scanner->last_token == SETTINGS_TOKEN_NAME)
+        return set_syntax_error(scanner, location, "syntax error: \"=\" is missing after %s",
+                                scanner->name);
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -164,74 +164,74 @@ static char matching_open_bracket(char close_char)
     return close_char == ')' ? '(' : close_char == ']' ? '[' : '{';
 }
 
-static enum settings_scan_result scan_close_bracket(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_close_bracket(struct settings_scanner *scanner, char byte,
                                                     struct source_location location)
 {
-    if (check_no_value_pending(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_no_value_pending(scanner, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
-    if (scan->depth == 0)
-        return set_syntax_error(scan, location, "syntax error: this %c closes nothing", byte);
-    if (innermost_bracket(scan) != matching_open_bracket(byte))
+    if (scanner->depth == 0)
+        return set_syntax_error(scanner, location, "syntax error: this %c closes nothing", byte);
+    if (innermost_bracket(scanner) != matching_open_bracket(byte))
         return set_syntax_error(
-            scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
-            innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
-    if (byte != '}' && scan->last_token == SETTINGS_TOKEN_COMMA)
-        return set_syntax_error(scan, location, "syntax error: the comma before %c is one too many",
-                                byte);
-    scan->depth--;
-    scan->last_token = SETTINGS_TOKEN_VALUE;
+            scanner, location, "syntax error: %c comes before the %c of line %u is closed", byte,
+            innermost_bracket(scanner), scanner->bracket_locations[scanner->depth - 1].line);
+    if (byte != '}' && scanner->last_token == SETTINGS_TOKEN_COMMA)
+        return set_syntax_error(scanner, location,
+                                "syntax error: the comma before %c is one too many", byte);
+    scanner->depth--;
+    scanner->last_token = SETTINGS_TOKEN_VALUE;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_equals(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_equals(struct settings_scanner *scanner, char byte,
                                              struct source_location location)
 {
-    if (scan->last_token != SETTINGS_TOKEN_NAME)
-        return set_syntax_error(scan, location, "syntax error: \"%c\" is out of place", byte);
-    scan->last_token = SETTINGS_TOKEN_EQUALS;
+    if (scanner->last_token != SETTINGS_TOKEN_NAME)
+        return set_syntax_error(scanner, location, "syntax error: \"%c\" is out of place", byte);
+    scanner->last_token = SETTINGS_TOKEN_EQUALS;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_separator(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_separator(struct settings_scanner *scanner, char byte,
                                                 struct source_location location)
 {
-    const bool in_list = innermost_bracket(scan) != '{';
+    const bool in_list = innermost_bracket(scanner) != '{';
 
-    if (check_no_value_pending(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_no_value_pending(scanner, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     if (byte == ';' && in_list)
         return set_syntax_error(
-            scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
-            innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
-    if (scan->last_token != SETTINGS_TOKEN_VALUE && scan->last_token != SETTINGS_TOKEN_STRING)
-        return set_syntax_error(scan, location, "syntax error: this %c is one too many", byte);
-    scan->last_token = in_list ? SETTINGS_TOKEN_COMMA : SETTINGS_TOKEN_NONE;
+            scanner, location, "syntax error: %c comes before the %c of line %u is closed", byte,
+            innermost_bracket(scanner), scanner->bracket_locations[scanner->depth - 1].line);
+    if (scanner->last_token != SETTINGS_TOKEN_VALUE && scanner->last_token != SETTINGS_TOKEN_STRING)
+        return set_syntax_error(scanner, location, "syntax error: this %c is one too many", byte);
+    scanner->last_token = in_list ? SETTINGS_TOKEN_COMMA : SETTINGS_TOKEN_NONE;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result begin_string(struct settings_scanner *scan,
+static enum settings_scan_result begin_string(struct settings_scanner *scanner,
                                               struct source_location location)
 {
-    if (scan->last_token == SETTINGS_TOKEN_STRING)
-        return set_syntax_error(scan, location,
+    if (scanner->last_token == SETTINGS_TOKEN_STRING)
+        return set_syntax_error(scanner, location,
                                 "syntax error: nothing between two texts; a comma is missing");
-    if (check_value_allowed(scan, location) == SETTINGS_SCAN_ERROR)
+    if (check_value_allowed(scanner, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
-    scan->token_location = location;
-    scan->state = SETTINGS_SCAN_IN_STRING;
+    scanner->token_location = location;
+    scanner->state = SETTINGS_SCAN_IN_STRING;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result begin_word(struct settings_scanner *scan, char byte,
+static enum settings_scan_result begin_word(struct settings_scanner *scanner, char byte,
                                             struct source_location location)
 {
-    if (byte == '@' && scan->line_has_content)
-        return set_syntax_error(scan, location,
+    if (byte == '@' && scanner->line_has_content)
+        return set_syntax_error(scanner, location,
                                 "syntax error: @include must be the first on its line");
-    scan->token_location = location;
-    scan->word[0] = byte;
-    scan->word_bytes = 1;
-    scan->state = SETTINGS_SCAN_IN_WORD;
+    scanner->token_location = location;
+    scanner->word[0] = byte;
+    scanner->word_bytes = 1;
+    scanner->state = SETTINGS_SCAN_IN_WORD;
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -244,24 +244,24 @@ static bool is_word_char(char byte)
  * Handles whitespace and punctuation: everything but words, strings and comments. The caller copies
  * the byte to the output.
  */
-static enum settings_scan_result scan_punctuation(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_punctuation(struct settings_scanner *scanner, char byte,
                                                   struct source_location location)
 {
     switch (byte) {
     case '(':
     case '[':
     case '{':
-        return scan_open_bracket(scan, byte, location);
+        return scan_open_bracket(scanner, byte, location);
     case ')':
     case ']':
     case '}':
-        return scan_close_bracket(scan, byte, location);
+        return scan_close_bracket(scanner, byte, location);
     case '=':
     case ':':
-        return scan_equals(scan, byte, location);
+        return scan_equals(scanner, byte, location);
     case ',':
     case ';':
-        return scan_separator(scan, byte, location);
+        return scan_separator(scanner, byte, location);
     case ' ':
     case '\t':
     case '\n':
@@ -269,7 +269,7 @@ static enum settings_scan_result scan_punctuation(struct settings_scanner *scan,
         return SETTINGS_SCAN_CONTINUE;
     default:
         return set_syntax_error(
-            scan, location,
+            scanner, location,
             isprint((unsigned char)byte)
                 ? "syntax error: \"%c\" is out of place"
                 : "syntax error: a strange character (byte %#04x) outside of quotes",
@@ -277,163 +277,167 @@ static enum settings_scan_result scan_punctuation(struct settings_scanner *scan,
     }
 }
 
-static enum settings_scan_result scan_between_tokens(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_between_tokens(struct settings_scanner *scanner, char byte,
                                                      struct source_location location, FILE *out)
 {
     enum settings_scan_result result = SETTINGS_SCAN_CONTINUE;
 
     if (byte == '#')
-        scan->state = SETTINGS_SCAN_IN_LINE_COMMENT;
+        scanner->state = SETTINGS_SCAN_IN_LINE_COMMENT;
     else if (byte == '/')
-        scan->state = SETTINGS_SCAN_AFTER_SLASH;
+        scanner->state = SETTINGS_SCAN_AFTER_SLASH;
     else if (is_word_char(byte))
-        result = begin_word(scan, byte, location);
+        result = begin_word(scanner, byte, location);
     else {
-        result =
-            byte == '"' ? begin_string(scan, location) : scan_punctuation(scan, byte, location);
+        result = byte == '"' ? begin_string(scanner, location)
+                             : scan_punctuation(scanner, byte, location);
         fputc(byte, out);
     }
-    scan->line_has_content =
-        byte != '\n' && (scan->line_has_content || !isblank((unsigned char)byte));
+    scanner->line_has_content =
+        byte != '\n' && (scanner->line_has_content || !isblank((unsigned char)byte));
     return result;
 }
 
-static enum settings_scan_result fail_unterminated_string(struct settings_scanner *scan)
+static enum settings_scan_result fail_unterminated_string(struct settings_scanner *scanner)
 {
-    return set_syntax_error(scan, scan->token_location,
+    return set_syntax_error(scanner, scanner->token_location,
                             "syntax error: the text that begins here has no closing quote");
 }
 
-static enum settings_scan_result scan_escape(struct settings_scanner *scan, char byte, FILE *out)
+static enum settings_scan_result scan_escape(struct settings_scanner *scanner, char byte, FILE *out)
 {
     if (byte == '\n')
-        return fail_unterminated_string(scan);
+        return fail_unterminated_string(scanner);
     fputc(byte, out);
-    scan->state = SETTINGS_SCAN_IN_STRING;
+    scanner->state = SETTINGS_SCAN_IN_STRING;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_string(struct settings_scanner *scan, char byte, FILE *out)
+static enum settings_scan_result scan_string(struct settings_scanner *scanner, char byte, FILE *out)
 {
     if (byte == '\n')
-        return fail_unterminated_string(scan);
+        return fail_unterminated_string(scanner);
     fputc(byte, out);
     if (byte == '\\')
-        scan->state = SETTINGS_SCAN_AFTER_BACKSLASH;
+        scanner->state = SETTINGS_SCAN_AFTER_BACKSLASH;
     if (byte == '"') {
-        scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
-        scan->last_token = SETTINGS_TOKEN_STRING;
+        scanner->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+        scanner->last_token = SETTINGS_TOKEN_STRING;
     }
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_word(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_word(struct settings_scanner *scanner, char byte,
                                            struct source_location location, FILE *out)
 {
     if (is_word_char(byte)) {
-        if (scan->word_bytes >= sizeof(scan->word) - 1)
-            return set_syntax_error(scan, scan->token_location, "syntax error: a word is too long");
-        scan->word[scan->word_bytes++] = byte;
+        if (scanner->word_bytes >= sizeof(scanner->word) - 1)
+            return set_syntax_error(scanner, scanner->token_location,
+                                    "syntax error: a word is too long");
+        scanner->word[scanner->word_bytes++] = byte;
         return SETTINGS_SCAN_CONTINUE;
     }
-    const enum settings_scan_result result = finish_word_token(scan, out);
+    const enum settings_scan_result result = finish_word_token(scanner, out);
     if (result != SETTINGS_SCAN_CONTINUE)
         return result;
-    return settings_scan_feed(scan, byte, location, out);
+    return settings_scan_feed(scanner, byte, location, out);
 }
 
-static enum settings_scan_result scan_after_slash(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_after_slash(struct settings_scanner *scanner, char byte,
                                                   struct source_location location)
 {
-    scan->token_location = location;
+    scanner->token_location = location;
     if (byte == '/')
-        scan->state = SETTINGS_SCAN_IN_LINE_COMMENT;
+        scanner->state = SETTINGS_SCAN_IN_LINE_COMMENT;
     else if (byte == '*')
-        scan->state = SETTINGS_SCAN_IN_BLOCK_COMMENT;
+        scanner->state = SETTINGS_SCAN_IN_BLOCK_COMMENT;
     else
-        return set_syntax_error(scan, location,
+        return set_syntax_error(scanner, location,
                                 "syntax error: \"/\" is out of place; a path needs quotes");
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_comment(struct settings_scanner *scan, char byte, FILE *out)
+static enum settings_scan_result scan_comment(struct settings_scanner *scanner, char byte,
+                                              FILE *out)
 {
-    if (byte == '\n' || (byte == '/' && scan->state == SETTINGS_SCAN_AFTER_COMMENT_STAR))
+    if (byte == '\n' || (byte == '/' && scanner->state == SETTINGS_SCAN_AFTER_COMMENT_STAR))
         fputc(byte == '\n' ? '\n' : ' ', out);
-    if (scan->state == SETTINGS_SCAN_IN_LINE_COMMENT)
-        scan->state = byte == '\n' ? SETTINGS_SCAN_BETWEEN_TOKENS : SETTINGS_SCAN_IN_LINE_COMMENT;
-    else if (scan->state == SETTINGS_SCAN_AFTER_COMMENT_STAR && byte == '/')
-        scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+    if (scanner->state == SETTINGS_SCAN_IN_LINE_COMMENT)
+        scanner->state =
+            byte == '\n' ? SETTINGS_SCAN_BETWEEN_TOKENS : SETTINGS_SCAN_IN_LINE_COMMENT;
+    else if (scanner->state == SETTINGS_SCAN_AFTER_COMMENT_STAR && byte == '/')
+        scanner->state = SETTINGS_SCAN_BETWEEN_TOKENS;
     else
-        scan->state =
+        scanner->state =
             byte == '*' ? SETTINGS_SCAN_AFTER_COMMENT_STAR : SETTINGS_SCAN_IN_BLOCK_COMMENT;
     if (byte == '\n')
-        scan->line_has_content = false;
+        scanner->line_has_content = false;
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static enum settings_scan_result scan_include(struct settings_scanner *scan, char byte,
+static enum settings_scan_result scan_include(struct settings_scanner *scanner, char byte,
                                               struct source_location location)
 {
-    if (scan->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH && isblank((unsigned char)byte))
+    if (scanner->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH && isblank((unsigned char)byte))
         return SETTINGS_SCAN_CONTINUE;
-    if (scan->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH && byte == '"') {
-        scan->state = SETTINGS_SCAN_IN_INCLUDE_PATH;
-        scan->word_bytes = 0;
+    if (scanner->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH && byte == '"') {
+        scanner->state = SETTINGS_SCAN_IN_INCLUDE_PATH;
+        scanner->word_bytes = 0;
         return SETTINGS_SCAN_CONTINUE;
     }
-    if (iscntrl((unsigned char)byte) || scan->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH ||
-        scan->word_bytes >= sizeof(scan->include_path) - 1)
-        return set_syntax_error(scan, location,
+    if (iscntrl((unsigned char)byte) || scanner->state == SETTINGS_SCAN_BEFORE_INCLUDE_PATH ||
+        scanner->word_bytes >= sizeof(scanner->include_path) - 1)
+        return set_syntax_error(scanner, location,
                                 "syntax error: @include takes one file name in quotes");
     if (byte != '"') {
-        scan->include_path[scan->word_bytes++] = byte;
+        scanner->include_path[scanner->word_bytes++] = byte;
         return SETTINGS_SCAN_CONTINUE;
     }
-    scan->include_path[scan->word_bytes] = '\0';
-    scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
-    scan->line_has_content = true;
+    scanner->include_path[scanner->word_bytes] = '\0';
+    scanner->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+    scanner->line_has_content = true;
     return SETTINGS_SCAN_FOUND_INCLUDE;
 }
 
-enum settings_scan_result settings_scan_feed(struct settings_scanner *scan, char byte,
+enum settings_scan_result settings_scan_feed(struct settings_scanner *scanner, char byte,
                                              struct source_location location, FILE *out)
 {
     if (byte == '\r')
         return SETTINGS_SCAN_CONTINUE;
-    switch (scan->state) {
+    switch (scanner->state) {
     case SETTINGS_SCAN_BETWEEN_TOKENS:
-        return scan_between_tokens(scan, byte, location, out);
+        return scan_between_tokens(scanner, byte, location, out);
     case SETTINGS_SCAN_IN_WORD:
-        return scan_word(scan, byte, location, out);
+        return scan_word(scanner, byte, location, out);
     case SETTINGS_SCAN_IN_STRING:
-        return scan_string(scan, byte, out);
+        return scan_string(scanner, byte, out);
     case SETTINGS_SCAN_AFTER_BACKSLASH:
-        return scan_escape(scan, byte, out);
+        return scan_escape(scanner, byte, out);
     case SETTINGS_SCAN_AFTER_SLASH:
-        return scan_after_slash(scan, byte, location);
+        return scan_after_slash(scanner, byte, location);
     case SETTINGS_SCAN_IN_LINE_COMMENT:
     case SETTINGS_SCAN_IN_BLOCK_COMMENT:
     case SETTINGS_SCAN_AFTER_COMMENT_STAR:
-        return scan_comment(scan, byte, out);
+        return scan_comment(scanner, byte, out);
     case SETTINGS_SCAN_BEFORE_INCLUDE_PATH:
     case SETTINGS_SCAN_IN_INCLUDE_PATH:
-        return scan_include(scan, byte, location);
+        return scan_include(scanner, byte, location);
     }
     return SETTINGS_SCAN_CONTINUE;
 }
 
-enum settings_scan_result settings_scan_end(struct settings_scanner *scan)
+enum settings_scan_result settings_scan_end(struct settings_scanner *scanner)
 {
-    if (scan->state == SETTINGS_SCAN_IN_BLOCK_COMMENT ||
-        scan->state == SETTINGS_SCAN_AFTER_COMMENT_STAR)
-        return set_syntax_error(scan, scan->token_location,
+    if (scanner->state == SETTINGS_SCAN_IN_BLOCK_COMMENT ||
+        scanner->state == SETTINGS_SCAN_AFTER_COMMENT_STAR)
+        return set_syntax_error(scanner, scanner->token_location,
                                 "syntax error: this comment is never closed");
-    if (scan->depth > 0)
-        return set_syntax_error(scan, scan->bracket_locations[scan->depth - 1],
-                                "syntax error: this %c is never closed", innermost_bracket(scan));
-    if (scan->last_token == SETTINGS_TOKEN_EQUALS || scan->last_token == SETTINGS_TOKEN_NAME)
-        return set_syntax_error(scan, scan->token_location, "syntax error: %s has no value",
-                                scan->name);
+    if (scanner->depth > 0)
+        return set_syntax_error(scanner, scanner->bracket_locations[scanner->depth - 1],
+                                "syntax error: this %c is never closed",
+                                innermost_bracket(scanner));
+    if (scanner->last_token == SETTINGS_TOKEN_EQUALS || scanner->last_token == SETTINGS_TOKEN_NAME)
+        return set_syntax_error(scanner, scanner->token_location, "syntax error: %s has no value",
+                                scanner->name);
     return SETTINGS_SCAN_CONTINUE;
 }

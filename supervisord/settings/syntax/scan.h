@@ -79,10 +79,10 @@ struct settings_scanner {
  * Feeds the next byte, found at `location`. The text for the parser is written to `out`. `scan`
  * must start zeroed.
  */
-enum settings_scan_result settings_scan_feed(struct settings_scanner *scan, char byte,
+enum settings_scan_result settings_scan_feed(struct settings_scanner *scanner, char byte,
                                              struct source_location location, FILE *out);
 
 /* Call this after the last byte. Reports anything that is left unclosed. */
-enum settings_scan_result settings_scan_end(struct settings_scanner *scan);
+enum settings_scan_result settings_scan_end(struct settings_scanner *scanner);
 
 #endif

@@ -18,15 +18,15 @@ struct settings_text_segment {
     unsigned file_line;
 };
 
-struct include_expansion {
+struct include_expander {
     struct arena *arena;
     struct diagnostics *errors;
-    const char *main_path;
+    const char *main_config_path;
     FILE *out;
     /*
      * The scanner keeps its state across included files, because libconfig parses them as one text.
      */
-    struct settings_scanner scan;
+    struct settings_scanner scanner;
     unsigned line_count; /* Lines of combined text so far. */
     size_t total_bytes;  /* Bytes read so far. */
     unsigned include_count;
@@ -36,68 +36,69 @@ struct include_expansion {
 
 #define TEXT_SEGMENTS_MAX (2 * SETTINGS_TEXT_INCLUDES_MAX + 1)
 
-static int report_error(struct include_expansion *expansion, struct source_location location,
+static int report_error(struct include_expander *expander, struct source_location location,
                         const char *message)
 {
-    fputs(message, diagnostic_begin(expansion->errors, location, ""));
-    diagnostic_end(expansion->errors);
+    fputs(message, diagnostic_begin(expander->errors, location, ""));
+    diagnostic_end(expander->errors);
     return -EINVAL;
 }
 
-static void begin_text_segment(struct include_expansion *expansion, const char *file,
+static void begin_text_segment(struct include_expander *expander, const char *file,
                                unsigned file_line)
 {
-    expansion->segments[expansion->segment_count++] = (struct settings_text_segment){
-        .first_line = expansion->line_count + 1, .file = file, .file_line = file_line};
+    expander->segments[expander->segment_count++] = (struct settings_text_segment){
+        .first_line = expander->line_count + 1, .file = file, .file_line = file_line};
 }
 
-static int expand_file(struct include_expansion *expansion, const char *path,
+static int expand_file(struct include_expander *expander, const char *path,
                        struct source_location include_location, unsigned depth);
 
 /*
  * Returns the path at which to open an included file, or NULL if it is too long or memory runs out.
  */
-static const char *resolve_include(const struct include_expansion *expansion, const char *name)
+static const char *resolve_include(const struct include_expander *expander, const char *name)
 {
-    const char *slash = strrchr(expansion->main_path, '/');
-    const int dir_bytes = slash && name[0] != '/' ? (int)(slash + 1 - expansion->main_path) : 0;
+    const char *slash = strrchr(expander->main_config_path, '/');
+    const int dir_bytes =
+        slash && name[0] != '/' ? (int)(slash + 1 - expander->main_config_path) : 0;
     char path[PATH_MAX];
     const int length =
-        snprintf(path, sizeof(path), "%.*s%s", dir_bytes, expansion->main_path, name);
+        snprintf(path, sizeof(path), "%.*s%s", dir_bytes, expander->main_config_path, name);
 
     if (length < 0 || (size_t)length >= sizeof(path))
         return NULL;
-    return arena_strdup(expansion->arena, path);
+    return arena_strdup(expander->arena, path);
 }
 
-static int expand_include(struct include_expansion *expansion, struct source_location location,
+static int expand_include(struct include_expander *expander, struct source_location location,
                           unsigned depth)
 {
-    const char *path = resolve_include(expansion, expansion->scan.include_path);
+    const char *path = resolve_include(expander, expander->scanner.include_path);
 
     if (!path)
-        return report_error(expansion, location, "@include: the name is too long");
+        return report_error(expander, location, "@include: the name is too long");
     if (depth >= SETTINGS_TEXT_INCLUDE_DEPTH_MAX)
-        return report_error(expansion, location, "@include: nested too deep, at most 8 files");
-    if (++expansion->include_count > SETTINGS_TEXT_INCLUDES_MAX)
-        return report_error(expansion, location, "@include: too many, at most 64 in all");
-    fputc('\n', expansion->out);
-    expansion->line_count++;
-    begin_text_segment(expansion, path, 1);
-    expansion->scan.line_has_content = false;
-    const int result = expand_file(expansion, path, location, depth + 1);
+        return report_error(expander, location, "@include: nested too deep, at most 8 files");
+    if (++expander->include_count > SETTINGS_TEXT_INCLUDES_MAX)
+        return report_error(expander, location, "@include: too many, at most 64 in all");
+    fputc('\n', expander->out);
+    expander->line_count++;
+    begin_text_segment(expander, path, 1);
+    expander->scanner.line_has_content = false;
+    const int result = expand_file(expander, path, location, depth + 1);
     if (result < 0)
         return result;
-    fputc('\n', expansion->out);
-    expansion->line_count++;
-    begin_text_segment(expansion, location.file, location.line);
+    fputc('\n', expander->out);
+    expander->line_count++;
+    begin_text_segment(expander, location.file, location.line);
     return 0;
 }
 
 /*
  * Feeds the file to the scanner byte by byte, and handles the includes and errors that it reports.
  */
-static int scan_file_content(struct include_expansion *expansion, const struct file *file,
+static int scan_file_content(struct include_expander *expander, const struct file *file,
                              const char *path, unsigned depth)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
@@ -108,24 +109,25 @@ static int scan_file_content(struct include_expansion *expansion, const struct f
     for (size_t i = start; i <= file->length_bytes; i++) {
         const char byte = file->bytes[i];
         if (byte == '\0' && i < file->length_bytes)
-            return report_error(expansion, location, "holds a NUL byte, must be text");
+            return report_error(expander, location, "holds a NUL byte, must be text");
         /* Treat the end of a file as a newline, so that no token continues into the next file. */
         const char input_byte = byte == '\0' ? '\n' : byte;
         const enum settings_scan_result result =
-            settings_scan_feed(&expansion->scan, input_byte, location, expansion->out);
+            settings_scan_feed(&expander->scanner, input_byte, location, expander->out);
         if (result == SETTINGS_SCAN_ERROR)
-            return report_error(expansion, expansion->scan.error_location, expansion->scan.error);
-        if (result == SETTINGS_SCAN_FOUND_INCLUDE && expand_include(expansion, location, depth) < 0)
+            return report_error(expander, expander->scanner.error_location,
+                                expander->scanner.error);
+        if (result == SETTINGS_SCAN_FOUND_INCLUDE && expand_include(expander, location, depth) < 0)
             return -EINVAL;
         if (input_byte == '\n') {
             location.line++;
-            expansion->line_count++;
+            expander->line_count++;
         }
     }
     return 0;
 }
 
-static int expand_file(struct include_expansion *expansion, const char *path,
+static int expand_file(struct include_expander *expander, const char *path,
                        struct source_location include_location, unsigned depth)
 {
     CLEANUP(file_free)
@@ -134,56 +136,56 @@ static int expand_file(struct include_expansion *expansion, const char *path,
 
     if (file_read(path, SETTINGS_TEXT_BYTES_MAX, &file, &err) < 0) {
         FILE *out =
-            diagnostic_begin(expansion->errors, include_location, depth > 0 ? "@include" : "");
+            diagnostic_begin(expander->errors, include_location, depth > 0 ? "@include" : "");
         fprintf(out, "%s%s%s", depth > 0 ? path : "", depth > 0 ? " " : "", err.text);
-        diagnostic_end(expansion->errors);
+        diagnostic_end(expander->errors);
         return -EINVAL;
     }
     if (depth == 0 && file.length_bytes == 0)
-        return report_error(expansion, include_location, "is empty");
-    expansion->total_bytes += file.length_bytes;
-    if (expansion->total_bytes > SETTINGS_TEXT_BYTES_MAX)
-        return report_error(expansion, include_location,
+        return report_error(expander, include_location, "is empty");
+    expander->total_bytes += file.length_bytes;
+    if (expander->total_bytes > SETTINGS_TEXT_BYTES_MAX)
+        return report_error(expander, include_location,
                             "@include: all files together exceed 1048576 bytes");
-    return scan_file_content(expansion, &file, path, depth);
+    return scan_file_content(expander, &file, path, depth);
 }
 
-static int expand_main_file(struct include_expansion *expansion)
+static int expand_main_file(struct include_expander *expander)
 {
-    const struct source_location file_location = {expansion->main_path, 0};
+    const struct source_location file_location = {expander->main_config_path, 0};
 
-    expansion->segments =
-        arena_allocate(expansion->arena, TEXT_SEGMENTS_MAX, sizeof(struct settings_text_segment));
-    if (!expansion->segments)
-        return report_error(expansion, file_location, "cannot be read: no memory");
-    begin_text_segment(expansion, expansion->main_path, 1);
-    const int result = expand_file(expansion, expansion->main_path, file_location, 0);
+    expander->segments =
+        arena_allocate(expander->arena, TEXT_SEGMENTS_MAX, sizeof(struct settings_text_segment));
+    if (!expander->segments)
+        return report_error(expander, file_location, "cannot be read: no memory");
+    begin_text_segment(expander, expander->main_config_path, 1);
+    const int result = expand_file(expander, expander->main_config_path, file_location, 0);
     if (result < 0)
         return result;
-    if (settings_scan_end(&expansion->scan) == SETTINGS_SCAN_ERROR)
-        return report_error(expansion, expansion->scan.error_location, expansion->scan.error);
+    if (settings_scan_end(&expander->scanner) == SETTINGS_SCAN_ERROR)
+        return report_error(expander, expander->scanner.error_location, expander->scanner.error);
     return 0;
 }
 
 int settings_text_read(const char *path, struct arena *arena, struct diagnostics *errors,
                        struct settings_text *ret_text)
 {
-    struct include_expansion expansion = {
-        .arena = arena, .errors = errors, .main_path = arena_strdup(arena, path)};
+    struct include_expander expander = {
+        .arena = arena, .errors = errors, .main_config_path = arena_strdup(arena, path)};
     char *bytes = NULL;
     size_t length_bytes = 0;
 
-    if (!expansion.main_path)
+    if (!expander.main_config_path)
         return -ENOMEM;
-    expansion.out = open_memstream(&bytes, &length_bytes);
-    if (!expansion.out)
+    expander.out = open_memstream(&bytes, &length_bytes);
+    if (!expander.out)
         return -ENOMEM;
-    int result = expand_main_file(&expansion);
-    if (fclose(expansion.out) != 0 && result == 0)
+    int result = expand_main_file(&expander);
+    if (fclose(expander.out) != 0 && result == 0)
         result = -ENOMEM;
     if (result == 0) {
-        *ret_text = (struct settings_text){arena_strdup(arena, bytes), expansion.segments,
-                                           expansion.segment_count};
+        *ret_text = (struct settings_text){arena_strdup(arena, bytes), expander.segments,
+                                           expander.segment_count};
         result = ret_text->bytes ? 0 : -ENOMEM;
     }
     free(bytes);

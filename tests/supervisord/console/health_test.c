@@ -409,7 +409,7 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init_healthy(&fixture);
-        snprintf(registry->settings.vip_probe, sizeof(registry->settings.vip_probe),
+        snprintf(registry->settings.vip_probe_name, sizeof(registry->settings.vip_probe_name),
                  "registry-vip");
         for (size_t node = 0; node < 2; node++) {
             struct world_node *peer = &fixture.peers[2 * node];
@@ -435,7 +435,8 @@ static void test_reports_what_blocks_pulls(void **state)
     local_probe->pull_error = PROBE_PULL_ERROR_CERT_NAME_MISMATCH;
     snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
     expect_issue(1, "pulls may fail: probe minio-read: the cause");
-    memcpy(fixture.registries[0].settings.vip_probe, local_probe->params.name, PROBE_NAME_BYTES);
+    memcpy(fixture.registries[0].settings.vip_probe_name, local_probe->params.name,
+           PROBE_NAME_BYTES);
     expect_issue(1, "pulls from registry registry may fail at its virtual address: the cause");
     local_probe->pull_error = PROBE_PULL_ERROR_NONE;
     fixture.peers[0].status_received_at = fixture.now;

@@ -73,11 +73,12 @@ static void test_output_matches_golden_files(void **state)
     show.argument = "minio-write";
     check_golden(&show, SHOW_TOPIC_PROBES, "probe");
     show.argument = NULL;
-    fixture.settings.breaker = (struct settings_breaker){.connect_timeout_ns = 150 * NS_PER_MS,
-                                                         .answer_timeout_ns = 1500 * NS_PER_MS,
-                                                         .min_host_silence_ns = 500 * NS_PER_MS,
-                                                         .max_blocked_peers = 1,
-                                                         .monitored_peer_count = 3};
+    fixture.settings.breaker =
+        (struct settings_circuit_breaker){.connect_timeout_ns = 150 * NS_PER_MS,
+                                          .response_timeout_ns = 1500 * NS_PER_MS,
+                                          .min_host_unreachable_ns = 500 * NS_PER_MS,
+                                          .max_blocked_peers = 1,
+                                          .monitored_peer_count = 3};
     check_golden(&show, SHOW_TOPIC_TIMERS, "timers");
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_refused");

@@ -61,7 +61,7 @@ static int setup(void **state)
     struct err err;
 
     world_fixture_init_healthy(fixture);
-    fixture->settings.policy.failure_lifetime_ns = FORGET_NS;
+    fixture->settings.policy.failure_expiry_ns = FORGET_NS;
     fixture->routers[0].settings.params.preempt = true;
     fixture->routers[0].settings.params.preempt_delay_ns = DELAY_NS;
     candidate = 0;

@@ -390,7 +390,7 @@ static void clearing_failures_restores_eligibility(void **state)
     fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
     fixture->router.status.state =
         VRRP_BACKUP; /* An Active node without peers would retry on its own. */
-    fixture->settings.policy.failure_lifetime_ns = 300 * NS_PER_S;
+    fixture->settings.policy.failure_expiry_ns = 300 * NS_PER_S;
     fixture->registry.settings.start_timeout_ns = 10 * NS_PER_S;
     fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
     fixture->registry.status.state = REGISTRY_FAILED;

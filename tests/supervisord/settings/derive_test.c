@@ -162,7 +162,7 @@ static void test_probes_derived_from_minimal_config(void **state)
 
     (void)state;
     assert_int_equal(settings->probe_count, 7);
-    assert_string_equal(settings->registries[0].vip_probe, "registry-vip");
+    assert_string_equal(settings->registries[0].vip_probe_name, "registry-vip");
     assert_string_equal(find_probe(settings, "registry-vip")->url, "http://10.0.0.100:5000");
     assert_int_equal(find_probe(settings, "registry-vip")->failure_scope,
                      PROBE_FAILURE_SCOPE_SHARED);
@@ -442,7 +442,7 @@ static void check_watched(const char *text, size_t count, const char *first, uin
     char address[ADDRESS_TEXT_BYTES];
 
     assert_non_null(settings);
-    const struct settings_breaker *breaker = &settings->breaker;
+    const struct settings_circuit_breaker *breaker = &settings->breaker;
     if (breaker->monitored_peer_count != count)
         fail_msg("%s: %zu are watched", text, breaker->monitored_peer_count);
     if (count > 0) {

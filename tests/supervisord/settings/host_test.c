@@ -242,9 +242,9 @@ static void test_finds_users_binaries_and_sysctls(void **state)
     (void)state;
     assert_int_equal(host_new(&host, &err), 0);
     const struct settings_host_ops queries = host_get_callbacks(host);
-    assert_int_equal(queries.check_user(queries.owner, "root"), -EPERM);
-    assert_int_equal(queries.check_user(queries.owner, "nobody"), 0);
-    assert_int_equal(queries.check_user(queries.owner, "no such user"), -ENOENT);
+    assert_int_equal(queries.check_non_root_user(queries.owner, "root"), -EPERM);
+    assert_int_equal(queries.check_non_root_user(queries.owner, "nobody"), 0);
+    assert_int_equal(queries.check_non_root_user(queries.owner, "no such user"), -ENOENT);
     assert_int_equal(queries.check_executable(queries.owner, "/bin/sh"), 0);
     assert_int_equal(queries.check_executable(queries.owner, "/etc/passwd"), -EACCES);
     assert_int_equal(queries.check_executable(queries.owner, "/bin"), -EACCES);

@@ -91,7 +91,7 @@ static void test_both_families_are_two_elections(void **state)
     assert_string_equal(parsed.warnings, "");
     const struct settings_router *configured = &parsed.settings->routers[0];
     assert_int_equal(parsed.settings->router_count, 1);
-    assert_true(router_family_extract(parsed.settings, configured, AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, configured, AF_INET, &router));
     assert_string_equal(router.params.name, "vip");
     assert_int_equal(router.params.family, AF_INET);
     assert_int_equal(router.params.address_count, 1);
@@ -102,7 +102,7 @@ static void test_both_families_are_two_elections(void **state)
     assert_int_equal(router.params.foreign_router_count, 1);
     assert_address(&router.params.foreign_routers[0], "10.0.0.1");
 
-    assert_true(router_family_extract(parsed.settings, configured, AF_INET6, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, configured, AF_INET6, &router));
     assert_string_equal(router.params.name, "vip");
     assert_int_equal(router.params.family, AF_INET6);
     assert_int_equal(router.params.vrid, 51);
@@ -127,10 +127,10 @@ static void test_one_family_is_one_election(void **state)
 
     (void)state;
     assert_non_null(parsed.settings);
-    assert_false(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET6, &router));
+    assert_false(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                   AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET6, &router));
     assert_int_equal(router.params.address_count, 2);
     assert_address(&router.params.addresses[0], "fe80::9");
     free_parsed(&parsed);
@@ -148,12 +148,12 @@ static void test_missing_link_local_warns_or_fails(void **state)
     (void)state;
     assert_non_null(parsed.settings);
     assert_non_null(strstr(parsed.warnings, "should come with link_local"));
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET6, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET6, &router));
     assert_int_equal(router.params.peer_count, 0);
     assert_address(&router.params.source, "fe80::11");
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET, &router));
     assert_int_equal(router.params.peer_count, 1);
     free_parsed(&parsed);
     parsed = parse_settings(NODES_WITHOUT_LINK_LOCAL ROUTER(DUAL_STACK "transport = \"unicast\";"));
@@ -178,8 +178,8 @@ static void test_uses_node_addresses_of_router_network(void **state)
     (void)state;
     assert_non_null(parsed.settings);
     assert_string_equal(parsed.warnings, "");
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET, &router));
     assert_string_equal(router.params.interface, "eth1");
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 1); /* A witness sends no adverts. */
@@ -200,14 +200,14 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
     (void)state;
     assert_non_null(parsed.settings);
     assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
     assert_true(router.params.accept_any_source);
     free_parsed(&parsed);
     parsed = parse_settings("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
                             "\"10.1.0.19\" ); } );" ROUTER(WAN));
-    assert_true(parsed.settings && parsed.settings->is_address_missing);
+    assert_true(parsed.settings && parsed.settings->is_own_address_missing);
     assert_non_null(strstr(parsed.warnings, "addresses[0]: is not on this host (yet)"));
     free_parsed(&parsed);
     /*
@@ -217,8 +217,8 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
     parsed = parse_settings(NODES_IN_TWO_NETWORKS("") ROUTER(WAN "transport = \"unicast\";"));
     assert_non_null(parsed.settings);
     assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.0.0.12");
@@ -231,8 +231,8 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
         "\"10.1.0.12\" ); }, { name = \"n3\"; address = \"10.0.0.13\"; } );\n" ROUTER(
             WAN "transport = \"unicast\";"));
     assert_non_null(parsed.settings);
-    assert_true(
-        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
+    assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
+                                                  AF_INET, &router));
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.1.0.12");
     assert_address(&router.params.peers[1], "10.0.0.13");

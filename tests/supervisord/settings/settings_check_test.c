@@ -813,7 +813,7 @@ static void too_many_shared_probes(struct fixture *fixture)
     struct probe_params shared_probe = fixture->probes[0];
 
     shared_probe.failure_scope = PROBE_FAILURE_SCOPE_SHARED;
-    add_probes(fixture, &shared_probe, SETTINGS_SHARED_PROBES_MAX + 1);
+    add_probes(fixture, &shared_probe, SETTINGS_SHARED_SCOPE_PROBES_MAX + 1);
 }
 
 static void max_open_without_drive_counts(struct fixture *fixture)
@@ -835,7 +835,7 @@ static void node_has_more_drives_than_set(struct fixture *fixture)
 static void answer_timeout_too_short(struct fixture *fixture)
 {
     fixture->settings.breaker.connect_timeout_ns = 800 * NS_PER_MS;
-    fixture->settings.breaker.answer_timeout_ns = 1500 * NS_PER_MS;
+    fixture->settings.breaker.response_timeout_ns = 1500 * NS_PER_MS;
 }
 
 static void max_open_with_drive_counts(struct fixture *fixture)

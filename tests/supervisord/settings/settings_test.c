@@ -218,12 +218,12 @@ static void check_defaults(const struct config_key *keys)
     for (const struct config_key *key = keys; key->name; key++) {
         if (key->members)
             check_defaults(key->members);
-        if (!key->default_text || key->kind == KEY_KIND_GROUP)
+        if (!key->default_text || key->kind == CONFIG_KEY_KIND_GROUP)
             continue;
         memset(&scratch, 0, sizeof(scratch));
-        const bool stored = key->arity == KEY_ARITY_SINGLE_VALUE
-                                ? key_parse_and_store(key, key->default_text, &scratch)
-                                : key_list_append(key, key->default_text, &scratch);
+        const bool stored = key->arity == CONFIG_KEY_ARITY_SINGLE_VALUE
+                                ? config_key_parse_and_store(key, key->default_text, &scratch)
+                                : config_key_list_append(key, key->default_text, &scratch);
         if (!stored)
             fail_msg("the default %s of %s is not allowed", key->default_text, key->name);
         assert_non_null(key->help);

@@ -7,32 +7,32 @@
  * memory. Origins give errors their location and appear in the configuration dump. All memory
  * belongs to the arena.
  */
-#ifndef SUPERVISORD_SETTINGS_SYNTAX_ORIGIN_H
-#define SUPERVISORD_SETTINGS_SYNTAX_ORIGIN_H
+#ifndef SUPERVISORD_SETTINGS_SYNTAX_VALUE_ORIGIN_H
+#define SUPERVISORD_SETTINGS_SYNTAX_VALUE_ORIGIN_H
 
 #include "base/arena.h"
-#include "supervisord/settings/syntax/key.h"
+#include "supervisord/settings/syntax/config_key.h"
 
 /*
  * Distinguishes origins at the same address: a list, its first element and that element's first
  * field can all share one address.
  */
-enum origin_kind {
-    ORIGIN_KIND_VALUE,        /* A single value, or a list as a whole. */
-    ORIGIN_KIND_LIST_ELEMENT, /* One element of a list. */
-    ORIGIN_KIND_GROUP,
+enum value_origin_kind {
+    VALUE_ORIGIN_OF_FIELD,        /* A single value, or a list as a whole. */
+    VALUE_ORIGIN_OF_LIST_ELEMENT, /* One element of a list. */
+    VALUE_ORIGIN_OF_GROUP,
 };
 
-enum origin_source {
-    ORIGIN_CONFIG_FILE,
-    ORIGIN_FIXED_DEFAULT,
-    ORIGIN_COMPUTED_DEFAULT,
+enum value_origin_source {
+    VALUE_ORIGIN_CONFIG_FILE,
+    VALUE_ORIGIN_FIXED_DEFAULT,
+    VALUE_ORIGIN_COMPUTED_DEFAULT,
 };
 
 struct value_origin {
     const void *field;
-    enum origin_kind kind;
-    enum origin_source source;
+    enum value_origin_kind kind;
+    enum value_origin_source source;
     const struct config_key *key;
     const char *path; /* Key path, such as "virtual_routers[0].vrid". */
     /* File that sets the value. For a default, the file that contains the enclosing group. */
@@ -41,27 +41,28 @@ struct value_origin {
     /*
      * What a default was computed from, such as "the position in the list"; NULL for other values.
      */
-    const char *derived_from;
+    const char *computed_from;
 };
 
-struct origin_table;
+struct value_origin_table;
 
-struct origin_table *origin_table_new(struct arena *arena); /* Returns NULL if out of memory. */
+struct value_origin_table *
+value_origin_table_new(struct arena *arena); /* Returns NULL if out of memory. */
 
 /*
  * Records an origin, replacing any earlier one for the same field. All strings except `file` are
  * copied.
  */
-void origin_set(struct origin_table *origins, const struct value_origin *origin);
+void value_origin_set(struct value_origin_table *origins, const struct value_origin *origin);
 
 /* Returns the origin of the value at `field`, or NULL if the value is unset. */
-const struct value_origin *origin_find(const struct origin_table *origins, const void *field,
-                                       enum origin_kind kind);
+const struct value_origin *value_origin_find(const struct value_origin_table *origins,
+                                             const void *field, enum value_origin_kind kind);
 
 /* Returns true if the value is set explicitly in a file. */
-bool origin_is_set_in_file(const struct origin_table *origins, const void *field);
+bool value_origin_is_set_in_file(const struct value_origin_table *origins, const void *field);
 
 /* Returns true if an allocation failed, so that some origins may be missing. */
-bool origin_table_is_incomplete(const struct origin_table *origins);
+bool value_origin_table_is_incomplete(const struct value_origin_table *origins);
 
 #endif

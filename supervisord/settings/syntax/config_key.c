@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/syntax/key.h"
+#include "supervisord/settings/syntax/config_key.h"
 
 #include <inttypes.h>
 #include <regex.h>
@@ -14,7 +14,7 @@
  * Accepts an extended regular expression, but rejects back-references (\1 to \9), because they can
  * make matching extremely slow.
  */
-static bool is_valid_pattern(const char *text)
+static bool is_valid_regex(const char *text)
 {
     regex_t pattern;
 
@@ -64,9 +64,9 @@ static void write_range_value(const struct config_key *key, const void *field, F
  */
 #define MIN_LETTERS_PER_TYPO 4
 
-const char *const key_bool_names[] = {"false", "true"};
+const char *const config_key_bool_names[] = {"false", "true"};
 
-const struct config_key *key_find(const struct config_key *keys, const char *name)
+const struct config_key *config_key_find(const struct config_key *keys, const char *name)
 {
     for (const struct config_key *key = keys; key->name; key++)
         if (strcmp(key->name, name) == 0)
@@ -77,12 +77,12 @@ const struct config_key *key_find(const struct config_key *keys, const char *nam
 static const struct config_key *find_most_similar_key(const struct config_key *keys,
                                                       const char *name)
 {
-    const struct config_key *nearest = keys;
+    const struct config_key *nearest_key = keys;
 
     for (const struct config_key *key = keys; key->name; key++)
-        if (edit_distance_compute(name, key->name) < edit_distance_compute(name, nearest->name))
-            nearest = key;
-    return nearest;
+        if (edit_distance_compute(name, key->name) < edit_distance_compute(name, nearest_key->name))
+            nearest_key = key;
+    return nearest_key;
 }
 
 /*
@@ -108,17 +108,17 @@ static size_t find_most_similar_nested_key(const struct config_key *keys, const 
     return distance;
 }
 
-void key_suggest_similar_name(const struct config_key *keys, const struct config_key *root,
-                              const char *name, FILE *out)
+void config_key_suggest_similar_name(const struct config_key *keys, const struct config_key *root,
+                                     const char *name, FILE *out)
 {
-    const struct config_key *nearest = find_most_similar_key(keys, name);
+    const struct config_key *nearest_key = find_most_similar_key(keys, name);
     const size_t max_typos = strlen(name) / MIN_LETTERS_PER_TYPO;
     char path[DOTTED_KEY_PATH_BYTES] = "";
 
-    if (edit_distance_compute(name, nearest->name) > max_typos)
+    if (edit_distance_compute(name, nearest_key->name) > max_typos)
         (void)find_most_similar_nested_key(root, name, max_typos + 1, "", path);
     fprintf(out, "unknown%s, the nearest key is %s", *path ? " here" : "",
-            *path ? path : nearest->name);
+            *path ? path : nearest_key->name);
 }
 
 /*
@@ -149,11 +149,11 @@ static bool is_text_allowed(const struct config_key *key, const char *text)
         return false;
     if (length_bytes == 0)
         return true;
-    if (key->kind == KEY_KIND_NAME)
+    if (key->kind == CONFIG_KEY_KIND_NAME)
         return is_valid_name(text);
-    if (key->kind == KEY_KIND_REGEX)
-        return is_valid_pattern(text);
-    return key->kind != KEY_KIND_PATH || text[0] == '/';
+    if (key->kind == CONFIG_KEY_KIND_REGEX)
+        return is_valid_regex(text);
+    return key->kind != CONFIG_KEY_KIND_PATH || text[0] == '/';
 }
 
 /*
@@ -164,9 +164,9 @@ static int64_t parse_numeric(const struct config_key *key, const char *text)
 {
     int64_t value = INT64_MIN;
 
-    if (key->kind == KEY_KIND_INT)
+    if (key->kind == CONFIG_KEY_KIND_INT)
         return strtoll(text, NULL, 10);
-    if (key->kind == KEY_KIND_DURATION) {
+    if (key->kind == CONFIG_KEY_KIND_DURATION) {
         (void)duration_parse(text, &value); /* On failure `value` is left unchanged. */
         return value;
     }
@@ -190,7 +190,7 @@ static bool store_address(const struct config_key *key, const char *text, void *
 {
     struct address address;
 
-    if ((key->kind == KEY_KIND_HOST_ADDRESS && strchr(text, '/')) ||
+    if ((key->kind == CONFIG_KEY_KIND_HOST_ADDRESS && strchr(text, '/')) ||
         address_parse(text, &address) < 0)
         return false;
     memcpy(field, &address, sizeof(address));
@@ -218,13 +218,13 @@ static void write_number(const struct config_key *key, int64_t value, FILE *out)
 {
     const struct duration duration = duration_from_ns(value);
 
-    if (key->kind == KEY_KIND_DURATION && value == 0)
+    if (key->kind == CONFIG_KEY_KIND_DURATION && value == 0)
         fputs("\"0s\"", out);
-    else if (key->kind == KEY_KIND_DURATION)
+    else if (key->kind == CONFIG_KEY_KIND_DURATION)
         fprintf(out, "\"%" PRId64 "%s\"", duration.count, duration.unit);
-    else if (key->kind == KEY_KIND_ENUM)
+    else if (key->kind == CONFIG_KEY_KIND_ENUM)
         fprintf(out, "\"%s\"", key->choices[value]);
-    else if (key->kind == KEY_KIND_BOOL)
+    else if (key->kind == CONFIG_KEY_KIND_BOOL)
         fputs(key->choices[value], out);
     else
         fprintf(out, "%" PRId64, value);
@@ -249,18 +249,18 @@ static void write_address(const struct config_key *key, const void *field, FILE 
 static const struct {
     bool (*store_value)(const struct config_key *config_key, const char *text, void *field);
     void (*write)(const struct config_key *config_key, const void *field, FILE *out);
-} converters_by_kind[KEY_KIND_COUNT] = {
-    [KEY_KIND_BOOL] = {store_numeric, write_numeric_field},
-    [KEY_KIND_INT] = {store_numeric, write_numeric_field},
-    [KEY_KIND_DURATION] = {store_numeric, write_numeric_field},
-    [KEY_KIND_ENUM] = {store_numeric, write_numeric_field},
-    [KEY_KIND_INTEGER_RANGE] = {store_range_value, write_range_value},
-    [KEY_KIND_TEXT] = {store_text, write_quoted},
-    [KEY_KIND_NAME] = {store_text, write_quoted},
-    [KEY_KIND_PATH] = {store_text, write_quoted},
-    [KEY_KIND_REGEX] = {store_text, write_quoted},
-    [KEY_KIND_HOST_ADDRESS] = {store_address, write_address},
-    [KEY_KIND_CIDR_ADDRESS] = {store_address, write_address},
+} converters_by_kind[CONFIG_KEY_KIND_COUNT] = {
+    [CONFIG_KEY_KIND_BOOL] = {store_numeric, write_numeric_field},
+    [CONFIG_KEY_KIND_INT] = {store_numeric, write_numeric_field},
+    [CONFIG_KEY_KIND_DURATION] = {store_numeric, write_numeric_field},
+    [CONFIG_KEY_KIND_ENUM] = {store_numeric, write_numeric_field},
+    [CONFIG_KEY_KIND_INTEGER_RANGE] = {store_range_value, write_range_value},
+    [CONFIG_KEY_KIND_TEXT] = {store_text, write_quoted},
+    [CONFIG_KEY_KIND_NAME] = {store_text, write_quoted},
+    [CONFIG_KEY_KIND_PATH] = {store_text, write_quoted},
+    [CONFIG_KEY_KIND_REGEX] = {store_text, write_quoted},
+    [CONFIG_KEY_KIND_HOST_ADDRESS] = {store_address, write_address},
+    [CONFIG_KEY_KIND_CIDR_ADDRESS] = {store_address, write_address},
 };
 
 static bool store_value(const struct config_key *key, const char *text, void *field)
@@ -269,50 +269,52 @@ static bool store_value(const struct config_key *key, const char *text, void *fi
            converters_by_kind[key->kind].store_value(key, text, field);
 }
 
-bool key_parse_and_store(const struct config_key *key, const char *text, void *base)
+bool config_key_parse_and_store(const struct config_key *key, const char *text, void *parent_struct)
 {
-    return store_value(key, text, (char *)base + key->offset);
+    return store_value(key, text, (char *)parent_struct + key->offset);
 }
 
 /*
  * Reads a list's counter: the number of elements of an array, or the bytes used by packed strings.
  */
-static size_t read_list_count_field(const struct config_key *key, const void *base)
+static size_t read_list_count_field(const struct config_key *key, const void *parent_struct)
 {
-    return (size_t)integer_load_native((const char *)base + key->count_offset,
+    return (size_t)integer_load_native((const char *)parent_struct + key->count_offset,
                                        key->count_field_bytes);
 }
 
-void key_list_set_length(const struct config_key *key, size_t count, void *base)
+void config_key_list_set_length(const struct config_key *key, size_t count, void *parent_struct)
 {
-    integer_store_native((char *)base + key->count_offset, key->count_field_bytes, count);
+    integer_store_native((char *)parent_struct + key->count_offset, key->count_field_bytes, count);
 }
 
-bool key_list_has_space(const struct config_key *key, size_t text_bytes, const void *base)
+bool config_key_list_has_space(const struct config_key *key, size_t text_bytes,
+                               const void *parent_struct)
 {
-    return key->arity != KEY_ARITY_PACKED_STRINGS ||
-           text_bytes < key->size_bytes - read_list_count_field(key, base);
+    return key->arity != CONFIG_KEY_ARITY_PACKED_STRINGS ||
+           text_bytes < key->size_bytes - read_list_count_field(key, parent_struct);
 }
 
-bool key_list_append(const struct config_key *key, const char *text, void *base)
+bool config_key_list_append(const struct config_key *key, const char *text, void *parent_struct)
 {
-    const size_t used_count = read_list_count_field(key, base);
-    const size_t step = key->arity == KEY_ARITY_PACKED_STRINGS ? 1 : key->element_bytes;
+    const size_t used_count = read_list_count_field(key, parent_struct);
+    const size_t step = key->arity == CONFIG_KEY_ARITY_PACKED_STRINGS ? 1 : key->element_bytes;
 
-    if (!store_value(key, text, (char *)base + key->offset + used_count * step))
+    if (!store_value(key, text, (char *)parent_struct + key->offset + used_count * step))
         return false;
-    key_list_set_length(
-        key, used_count + (key->arity == KEY_ARITY_PACKED_STRINGS ? strlen(text) + 1 : 1), base);
+    config_key_list_set_length(
+        key, used_count + (key->arity == CONFIG_KEY_ARITY_PACKED_STRINGS ? strlen(text) + 1 : 1),
+        parent_struct);
     return true;
 }
 
-size_t key_list_length(const struct config_key *key, const void *base)
+size_t config_key_list_length(const struct config_key *key, const void *parent_struct)
 {
-    const size_t used_count = read_list_count_field(key, base);
-    const char *bytes = (const char *)base + key->offset;
+    const size_t used_count = read_list_count_field(key, parent_struct);
+    const char *bytes = (const char *)parent_struct + key->offset;
     size_t count = 0;
 
-    if (key->arity != KEY_ARITY_PACKED_STRINGS)
+    if (key->arity != CONFIG_KEY_ARITY_PACKED_STRINGS)
         return used_count;
     for (size_t i = 0; i < used_count; i += strlen(bytes + i) + 1)
         count++;
@@ -320,29 +322,30 @@ size_t key_list_length(const struct config_key *key, const void *base)
 }
 
 /* The field of a list of groups is a pointer to the elements; other lists are stored inline. */
-static const char *get_list_elements(const struct config_key *key, const void *base)
+static const char *get_list_elements(const struct config_key *key, const void *parent_struct)
 {
-    const char *field = (const char *)base + key->offset;
+    const char *field = (const char *)parent_struct + key->offset;
     const char *elements;
 
-    if (key->kind != KEY_KIND_GROUP_LIST)
+    if (key->kind != CONFIG_KEY_KIND_GROUP_LIST)
         return field;
     memcpy(&elements, field, sizeof(elements));
     return elements;
 }
 
-const void *key_list_element(const struct config_key *key, size_t position, const void *base)
+const void *config_key_list_element(const struct config_key *key, size_t position,
+                                    const void *parent_struct)
 {
-    const char *bytes = get_list_elements(key, base);
+    const char *bytes = get_list_elements(key, parent_struct);
 
-    if (key->arity != KEY_ARITY_PACKED_STRINGS)
+    if (key->arity != CONFIG_KEY_ARITY_PACKED_STRINGS)
         return bytes + position * key->element_bytes;
     for (; position > 0; position--)
         bytes += strlen(bytes) + 1;
     return bytes;
 }
 
-void key_write_value(const struct config_key *key, const void *field, FILE *out)
+void config_key_write_value(const struct config_key *key, const void *field, FILE *out)
 {
     if (key->is_secret)
         fputs("\"********\"", out);
@@ -367,70 +370,70 @@ static void write_allowed_range(const struct config_key *key, FILE *out)
     }
 }
 
-static void write_allowed_element(const struct config_key *key, FILE *out)
+static void write_allowed_element_values(const struct config_key *key, FILE *out)
 {
     switch (key->kind) {
-    case KEY_KIND_GROUP:
-    case KEY_KIND_GROUP_LIST:
-    case KEY_KIND_COUNT:
+    case CONFIG_KEY_KIND_GROUP:
+    case CONFIG_KEY_KIND_GROUP_LIST:
+    case CONFIG_KEY_KIND_COUNT:
         fputs("a group", out);
         break;
-    case KEY_KIND_BOOL:
-    case KEY_KIND_ENUM:
+    case CONFIG_KEY_KIND_BOOL:
+    case CONFIG_KEY_KIND_ENUM:
         write_choices(key, out);
         break;
-    case KEY_KIND_INT:
-    case KEY_KIND_DURATION:
+    case CONFIG_KEY_KIND_INT:
+    case CONFIG_KEY_KIND_DURATION:
         write_allowed_range(key, out);
         break;
-    case KEY_KIND_INTEGER_RANGE:
+    case CONFIG_KEY_KIND_INTEGER_RANGE:
         fprintf(out,
                 "%" PRId64 " to %" PRId64 ", or a range of these as in \"%" PRId64 "-%" PRId64 "\"",
                 key->min, key->max, key->min * 2, key->min * 3 - 1);
         break;
-    case KEY_KIND_REGEX:
+    case CONFIG_KEY_KIND_REGEX:
         fprintf(out,
                 "an extended regular expression of %" PRId64 " to %" PRId64
                 " characters without back-references",
                 key->min, key->max);
         break;
-    case KEY_KIND_TEXT:
+    case CONFIG_KEY_KIND_TEXT:
         fprintf(out, "a text of %" PRId64 " to %" PRId64 " characters", key->min, key->max);
         break;
-    case KEY_KIND_NAME:
+    case CONFIG_KEY_KIND_NAME:
         fprintf(out, "a name of %" PRId64 " to %" PRId64 " letters, digits, '.', '_' and '-'",
                 key->min, key->max);
         break;
-    case KEY_KIND_PATH:
+    case CONFIG_KEY_KIND_PATH:
         fprintf(out, "an absolute path of at most %" PRId64 " characters", key->max);
         break;
-    case KEY_KIND_HOST_ADDRESS:
+    case CONFIG_KEY_KIND_HOST_ADDRESS:
         fputs("an address as in \"10.0.0.11\"", out);
         break;
-    case KEY_KIND_CIDR_ADDRESS:
+    case CONFIG_KEY_KIND_CIDR_ADDRESS:
         fputs("an address as in \"10.0.0.100\" or \"10.0.0.100/24\"", out);
         break;
     }
 }
 
-void key_write_allowed_values(const struct config_key *key, FILE *out)
+void config_key_write_allowed_values(const struct config_key *key, FILE *out)
 {
-    if (key->arity != KEY_ARITY_SINGLE_VALUE && key->count_min == key->count_max)
-        fprintf(out, "a list of %zu, each ", key->count_min);
-    else if (key->arity != KEY_ARITY_SINGLE_VALUE)
-        fprintf(out, "a list of %zu to %zu, each ", key->count_min, key->count_max);
-    write_allowed_element(key, out);
+    if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE && key->min_elements == key->max_elements)
+        fprintf(out, "a list of %zu, each ", key->min_elements);
+    else if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE)
+        fprintf(out, "a list of %zu to %zu, each ", key->min_elements, key->max_elements);
+    write_allowed_element_values(key, out);
     if (key->element_group_keys)
         fputs(" or a group", out);
 }
 
 static void write_key_description(const struct config_key *key, const char *prefix, FILE *out)
 {
-    const bool needs_quotes = key->kind != KEY_KIND_BOOL && key->kind != KEY_KIND_INT;
+    const bool needs_quotes = key->kind != CONFIG_KEY_KIND_BOOL && key->kind != CONFIG_KEY_KIND_INT;
     const char *quote = needs_quotes ? "\"" : "";
 
     fprintf(out, "%s%s: %s; ", prefix, key->name, key->help);
-    key_write_allowed_values(key, out);
+    config_key_write_allowed_values(key, out);
     if (key->default_description)
         fprintf(out, "; default: %s\n", key->default_description);
     else if (key->default_text)
@@ -439,15 +442,15 @@ static void write_key_description(const struct config_key *key, const char *pref
         fputs("; required\n", out);
 }
 
-void key_write_reference(const struct config_key *keys, const char *prefix, FILE *out)
+void config_key_write_documentation(const struct config_key *keys, const char *prefix, FILE *out)
 {
     for (const struct config_key *key = keys; key->name; key++) {
-        if (key->kind != KEY_KIND_GROUP)
+        if (key->kind != CONFIG_KEY_KIND_GROUP)
             write_key_description(key, prefix, out);
         if (key->members) {
             char path[DOTTED_KEY_PATH_BYTES];
             snprintf(path, sizeof(path), "%s%s.", prefix, key->name);
-            key_write_reference(key->members, path, out);
+            config_key_write_documentation(key->members, path, out);
         }
     }
 }

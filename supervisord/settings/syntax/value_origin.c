@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/settings/syntax/origin.h"
+#include "supervisord/settings/syntax/value_origin.h"
 
 #include <string.h>
 
 #define INITIAL_HASH_SLOT_COUNT 256
 
 /* A hash table with open addressing. Its size is a power of two, and it is at most half full. */
-struct origin_table {
+struct value_origin_table {
     struct arena *arena;
     size_t slot_count;
     size_t used_slot_count;
     struct value_origin *slots; /* A slot is free if its `field` is NULL. */
-    bool is_incomplete;
+    bool has_allocation_failed;
 };
 
-struct origin_table *origin_table_new(struct arena *arena)
+struct value_origin_table *value_origin_table_new(struct arena *arena)
 {
-    struct origin_table *origins = arena_allocate(arena, 1, sizeof(*origins));
+    struct value_origin_table *origins = arena_allocate(arena, 1, sizeof(*origins));
 
     if (!origins)
         return NULL;
@@ -26,7 +26,7 @@ struct origin_table *origin_table_new(struct arena *arena)
     return origins->slots ? origins : NULL;
 }
 
-static size_t hash_field(const void *field, enum origin_kind kind)
+static size_t hash_field(const void *field, enum value_origin_kind kind)
 {
     const uint64_t hash = ((uintptr_t)field + kind) * UINT64_C(0x9e3779b97f4a7c15);
 
@@ -34,8 +34,8 @@ static size_t hash_field(const void *field, enum origin_kind kind)
 }
 
 /* Returns the slot that has this key, or the free slot where it would be inserted. */
-static struct value_origin *find_slot(const struct origin_table *origins, const void *field,
-                                      enum origin_kind kind)
+static struct value_origin *find_slot(const struct value_origin_table *origins, const void *field,
+                                      enum value_origin_kind kind)
 {
     size_t i = hash_field(field, kind) & (origins->slot_count - 1);
 
@@ -45,10 +45,10 @@ static struct value_origin *find_slot(const struct origin_table *origins, const 
     return &origins->slots[i];
 }
 
-static bool grow_table(struct origin_table *origins)
+static bool grow_table(struct value_origin_table *origins)
 {
-    struct origin_table new_table = {.arena = origins->arena,
-                                     .slot_count = origins->slot_count * 2};
+    struct value_origin_table new_table = {.arena = origins->arena,
+                                           .slot_count = origins->slot_count * 2};
 
     new_table.slots =
         arena_allocate(origins->arena, new_table.slot_count, sizeof(*new_table.slots));
@@ -64,16 +64,16 @@ static bool grow_table(struct origin_table *origins)
     return true;
 }
 
-void origin_set(struct origin_table *origins, const struct value_origin *origin)
+void value_origin_set(struct value_origin_table *origins, const struct value_origin *origin)
 {
     struct value_origin copy = *origin;
 
     copy.path = arena_strdup(origins->arena, origin->path);
-    copy.derived_from =
-        origin->derived_from ? arena_strdup(origins->arena, origin->derived_from) : NULL;
+    copy.computed_from =
+        origin->computed_from ? arena_strdup(origins->arena, origin->computed_from) : NULL;
     if (!copy.path ||
         (origins->used_slot_count * 2 >= origins->slot_count && !grow_table(origins))) {
-        origins->is_incomplete = true;
+        origins->has_allocation_failed = true;
         return;
     }
     struct value_origin *slot = find_slot(origins, origin->field, origin->kind);
@@ -82,22 +82,22 @@ void origin_set(struct origin_table *origins, const struct value_origin *origin)
     *slot = copy;
 }
 
-const struct value_origin *origin_find(const struct origin_table *origins, const void *field,
-                                       enum origin_kind kind)
+const struct value_origin *value_origin_find(const struct value_origin_table *origins,
+                                             const void *field, enum value_origin_kind kind)
 {
     const struct value_origin *slot = find_slot(origins, field, kind);
 
     return slot->field ? slot : NULL;
 }
 
-bool origin_is_set_in_file(const struct origin_table *origins, const void *field)
+bool value_origin_is_set_in_file(const struct value_origin_table *origins, const void *field)
 {
-    const struct value_origin *origin = origin_find(origins, field, ORIGIN_KIND_VALUE);
+    const struct value_origin *origin = value_origin_find(origins, field, VALUE_ORIGIN_OF_FIELD);
 
-    return origin && origin->source == ORIGIN_CONFIG_FILE;
+    return origin && origin->source == VALUE_ORIGIN_CONFIG_FILE;
 }
 
-bool origin_table_is_incomplete(const struct origin_table *origins)
+bool value_origin_table_is_incomplete(const struct value_origin_table *origins)
 {
-    return origins->is_incomplete;
+    return origins->has_allocation_failed;
 }
