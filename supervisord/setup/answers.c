@@ -109,7 +109,7 @@ static size_t expand_host_pattern(const char *pattern, size_t length, char hosts
                                   size_t max_count)
 {
     const size_t prefix_bytes = strcspn(pattern, "{");
-    size_t first_length, last_length;
+    size_t first_digit_count, last_digit_count;
 
     if (length == 0 || length >= 64 || max_count == 0)
         return 0;
@@ -118,23 +118,27 @@ static size_t expand_host_pattern(const char *pattern, size_t length, char hosts
         memcpy(hosts[0], pattern, length);
         return 1;
     }
-    const unsigned first = parse_number(pattern + prefix_bytes + 1, &first_length);
-    if (first_length == 0 || strncmp(pattern + prefix_bytes + 1 + first_length, "...", 3) != 0)
+    const unsigned range_first = parse_number(pattern + prefix_bytes + 1, &first_digit_count);
+    if (first_digit_count == 0 ||
+        strncmp(pattern + prefix_bytes + 1 + first_digit_count, "...", 3) != 0)
         return 0;
-    const unsigned last = parse_number(pattern + prefix_bytes + 4 + first_length, &last_length);
-    if (last_length == 0 || pattern[prefix_bytes + 4 + first_length + last_length] != '}' ||
-        last < first || last - first >= max_count)
+    const unsigned range_last =
+        parse_number(pattern + prefix_bytes + 4 + first_digit_count, &last_digit_count);
+    if (last_digit_count == 0 ||
+        pattern[prefix_bytes + 4 + first_digit_count + last_digit_count] != '}' ||
+        range_last < range_first || range_last - range_first >= max_count)
         return 0;
-    for (unsigned number = first; number <= last; number++)
-        format_expanded_host(hosts[number - first], pattern, prefix_bytes, number);
-    return last - first + 1;
+    for (unsigned number = range_first; number <= range_last; number++)
+        format_expanded_host(hosts[number - range_first], pattern, prefix_bytes, number);
+    return range_last - range_first + 1;
 }
 
-size_t setup_answers_expand_minio_hosts(const char *volumes, char hosts[][64], size_t max_count)
+size_t setup_answers_expand_minio_hosts(const char *minio_volumes, char hosts[][64],
+                                        size_t max_count)
 {
     size_t count = 0;
 
-    for (const char *p = strstr(volumes, "://"); p; p = strstr(p, "://")) {
+    for (const char *p = strstr(minio_volumes, "://"); p; p = strstr(p, "://")) {
         p += 3;
         count += expand_host_pattern(p, strcspn(p, ":/ "), hosts + count, max_count - count);
     }

@@ -8,12 +8,12 @@
 #include "base/err.h"
 
 /* Runs "systemctl VERB UNIT". `verb` may include an option, as in "disable --now". */
-int setup_command_run_systemctl(const char *verb, const char *unit, struct err *err);
+int setup_command_run_systemctl(const char *systemctl_verb, const char *unit, struct err *err);
 
 /*
  * Returns the result of a systemctl query such as is-active or is-enabled; false without systemd.
  */
-bool setup_command_check_unit_state(const char *query, const char *unit);
+bool setup_command_check_unit_state(const char *systemctl_query, const char *unit);
 
 /* Returns true if this machine was booted with systemd. */
 bool setup_command_has_systemd(void);

@@ -12,7 +12,7 @@ static void append_yaml_string(struct strbuf *text, const char *value)
     strbuf_add(text, "'");
 }
 
-void setup_config_format_registry(const struct setup_answers *answers, struct strbuf *text)
+void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text)
 {
     const bool is_https = strncmp(answers->minio_url, "https:", 6) == 0;
 
@@ -59,7 +59,7 @@ void setup_config_format_registry(const struct setup_answers *answers, struct st
                        NULL);
 }
 
-void setup_config_format_regha(const struct setup_answers *answers, struct strbuf *text)
+void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text)
 {
     strbuf_add_strings(text,
                        "# The configuration of regha, the same file on every node: regha.conf(5).\n"
@@ -178,15 +178,15 @@ void setup_config_add_client_instructions(const struct setup_answers *answers, b
                        "/library/debian\n  docker pull ", host_port, "/library/debian\n", NULL);
 }
 
-void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self_index,
-                                        const char *join_path, const char *sudo_prefix,
-                                        struct strbuf *text)
+void setup_config_add_join_instructions(const struct setup_answers *answers,
+                                        size_t local_node_index, const char *join_path,
+                                        const char *sudo_prefix, struct strbuf *text)
 {
-    if (answers->node_count < 2 || self_index == answers->node_count)
+    if (answers->node_count < 2 || local_node_index == answers->node_count)
         return;
     strbuf_add_strings(
         text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
-        answers->nodes[self_index].address, ":", join_path, " . && ", sudo_prefix,
+        answers->nodes[local_node_index].address, ":", join_path, " . && ", sudo_prefix,
         "reghactl setup --join join\n\n"
         "(That file holds secrets. It is gone with the next start of this machine.)\n\n",
         NULL);

@@ -15,7 +15,7 @@
 #define SETUP_CONFIG_REGHA_PATH       "/etc/regha/regha.conf"
 #define SETUP_CONFIG_CLUSTER_KEY_PATH "/etc/regha/cluster.key"
 #define SETUP_CONFIG_REGISTRY_PATH    "/etc/docker/registry/config.yml"
-#define SETUP_CONFIG_BYTES            16384
+#define SETUP_CONFIG_TEXT_BYTES       16384
 
 /*
  * The TLS files are copied here, because the registry's user cannot read the directories where they
@@ -24,8 +24,8 @@
 #define SETUP_CONFIG_CERTIFICATE_PATH "/etc/docker/registry/tls.crt"
 #define SETUP_CONFIG_PRIVATE_KEY_PATH "/etc/docker/registry/tls.key"
 
-void setup_config_format_registry(const struct setup_answers *answers, struct strbuf *text);
-void setup_config_format_regha(const struct setup_answers *answers, struct strbuf *text);
+void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text);
+void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text);
 
 /*
  * Finds the first "KEY: VALUE" line at any depth of a registry's configuration, and stores the
@@ -45,8 +45,8 @@ void setup_config_add_client_instructions(const struct setup_answers *answers, b
  * Appends the instructions for setting up the other nodes, which copy the file `join_path` from
  * node `self_index`. `sudo_prefix` is "sudo " or "". Appends nothing if there is only one node.
  */
-void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self_index,
-                                        const char *join_path, const char *sudo_prefix,
-                                        struct strbuf *text);
+void setup_config_add_join_instructions(const struct setup_answers *answers,
+                                        size_t local_node_index, const char *join_path,
+                                        const char *sudo_prefix, struct strbuf *text);
 
 #endif

@@ -18,8 +18,9 @@
  * The image for probes to pull is as small as possible: it has no layers, and its only blob is this
  * empty configuration.
  */
-#define PROBE_IMAGE_CONFIG       "{}"
-#define CONFIG_DIGEST            "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
+#define PROBE_IMAGE_CONFIG "{}"
+#define PROBE_CONFIG_DIGEST                                                                        \
+    "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
 #define BLOB_UPLOAD_PATH         "v2/regha/any/blobs/uploads/"
 #define BLOB_CONTENT_TYPE_HEADER "Content-Type: application/octet-stream"
 #define OCI_MANIFEST_TYPE        "application/vnd.oci.image.manifest.v1+json"
@@ -28,7 +29,7 @@
 #define PROBE_IMAGE_MANIFEST                                                                       \
     "{\"schemaVersion\":2,\"mediaType\":\"" OCI_MANIFEST_TYPE                                      \
     "\",\"layers\":[],\"config\":{\"size\":2,"                                                     \
-    "\"mediaType\":\"application/vnd.oci.image.config.v1+json\",\"digest\":\"" CONFIG_DIGEST       \
+    "\"mediaType\":\"application/vnd.oci.image.config.v1+json\",\"digest\":\"" PROBE_CONFIG_DIGEST \
     "\"}}"
 #define ACCEPT_HEADER                                                                              \
     "Accept: " OCI_INDEX_TYPE ", application/vnd.oci.image.manifest.v1+json, "                     \
@@ -42,8 +43,8 @@ struct request {
      * The S3 request to sign, in which case `path` is used only in messages. NULL for an unsigned
      * request.
      */
-    const struct s3_request *s3;
-    const char *header; /* Extra header; set only for registry requests. */
+    const struct s3_request *s3_request;
+    const char *extra_header; /* Extra header; set only for registry requests. */
 };
 
 struct reply {
@@ -70,8 +71,8 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
     line[strcspn(line, "\r\n")] = '\0';
     const char *path = strstr(line, BLOB_UPLOAD_PATH);
     if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
-        snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" CONFIG_DIGEST, path,
-                 strchr(path, '?') ? '&' : '?');
+        snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" PROBE_CONFIG_DIGEST,
+                 path, strchr(path, '?') ? '&' : '?');
     return size * count;
 }
 
@@ -101,7 +102,7 @@ static int prepare_signed_request(CURL *curl, const struct request *request,
     snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
     snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
     snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
-    const int r = s3_prepare_request(curl, &config, request->s3, headers, err);
+    const int r = s3_prepare_request(curl, &config, request->s3_request, headers, err);
     explicit_bzero(&config, sizeof(config));
     return r;
 }
@@ -119,12 +120,12 @@ static int prepare_unsigned_request(CURL *curl, const struct request *request,
     }
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    if (!request->header)
+    if (!request->extra_header)
         return 0;
     /* Skip certificate verification for the registry, because these requests carry no secret. */
     curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    *headers = curl_slist_append(NULL, request->header);
+    *headers = curl_slist_append(NULL, request->extra_header);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, *headers);
     return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
 }
@@ -143,13 +144,13 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, reply);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, curl_error);
-    const CURLcode code = curl_easy_perform(curl);
+    const CURLcode curl_result = curl_easy_perform(curl);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
-    if (code == CURLE_OK)
+    if (curl_result == CURLE_OK)
         return 0;
     return err_set(err, EHOSTUNREACH, "no MinIO answers at %s: %.120s", endpoint,
-                   curl_error[0] ? curl_error : curl_easy_strerror(code));
+                   curl_error[0] ? curl_error : curl_easy_strerror(curl_result));
 }
 
 static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
@@ -160,8 +161,8 @@ static int perform_request(const struct request *request, struct reply *ret_repl
     *ret_reply = (struct reply){.status = 0};
     if (!curl)
         return err_set(err, ENOMEM, "out of memory");
-    int r = request->s3 ? prepare_signed_request(curl, request, &headers, err)
-                        : prepare_unsigned_request(curl, request, &headers, err);
+    int r = request->s3_request ? prepare_signed_request(curl, request, &headers, err)
+                                : prepare_unsigned_request(curl, request, &headers, err);
     if (r == 0)
         r = run_transfer(curl, request->answers->minio_url, ret_reply, err);
     curl_easy_cleanup(curl);
@@ -171,9 +172,10 @@ static int perform_request(const struct request *request, struct reply *ret_repl
 
 static bool has_s3_error_code(const struct reply *reply, const char *code)
 {
-    const char *tag = strstr(reply->body, "<Code>");
+    const char *code_element = strstr(reply->body, "<Code>");
 
-    return tag && strncmp(tag + 6, code, strlen(code)) == 0 && tag[6 + strlen(code)] == '<';
+    return code_element && strncmp(code_element + 6, code, strlen(code)) == 0 &&
+           code_element[6 + strlen(code)] == '<';
 }
 
 /* Sets `err` to the reason why a signed request was refused. */
@@ -225,8 +227,10 @@ int setup_http_check_minio_alive(const struct setup_answers *answers, struct err
 int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct s3_request list = {"GET", .query = {{"list-type", "2"}, {"max-keys", "1"}}};
-    const struct request request = {answers, list.method, path, .s3 = &list};
+    const struct s3_request list_objects = {"GET",
+                                            .query = {{"list-type", "2"}, {"max-keys", "1"}}};
+    const struct request request = {answers, list_objects.method, path,
+                                    .s3_request = &list_objects};
     struct reply reply;
 
     snprintf(path, sizeof(path), "%s?list-type=2&max-keys=1", answers->bucket);
@@ -241,7 +245,8 @@ int setup_http_check_bucket_access(const struct setup_answers *answers, struct e
 int setup_http_create_bucket(const struct setup_answers *answers, struct err *err)
 {
     const struct s3_request put_bucket = {.method = "PUT"};
-    const struct request request = {answers, put_bucket.method, answers->bucket, .s3 = &put_bucket};
+    const struct request request = {answers, put_bucket.method, answers->bucket,
+                                    .s3_request = &put_bucket};
     struct reply reply;
     const int r = perform_request(&request, &reply, err);
 
@@ -255,9 +260,10 @@ int setup_http_check_bucket_writable(const struct setup_answers *answers, struct
     char path[128];
     const struct s3_request put_object = {"PUT", TEST_OBJECT_KEY, .body = TEST_OBJECT_BODY},
                             delete_object = {"DELETE", .object_key = TEST_OBJECT_KEY};
-    const struct request put_request = {answers, put_object.method, path, .s3 = &put_object};
+    const struct request put_request = {answers, put_object.method, path,
+                                        .s3_request = &put_object};
     const struct request delete_request = {answers, delete_object.method, path,
-                                           .s3 = &delete_object};
+                                           .s3_request = &delete_object};
     struct reply reply;
 
     snprintf(path, sizeof(path), "%s/" TEST_OBJECT_KEY, answers->bucket);
@@ -275,11 +281,11 @@ int setup_http_check_bucket_writable(const struct setup_answers *answers, struct
 static long send_registry_request(const char *url, struct request request, struct reply *ret_reply)
 {
     struct setup_answers answers = {.node_count = 0};
-    struct err unused;
+    struct err ignored_err;
 
     request.answers = &answers;
     snprintf(answers.minio_url, sizeof(answers.minio_url), "%s", url);
-    return perform_request(&request, ret_reply, &unused) == 0 ? ret_reply->status : 0;
+    return perform_request(&request, ret_reply, &ignored_err) == 0 ? ret_reply->status : 0;
 }
 
 bool setup_http_is_registry_responding(const char *url)
@@ -287,32 +293,34 @@ bool setup_http_is_registry_responding(const char *url)
     struct reply reply;
 
     return send_registry_request(
-               url, (struct request){.method = "GET", .path = "v2/", .header = ACCEPT_HEADER},
+               url, (struct request){.method = "GET", .path = "v2/", .extra_header = ACCEPT_HEADER},
                &reply) > 0;
 }
 
 static bool push_image_config_blob(const char *url)
 {
     struct reply start_reply = {.status = 0}, finish_reply;
-    const struct request start_upload = {
-        .method = "POST", .path = BLOB_UPLOAD_PATH, .body = "", .header = BLOB_CONTENT_TYPE_HEADER};
-    const struct request finish_upload = {.method = "PUT",
-                                          .path = start_reply.upload_path,
-                                          .body = PROBE_IMAGE_CONFIG,
-                                          .header = BLOB_CONTENT_TYPE_HEADER};
+    const struct request start_request = {.method = "POST",
+                                          .path = BLOB_UPLOAD_PATH,
+                                          .body = "",
+                                          .extra_header = BLOB_CONTENT_TYPE_HEADER};
+    const struct request finish_request = {.method = "PUT",
+                                           .path = start_reply.upload_path,
+                                           .body = PROBE_IMAGE_CONFIG,
+                                           .extra_header = BLOB_CONTENT_TYPE_HEADER};
 
-    return send_registry_request(url, start_upload, &start_reply) == 202 &&
-           send_registry_request(url, finish_upload, &finish_reply) == 201;
+    return send_registry_request(url, start_request, &start_reply) == 202 &&
+           send_registry_request(url, finish_request, &finish_reply) == 201;
 }
 
 int setup_http_push_probe_image(const char *url)
 {
     const struct request get_request = {
-        .method = "GET", .path = PROBE_MANIFEST_PATH, .header = ACCEPT_HEADER};
+        .method = "GET", .path = PROBE_MANIFEST_PATH, .extra_header = ACCEPT_HEADER};
     const struct request put_request = {.method = "PUT",
                                         .path = PROBE_MANIFEST_PATH,
                                         .body = PROBE_IMAGE_MANIFEST,
-                                        .header = "Content-Type: " OCI_MANIFEST_TYPE};
+                                        .extra_header = "Content-Type: " OCI_MANIFEST_TYPE};
     struct reply reply;
 
     if (send_registry_request(url, get_request, &reply) == 200)

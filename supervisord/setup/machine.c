@@ -18,7 +18,8 @@
 #define MINIO_ENV_FILE_PATH      "/etc/default/minio"
 #define MINIO_ENV_FILE_BYTES_MAX 65536
 
-static void copy_from_settings(const struct settings *settings, struct setup_answers *answers)
+static void copy_answers_from_settings(const struct settings *settings,
+                                       struct setup_answers *answers)
 {
     const struct vrrp_params *router = &settings->routers[0].params;
 
@@ -52,9 +53,9 @@ static void read_regha_config(struct setup_machine *machine)
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (null_stream &&
         settings_read(path, &machine->host_ops, null_stream, null_stream, &settings) == 0) {
-        copy_from_settings(settings, &machine->configured_values);
+        copy_answers_from_settings(settings, &machine->configured_values);
         if (settings->registry_count > 0)
-            machine->registry = settings->registries[0].params;
+            machine->registry_params = settings->registries[0].params;
         settings_free(settings);
     }
     if (null_stream)
@@ -88,26 +89,27 @@ static void copy_s3_settings(const struct s3_config *s3, struct setup_answers *a
  * Returns true if environment variables override S3 settings: `s3` differs from what `yaml` alone
  * specifies.
  */
-static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
+static bool is_s3_overridden_by_env(const char *yaml, const struct s3_config *s3)
 {
     const struct registry_config_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
     struct registry_storage storage;
-    const struct s3_config *file = &storage.s3;
+    const struct s3_config *yaml_s3 = &storage.s3;
     struct err ignored_err;
-    const bool differs =
+    const bool is_overridden =
         registry_yaml_parse_with_environment(&source, NULL, &storage, &ignored_err) < 0 ||
-        strcmp(file->endpoint, s3->endpoint) != 0 || strcmp(file->region, s3->region) != 0 ||
-        strcmp(file->bucket, s3->bucket) != 0 || strcmp(file->access_key, s3->access_key) != 0 ||
-        strcmp(file->secret_key, s3->secret_key) != 0 ||
-        strcmp(file->root_directory, s3->root_directory) != 0;
+        strcmp(yaml_s3->endpoint, s3->endpoint) != 0 || strcmp(yaml_s3->region, s3->region) != 0 ||
+        strcmp(yaml_s3->bucket, s3->bucket) != 0 ||
+        strcmp(yaml_s3->access_key, s3->access_key) != 0 ||
+        strcmp(yaml_s3->secret_key, s3->secret_key) != 0 ||
+        strcmp(yaml_s3->root_directory, s3->root_directory) != 0;
 
     explicit_bzero(&storage, sizeof(storage));
-    return differs;
+    return is_overridden;
 }
 
 static void read_registry_config(struct setup_machine *machine)
 {
-    const struct registry_params *params = &machine->registry;
+    const struct registry_params *params = &machine->registry_params;
     const char *const supplied_text = machine->supplied_files->contents[SETUP_FILE_REGISTRY_CONFIG];
     struct setup_answers *answers = &machine->configured_values;
     struct registry_storage storage;
@@ -129,7 +131,7 @@ static void read_registry_config(struct setup_machine *machine)
     snprintf(answers->bucket, sizeof(answers->bucket), "%s", info.bucket);
     snprintf(answers->port, sizeof(answers->port), "%u", info.port);
     copy_s3_settings(&storage.s3, answers);
-    machine->has_storage_overrides = is_s3_overridden(yaml, &storage.s3);
+    machine->has_storage_env_overrides = is_s3_overridden_by_env(yaml, &storage.s3);
     explicit_bzero(&storage, sizeof(storage));
     setup_config_find_yaml_value(yaml, "certificate", answers->certificate_path,
                                  sizeof(answers->certificate_path));
@@ -170,11 +172,11 @@ static void read_minio_config(struct setup_answers *answers)
  */
 static void guess_local_node(struct setup_answers *answers)
 {
-    struct ifaddrs *list;
+    struct ifaddrs *ifaddr_list;
 
-    if (getifaddrs(&list) < 0)
+    if (getifaddrs(&ifaddr_list) < 0)
         return;
-    for (const struct ifaddrs *entry = list; entry && answers->node_count == 0;
+    for (const struct ifaddrs *entry = ifaddr_list; entry && answers->node_count == 0;
          entry = entry->ifa_next) {
         if (!entry->ifa_addr || entry->ifa_addr->sa_family != AF_INET ||
             entry->ifa_flags & IFF_LOOPBACK)
@@ -184,7 +186,7 @@ static void guess_local_node(struct setup_answers *answers)
                   sizeof(answers->nodes[0].address));
         answers->node_count = 1;
     }
-    freeifaddrs(list);
+    freeifaddrs(ifaddr_list);
 }
 
 int setup_machine_inspect(struct setup_machine *machine,

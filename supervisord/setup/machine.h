@@ -29,9 +29,9 @@ struct setup_machine {
      */
     struct setup_answers guessed_values;
     /* The registry's settings from regha.conf; all zero if there are none. */
-    struct registry_params registry;
+    struct registry_params registry_params;
     /* The registry's environment variables override storage settings of its config.yml. */
-    bool has_storage_overrides;
+    bool has_storage_env_overrides;
     bool has_local_images; /* The existing registry stores images in a local directory. */
     bool has_tls;          /* The existing registry has a TLS certificate. */
 };

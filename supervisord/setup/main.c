@@ -57,16 +57,16 @@ static int report_usage_error(const char *text)
     return EXIT_USAGE;
 }
 
-static int copy_argument(const char *value, char *field, size_t size_bytes)
+static int copy_argument(const char *value, char *destination, size_t size_bytes)
 {
     if (strlen(value) >= size_bytes || value[0] == '\0')
         return report_usage_error(value[0] ? "a value is too long; see --help"
                                            : "a value is empty; see --help");
-    memcpy(field, value, strlen(value) + 1);
+    memcpy(destination, value, strlen(value) + 1);
     return 0;
 }
 
-static int store_secret(const char *text, struct setup_answers *answers)
+static int store_secret_key(const char *text, struct setup_answers *answers)
 {
     const size_t length = strcspn(text, "\r\n");
 
@@ -76,7 +76,7 @@ static int store_secret(const char *text, struct setup_answers *answers)
     return 0;
 }
 
-static int read_secret(const char *path, struct setup_answers *answers)
+static int read_secret_key(const char *path, struct setup_answers *answers)
 {
     char line[SETUP_ANSWERS_S3_KEY_BYTES + 1] = "";
     struct file file = {.bytes = NULL};
@@ -84,7 +84,7 @@ static int read_secret(const char *path, struct setup_answers *answers)
     int status;
 
     if (strcmp(path, "-") == 0)
-        return store_secret(fgets(line, sizeof(line), stdin) ? line : "", answers);
+        return store_secret_key(fgets(line, sizeof(line), stdin) ? line : "", answers);
     if (file_read(path, SECRET_FILE_BYTES_MAX, &file, &err) < 0) {
         fprintf(stderr, "reghactl setup: %s %s\n", path, err.text);
         return EXIT_FAILURE;
@@ -93,7 +93,7 @@ static int read_secret(const char *path, struct setup_answers *answers)
         status =
             report_usage_error("others may read the file of the secret key: chmod 600 it first");
     else
-        status = store_secret(file.bytes, answers);
+        status = store_secret_key(file.bytes, answers);
     file_free(&file);
     return status;
 }
@@ -110,7 +110,7 @@ static int handle_file_option(int option, struct setup_options *options)
 {
     switch (option) {
     case 'f':
-        return read_secret(optarg, &options->answers);
+        return read_secret_key(optarg, &options->answers);
     case OPTION_CERTIFICATE:
         options->certificate_path = optarg;
         return 0;
@@ -201,7 +201,7 @@ int main(int argc, char **argv)
     const char *secret = getenv(SECRET_KEY_ENV_VAR);
 
     if (status == 0 && secret && options.answers.secret_key[0] == '\0')
-        status = store_secret(secret, &options.answers);
+        status = store_secret_key(secret, &options.answers);
     unsetenv(SECRET_KEY_ENV_VAR); /* Keep the secret out of the environment of child processes. */
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;

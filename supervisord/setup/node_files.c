@@ -36,11 +36,11 @@ bool setup_node_files_exists(enum setup_file_kind kind)
 
 bool setup_node_files_has_content(enum setup_file_kind kind, const char *text)
 {
-    struct err unused;
+    struct err ignored_err;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
 
-    return file_read(setup_node_files_path(kind), FILE_SIZE_MAX_BYTES, &file, &unused) == 0 &&
+    return file_read(setup_node_files_path(kind), FILE_SIZE_MAX_BYTES, &file, &ignored_err) == 0 &&
            strcmp(file.bytes, text) == 0;
 }
 
@@ -133,14 +133,15 @@ int setup_node_files_read_join_file(const char *path, struct setup_node_files *r
                    path);
 }
 
-static int read_pem(const char *path, const char *marker, struct file *file, struct err *err)
+static int read_pem(const char *path, const char *pem_marker, struct file *file, struct err *err)
 {
     struct err read_err;
 
     if (file_read(path, FILE_SIZE_MAX_BYTES, file, &read_err) < 0)
         return err_set(err, EIO, "%.160s %.80s", path, read_err.text);
-    if (!strstr(file->bytes, marker))
-        return err_set(err, EINVAL, "%.160s has no line with \"%s\": it must be PEM", path, marker);
+    if (!strstr(file->bytes, pem_marker))
+        return err_set(err, EINVAL, "%.160s has no line with \"%s\": it must be PEM", path,
+                       pem_marker);
     return 0;
 }
 

@@ -56,12 +56,12 @@ int setup_nodes_parse(const char *text, struct setup_answers *answers, struct er
 
 void setup_nodes_format(const struct setup_answers *answers, char *text, size_t size_bytes)
 {
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     text[0] = '\0';
-    for (size_t i = 0; i < answers->node_count && used < size_bytes; i++)
-        used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", i ? " " : "",
-                                 answers->nodes[i].address);
+    for (size_t i = 0; i < answers->node_count && used_bytes < size_bytes; i++)
+        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
+                                       i ? " " : "", answers->nodes[i].address);
 }
 
 static const char *find_configured_name(const struct setup_answers *configured_values,

@@ -26,7 +26,7 @@ static int validate_registry_config(const struct setup_machine *machine, const c
      * A config.yml from another node may depend on an environment file that is not on this machine
      * yet.
      */
-    const int r = host_parse_registry_config(&machine->registry, yaml, &info, NULL, err);
+    const int r = host_parse_registry_config(&machine->registry_params, yaml, &info, NULL, err);
     return r < 0 && r != -EACCES ? r : 0;
 }
 
@@ -35,8 +35,8 @@ static int validate_registry_config(const struct setup_machine *machine, const c
  * override its storage settings. A generated regha.conf would drop those variables, and a generated
  * config.yml would be overridden by them.
  */
-static bool conflicts_with_environment(const struct setup_machine *machine,
-                                       const struct setup_plan *plan)
+static bool conflicts_with_registry_env(const struct setup_machine *machine,
+                                        const struct setup_plan *plan)
 {
     const bool writes_regha_config = plan->files[SETUP_FILE_REGHA_CONFIG].must_write &&
                                      !machine->supplied_files->contents[SETUP_FILE_REGHA_CONFIG];
@@ -44,12 +44,12 @@ static bool conflicts_with_environment(const struct setup_machine *machine,
         plan->files[SETUP_FILE_REGISTRY_CONFIG].must_write &&
         !machine->supplied_files->contents[SETUP_FILE_REGISTRY_CONFIG];
 
-    return machine->has_storage_overrides && (writes_regha_config || writes_registry_config);
+    return machine->has_storage_env_overrides && (writes_regha_config || writes_registry_config);
 }
 
 /* Validates regha.conf and config.yml with the code that reghad uses to read them. */
-static int validate_files(const struct setup_machine *machine, const struct setup_plan *plan,
-                          struct err *err)
+static int validate_config_files(const struct setup_machine *machine, const struct setup_plan *plan,
+                                 struct err *err)
 {
     const char *const registry = plan->files[SETUP_FILE_REGISTRY_CONFIG].text;
     char *errors = NULL;
@@ -68,41 +68,45 @@ static int validate_files(const struct setup_machine *machine, const struct setu
     return result;
 }
 
-static void plan_file(struct setup_plan *plan, enum setup_file_kind kind, const char *text,
-                      bool is_up_to_date)
+static void add_file_to_plan(struct setup_plan *plan, enum setup_file_kind kind, const char *text,
+                             bool is_up_to_date)
 {
-    const bool exists = setup_node_files_exists(kind);
+    const bool file_exists = setup_node_files_exists(kind);
 
-    plan->files[kind] = (struct setup_plan_file){
-        .text = text, .must_write = !is_up_to_date, .replaces_existing = !is_up_to_date && exists};
+    plan->files[kind] =
+        (struct setup_plan_file){.text = text,
+                                 .must_write = !is_up_to_date,
+                                 .replaces_existing = !is_up_to_date && file_exists};
 }
 
 /*
  * Decides which files to write. A file that the user supplied is written as is; the others are
  * generated from the setup values.
  */
-static void plan_files(const struct setup_machine *machine, const struct setup_answers *answers,
-                       struct setup_plan *plan)
+static void add_files_to_plan(const struct setup_machine *machine,
+                              const struct setup_answers *answers, struct setup_plan *plan)
 {
     struct strbuf registry_text =
         strbuf_from_buffer(plan->registry_config, sizeof(plan->registry_config));
     struct strbuf regha_text = strbuf_from_buffer(plan->regha_config, sizeof(plan->regha_config));
 
-    setup_config_format_registry(answers, &registry_text);
-    setup_config_format_regha(answers, &regha_text);
+    setup_config_format_registry_yaml(answers, &registry_text);
+    setup_config_format_regha_conf(answers, &regha_text);
     /* An existing file with equivalent or additional settings is left alone. */
-    plan_file(plan, SETUP_FILE_REGISTRY_CONFIG, plan->registry_config,
-              setup_answers_have_same_registry_config(answers, &machine->configured_values));
-    plan_file(plan, SETUP_FILE_REGHA_CONFIG, plan->regha_config,
-              setup_answers_have_same_regha_config(answers, &machine->configured_values));
+    add_file_to_plan(plan, SETUP_FILE_REGISTRY_CONFIG, plan->registry_config,
+                     setup_answers_have_same_registry_config(answers, &machine->configured_values));
+    add_file_to_plan(plan, SETUP_FILE_REGHA_CONFIG, plan->regha_config,
+                     setup_answers_have_same_regha_config(answers, &machine->configured_values));
     for (enum setup_file_kind kind = 0; kind < SETUP_FILE_KIND_COUNT; kind++) {
         const char *const supplied_text = machine->supplied_files->contents[kind];
         if (supplied_text)
-            plan_file(plan, kind, supplied_text, setup_node_files_has_content(kind, supplied_text));
+            add_file_to_plan(plan, kind, supplied_text,
+                             setup_node_files_has_content(kind, supplied_text));
     }
 }
 
-void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active, bool is_join)
+void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active,
+                                     bool uses_join_file)
 {
     const bool has_registry_changes = plan->files[SETUP_FILE_REGISTRY_CONFIG].must_write ||
                                       plan->files[SETUP_FILE_CERTIFICATE].must_write ||
@@ -116,15 +120,15 @@ void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_act
         plan->reghad_systemctl_verb = "restart";
     else if (has_registry_changes || plan->files[SETUP_FILE_REGHA_CONFIG].must_write)
         plan->reghad_systemctl_verb = "reload";
-    plan->publish_registry_config = is_reghad_active && has_registry_changes && !is_join;
+    plan->publish_registry_config = is_reghad_active && has_registry_changes && !uses_join_file;
 }
 
-int setup_plan_make(const struct setup_machine *machine, const struct setup_answers *answers,
-                    bool has_bucket, struct setup_plan *ret_plan, struct err *err)
+int setup_plan_build(const struct setup_machine *machine, const struct setup_answers *answers,
+                     bool has_bucket, struct setup_plan *ret_plan, struct err *err)
 {
     const bool is_reghad_active = setup_command_check_unit_state("is-active", REGHAD_UNIT);
 
-    plan_files(machine, answers, ret_plan);
+    add_files_to_plan(machine, answers, ret_plan);
     ret_plan->create_bucket = !has_bucket;
     ret_plan->create_cluster_key = !setup_node_files_exists(SETUP_FILE_CLUSTER_KEY) &&
                                    !machine->supplied_files->is_from_join_file;
@@ -133,11 +137,11 @@ int setup_plan_make(const struct setup_machine *machine, const struct setup_answ
     ret_plan->push_probe_image = ret_plan->create_bucket || !is_reghad_active;
     setup_plan_choose_reghad_action(ret_plan, is_reghad_active,
                                     machine->supplied_files->is_from_join_file);
-    if (conflicts_with_environment(machine, ret_plan))
+    if (conflicts_with_registry_env(machine, ret_plan))
         return err_set(err, ENOTSUP,
                        "the registry gets storage settings from environment or environment_file in "
                        "regha.conf, which setup does not write: edit the files by hand");
-    return validate_files(machine, ret_plan, err);
+    return validate_config_files(machine, ret_plan, err);
 }
 
 static size_t print_planned_files(const struct setup_plan *plan, FILE *out)
@@ -201,22 +205,22 @@ size_t setup_plan_print(const struct setup_plan *plan, const struct setup_machin
  * Returns the path, owner and mode for a file. The registry's files are readable by its group, and
  * the cluster key is owned by reghad's user.
  */
-static struct setup_file describe_file(enum setup_file_kind kind, const char *text)
+static struct setup_file build_setup_file(enum setup_file_kind kind, const char *text)
 {
     struct setup_file file = {.path = setup_node_files_path(kind),
                               .text = text,
                               .mode = kind == SETUP_FILE_REGHA_CONFIG ? 0644 : 0600,
                               .owner = geteuid(),
                               .group = getegid()};
-    struct err unused;
+    struct err ignored_err;
     uid_t uid;
     gid_t gid;
 
     if (kind == SETUP_FILE_CLUSTER_KEY) {
-        (void)privileges_lookup_user(PROCESS_REGHAD_USER, &file.owner, &file.group, &unused);
+        (void)privileges_lookup_user(PROCESS_REGHAD_USER, &file.owner, &file.group, &ignored_err);
     } else if (kind != SETUP_FILE_REGHA_CONFIG &&
-               (privileges_lookup_user("docker-registry", &uid, &gid, &unused) == 0 ||
-                privileges_lookup_user("registry", &uid, &gid, &unused) == 0)) {
+               (privileges_lookup_user("docker-registry", &uid, &gid, &ignored_err) == 0 ||
+                privileges_lookup_user("registry", &uid, &gid, &ignored_err) == 0)) {
         file.group = gid;
         file.mode = 0640;
     }
@@ -255,7 +259,7 @@ static int apply_file_changes(const struct setup_plan *plan, FILE *out, struct e
     int result = 0;
 
     for (enum setup_file_kind kind = 0; result == 0 && kind < SETUP_FILE_KIND_COUNT; kind++) {
-        const struct setup_file file = describe_file(kind, plan->files[kind].text);
+        const struct setup_file file = build_setup_file(kind, plan->files[kind].text);
         if (plan->files[kind].must_write)
             result = write_file(&file, out, err);
     }

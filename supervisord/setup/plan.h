@@ -24,22 +24,24 @@ struct setup_plan {
     bool publish_registry_config; /* Publish the new registry configuration to all nodes. */
     /* Once the registry responds, push an empty image for the health probe to pull. */
     bool push_probe_image;
-    char registry_config[SETUP_CONFIG_BYTES],
-        regha_config[SETUP_CONFIG_BYTES]; /* Generated contents of the two configuration files. */
+    char registry_config[SETUP_CONFIG_TEXT_BYTES],
+        regha_config
+            [SETUP_CONFIG_TEXT_BYTES]; /* Generated contents of the two configuration files. */
 };
 
 /*
  * Builds the list of changes. Returns 0, or a negative errno if reghad would reject the resulting
  * files or setup cannot edit them.
  */
-int setup_plan_make(const struct setup_machine *machine, const struct setup_answers *answers,
-                    bool has_bucket, struct setup_plan *ret_plan, struct err *err);
+int setup_plan_build(const struct setup_machine *machine, const struct setup_answers *answers,
+                     bool has_bucket, struct setup_plan *ret_plan, struct err *err);
 
 /*
  * Decides whether reghad is started, restarted or reloaded, and whether the registry's
  * configuration is published to the other nodes.
  */
-void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active, bool is_join);
+void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active,
+                                     bool uses_join_file);
 
 /* Prints one line per change and returns the number of changes. */
 size_t setup_plan_print(const struct setup_plan *plan, const struct setup_machine *machine,

@@ -7,7 +7,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-bool setup_prompt_is_possible(void)
+bool setup_prompt_has_terminal(void)
 {
     return isatty(STDIN_FILENO);
 }
@@ -18,14 +18,14 @@ bool setup_prompt_is_possible(void)
  */
 static bool read_line(char *line, size_t size_bytes)
 {
-    size_t used = 0;
+    size_t used_bytes = 0;
     char byte = '\0';
 
-    while (used < size_bytes && read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')
-        line[used++] = byte;
-    if (byte != '\n' || used == size_bytes)
+    while (used_bytes < size_bytes && read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')
+        line[used_bytes++] = byte;
+    if (byte != '\n' || used_bytes == size_bytes)
         return false;
-    line[used] = '\0';
+    line[used_bytes] = '\0';
     return true;
 }
 
@@ -55,18 +55,18 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     /* No SA_RESTART, so that SIGINT interrupts read(). */
     const struct sigaction action = {.sa_handler = handle_interrupt};
     struct sigaction old_action;
-    struct termios saved_termios, no_echo;
+    struct termios saved_termios, no_echo_termios;
 
     if (tcgetattr(STDIN_FILENO, &saved_termios) < 0)
         return false;
-    no_echo = saved_termios;
-    no_echo.c_lflag &= ~(tcflag_t)ECHO;
+    no_echo_termios = saved_termios;
+    no_echo_termios.c_lflag &= ~(tcflag_t)ECHO;
     sigaction(SIGINT, &action, &old_action);
     /*
      * Turn echo off before printing the prompt, because TCSAFLUSH discards pending input and would
      * drop a fast answer.
      */
-    const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo) == 0;
+    const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo_termios) == 0;
     printf("%s: ", prompt);
     fflush(stdout);
     const bool has_read_line = echo_disabled && read_line(answer, size_bytes);

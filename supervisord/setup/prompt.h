@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 /* Returns true if standard input is a terminal. */
-bool setup_prompt_is_possible(void);
+bool setup_prompt_has_terminal(void);
 
 /*
  * Prompts with the current content of `answer` as the default, which an empty line accepts. Returns

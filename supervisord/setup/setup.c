@@ -166,7 +166,7 @@ static int collect_answers(const struct setup_machine *machine, struct setup_ans
 #define INSTRUCTIONS_BYTES 32768
 
 /* Prompts before each file is replaced. "No" keeps that file, and the other changes still apply. */
-static void confirm_replacements(const struct setup_machine *machine, struct setup_plan *plan)
+static void confirm_file_replacements(const struct setup_machine *machine, struct setup_plan *plan)
 {
     const bool is_reghad_active = setup_command_check_unit_state("is-active", "reghad.service");
 
@@ -194,7 +194,7 @@ static int confirm_and_apply(const struct setup_options *options,
         return 0;
     if (!options->assume_yes) {
         putchar('\n');
-        confirm_replacements(machine, plan);
+        confirm_file_replacements(machine, plan);
         if (!setup_prompt_confirm("Make these changes? y or n"))
             return err_set(err, ECANCELED, "nothing was changed");
     }
@@ -202,7 +202,7 @@ static int confirm_and_apply(const struct setup_options *options,
     return setup_plan_apply(plan, answers, stdout, err);
 }
 
-static void push_image(const char *url)
+static void push_probe_image(const char *url)
 {
     const int result = setup_http_push_probe_image(url);
 
@@ -218,25 +218,25 @@ static void wait_for_registry(const struct setup_answers *answers, bool has_tls,
     const struct timespec poll_interval = {.tv_nsec = 100000000};
     const struct monotime deadline = monotime_add(monotime_now(), 30 * NS_PER_S);
     const bool is_ipv6 = strchr(answers->virtual_address, ':') != NULL;
-    bool is_up = false;
+    bool is_responding = false;
     char url[128];
 
     if (!setup_command_check_unit_state("is-active", "reghad.service"))
         return;
     snprintf(url, sizeof(url), is_ipv6 ? "%s://[%s]:%s" : "%s://%s:%s", has_tls ? "https" : "http",
              answers->virtual_address, answers->port);
-    while (!is_up && !monotime_is_deadline_reached(deadline, monotime_now())) {
-        is_up = setup_http_is_registry_responding(url);
-        if (!is_up)
+    while (!is_responding && !monotime_is_deadline_reached(deadline, monotime_now())) {
+        is_responding = setup_http_is_registry_responding(url);
+        if (!is_responding)
             (void)nanosleep(&poll_interval, NULL);
     }
-    if (!is_up) {
+    if (!is_responding) {
         printf("\nThe registry does not answer at %s yet; reghactl show health says why.\n", url);
         return;
     }
     printf("\nThe registry answers at %s.\n", url);
     if (should_push_image)
-        push_image(url);
+        push_probe_image(url);
 }
 
 static int print_next_steps(const struct setup_machine *machine,
@@ -265,12 +265,12 @@ static int run_setup(const struct setup_options *options, const struct setup_mac
     struct setup_answers answers = options->answers;
     struct setup_plan plan = {.create_bucket = false};
     const bool is_interactive =
-        !options->assume_yes && !options->join_path && setup_prompt_is_possible();
+        !options->assume_yes && !options->join_path && setup_prompt_has_terminal();
     int result = collect_answers(machine, &answers, is_interactive, err);
 
     if (result < 0)
         return result;
-    result = setup_plan_make(machine, &answers, result == 1, &plan, err);
+    result = setup_plan_build(machine, &answers, result == 1, &plan, err);
     if (result == 0)
         result = confirm_and_apply(options, machine, &answers, &plan, err);
     if (result < 0 || options->dry_run)

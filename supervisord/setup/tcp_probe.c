@@ -10,8 +10,8 @@
 
 enum setup_tcp_probe_result setup_tcp_probe_connect(const struct address *address, uint16_t port)
 {
-    struct sockaddr_storage peer;
-    const socklen_t peer_bytes = address_to_sockaddr(address, port, 0, &peer);
+    struct sockaddr_storage peer_sockaddr;
+    const socklen_t sockaddr_bytes = address_to_sockaddr(address, port, 0, &peer_sockaddr);
     int error = 0;
     socklen_t error_bytes = sizeof(error);
 
@@ -19,7 +19,7 @@ enum setup_tcp_probe_result setup_tcp_probe_connect(const struct address *addres
     int fd = socket(address->family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return SETUP_TCP_PROBE_NO_RESPONSE;
-    if (connect(fd, (const struct sockaddr *)&peer, peer_bytes) < 0)
+    if (connect(fd, (const struct sockaddr *)&peer_sockaddr, sockaddr_bytes) < 0)
         error = errno;
     if (error == EINPROGRESS) {
         struct pollfd poll_fd = {.fd = fd, .events = POLLOUT};

@@ -26,13 +26,13 @@ static const struct setup_answers sample_answers = {
     .secret_key = "SECRET-KEY",
 };
 
-static char output[SETUP_CONFIG_BYTES];
+static char output[SETUP_CONFIG_TEXT_BYTES];
 
 static const char *render_registry_config(const struct setup_answers *answers)
 {
     struct strbuf text = strbuf_from_buffer(output, sizeof(output));
 
-    setup_config_format_registry(answers, &text);
+    setup_config_format_registry_yaml(answers, &text);
     assert_false(text.is_truncated);
     return output;
 }
