@@ -17,7 +17,7 @@
 void bundle_agreement_log(const struct agreement *agreement, enum log_level level,
                           struct monotime now, const char *format, ...)
 {
-    const struct journal_entry entry = {WORLD_EVENT_BUNDLE, level,
+    const struct journal_entry entry = {WORLD_EVENT_CONFIG_BUNDLE, level,
                                         agreement->registry->settings.params.name, "", ""};
     char message[160];
     va_list args;
@@ -53,8 +53,9 @@ struct agreement *bundle_agreement_find_by_registry(const struct bundle_replicat
 {
     const struct world_registry *registry = world_find_registry(replication->world, name);
 
-    return registry && registry->agreement && registry->agreement->replication ? registry->agreement
-                                                                               : NULL;
+    return registry && registry->bundle_consensus && registry->bundle_consensus->replication
+               ? registry->bundle_consensus
+               : NULL;
 }
 
 struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, const char *digest)
@@ -179,7 +180,7 @@ static struct blob *read_stored_bundle(struct agreement *agreement,
         return NULL;
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
     if (!blob) {
-        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_ON_DISK]++;
+        agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_ON_DISK]++;
         bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     }
     return blob;

@@ -78,7 +78,7 @@ static struct blob *load_bundle_of_generation(const struct agreement *agreement,
 int bundle_publish_begin(struct world_registry *registry, uint64_t generation, uid_t uid,
                          struct err *err)
 {
-    struct agreement *agreement = registry->agreement;
+    struct agreement *agreement = registry->bundle_consensus;
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_version current_version =
         bundle_consensus_current_version(&state->consensus);
@@ -119,7 +119,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
 int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_t uid,
                                            struct err *err)
 {
-    struct agreement *agreement = registry->agreement;
+    struct agreement *agreement = registry->bundle_consensus;
     const struct bundle_consensus *consensus = &agreement->state.consensus;
     const struct monotime now = monotime_now();
 
@@ -144,7 +144,7 @@ int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_
 
 int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err)
 {
-    const struct agreement *agreement = registry->agreement;
+    const struct agreement *agreement = registry->bundle_consensus;
     const struct blob *files = agreement->local_bundle;
     const struct blob *blob =
         bundle_agreement_find_by_digest(agreement, agreement->state.active_version.digest);

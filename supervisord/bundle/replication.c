@@ -38,7 +38,7 @@ static void set_peer_reachable(struct bundle_replication *replication, size_t no
     const struct world *world = replication->world;
 
     for (size_t i = 0; i < world->registry_count; i++) {
-        struct agreement *agreement = world->registries[i]->agreement;
+        struct agreement *agreement = world->registries[i]->bundle_consensus;
 
         agreement->needs_evaluation |=
             agreement->state.consensus.reports[node].is_reachable != is_reachable;
@@ -78,7 +78,7 @@ static void check_peer_node_list(struct bundle_replication *replication, size_t 
     const bool node_list_differs = strcmp(node_list_digest, replication->node_list_digest) != 0;
 
     if (node_list_differs != peer->node_list_differs && replication->world->registry_count > 0)
-        bundle_agreement_log(replication->world->registries[0]->agreement,
+        bundle_agreement_log(replication->world->registries[0]->bundle_consensus,
                              node_list_differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
                              node_list_differs ? "%s has another list of nodes, and does not count"
                                                : "%s has the same list of nodes again",
@@ -300,7 +300,7 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
         bundle_agreement_commit_version(agreement, &version, blob, now);
     else
-        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_FETCH]++;
+        agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_FETCH]++;
     blob_unref(blob);
 }
 
@@ -541,7 +541,7 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
                              (unsigned long long)state->active_version.generation,
                              state->is_confirmed_by_majority ? "confirmed" : "not confirmed");
     return confirmation_changed ||
-           bundle_status->is_start_bundle_known != state->is_active_version_known ||
+           bundle_status->is_startup_bundle_known != state->is_active_version_known ||
            bundle_status->generation != state->active_version.generation ||
            strcmp(bundle_status->digest, state->active_version.digest) != 0;
 }
@@ -597,7 +597,7 @@ static int64_t choose_poll_interval_ns(const struct bundle_replication *replicat
     bool is_idle = true;
 
     for (size_t i = 0; i < world->registry_count; i++) {
-        const struct agreement *agreement = world->registries[i]->agreement;
+        const struct agreement *agreement = world->registries[i]->bundle_consensus;
 
         if (!bundle_consensus_has_majority(&agreement->state.consensus))
             return POLL_INTERVAL_NO_MAJORITY_NS;
@@ -615,7 +615,7 @@ bundle_replication_evaluate(struct bundle_replication *replication, struct monot
     bool was_any_evaluated = false;
 
     for (size_t i = 0; i < replication->world->registry_count; i++) {
-        struct agreement *agreement = replication->world->registries[i]->agreement;
+        struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
 
         if (!has_registry_state_changed(agreement) && !agreement->needs_evaluation)
             continue;
@@ -636,7 +636,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
     replication->last_poll_at = now;
     poll_peer_states(replication, now);
     for (size_t i = 0; i < replication->world->registry_count; i++)
-        replication->world->registries[i]->agreement->needs_evaluation = true;
+        replication->world->registries[i]->bundle_consensus->needs_evaluation = true;
 }
 
 /* Applying the settings. */
@@ -712,7 +712,7 @@ void bundle_replication_apply_settings(struct bundle_replication *replication, b
     if (nodes_changed)
         memset(replication->peers, 0, sizeof(replication->peers));
     for (size_t i = 0; i < world->registry_count; i++) {
-        struct agreement *agreement = world->registries[i]->agreement;
+        struct agreement *agreement = world->registries[i]->bundle_consensus;
         struct bundle_consensus *consensus = &agreement->state.consensus;
 
         if (!agreement->replication)
@@ -759,7 +759,7 @@ void bundle_replication_free(struct bundle_replication *replication)
 void bundle_replication_handle_local_files(struct world_registry *registry,
                                            const struct registry_bundle_info *snapshot, int fd)
 {
-    struct agreement *agreement = registry->agreement;
+    struct agreement *agreement = registry->bundle_consensus;
     const size_t length_bytes = snapshot->bundle_bytes;
     struct stat status;
 
@@ -779,7 +779,7 @@ void bundle_replication_handle_local_files(struct world_registry *registry,
 int bundle_replication_send_to_launcher(const struct world_registry *registry,
                                         struct channel_client *launcher)
 {
-    const struct agreement *agreement = registry->agreement;
+    const struct agreement *agreement = registry->bundle_consensus;
     const struct blob *blob =
         agreement
             ? bundle_agreement_find_by_digest(agreement, agreement->state.active_version.digest)

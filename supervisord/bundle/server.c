@@ -16,7 +16,7 @@ static void send_bundle_state_reply(const struct bundle_replication *replication
 
     memcpy(state.node_list_digest, replication->node_list_digest, sizeof(state.node_list_digest));
     for (size_t i = 0; i < world->registry_count; i++) {
-        const struct agreement *agreement = world->registries[i]->agreement;
+        const struct agreement *agreement = world->registries[i]->bundle_consensus;
         const struct bundle_consensus *consensus = &agreement->state.consensus;
         struct bundle_state_message_entry *registry = &state.registries[state.count++];
 
@@ -84,7 +84,7 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
         return -ENOMEM;
     if (strcmp(blob->digest, offered_version->version.digest) != 0 ||
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) < 0) {
-        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_DAMAGE_IN_OFFER]++;
+        agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_OFFER]++;
         return -EPROTO;
     }
     if (agreement->state.has_save_failed)

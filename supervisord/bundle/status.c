@@ -87,7 +87,7 @@ void bundle_status_update(struct agreement *agreement)
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
     bundle_status->is_consensus_possible = !agreement->replication->disabled_reason;
-    bundle_status->is_start_bundle_known = state->is_active_version_known;
+    bundle_status->is_startup_bundle_known = state->is_active_version_known;
     bundle_status->is_confirmed_by_majority = state->is_confirmed_by_majority;
     bundle_status->generation = state->active_version.generation;
     memcpy(bundle_status->digest, state->active_version.digest, sizeof(bundle_status->digest));
@@ -98,7 +98,7 @@ void bundle_status_update(struct agreement *agreement)
         strcmp(bundle_status->digest, bundle_status->local_files_digest) != 0;
     count_nodes_with_different_binary(agreement, bundle_status);
     bundle_status->lacks_vote_record = state->own_report.lacks_vote_record;
-    bundle_status->undecided_generation =
+    bundle_status->unresolved_vote_generation =
         bundle_consensus_undecided_version(&state->consensus).generation;
     bundle_status->reachable_count = bundle_consensus_count_reachable_nodes(&state->consensus);
     bundle_status->node_count = state->consensus.node_count;
@@ -106,8 +106,8 @@ void bundle_status_update(struct agreement *agreement)
     for (size_t i = 0; i < state->consensus.node_count; i++)
         bundle_status->node_list_mismatch_count +=
             agreement->replication->peers[i].node_list_differs;
-    bundle_status->verification = state->own_report.config_trial;
-    bundle_status->verification.state = (uint8_t)bundle_trial_state(&state->own_report);
+    bundle_status->config_trial = state->own_report.config_trial;
+    bundle_status->config_trial.state = (uint8_t)bundle_trial_state(&state->own_report);
     bundle_status->is_dir_unwritable = agreement->save_error_message[0] != '\0';
     describe_replication_problem(agreement, bundle_status->replication_issue,
                                  sizeof(bundle_status->replication_issue));

@@ -29,10 +29,10 @@ static int request_config_file_read(struct command_call *call, command_handler *
     struct err err;
 
     if (!registry)
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     if (launcher_request_config_reread(call->context->core, registry,
                                        &call->config_read_request_serial, &err) < 0)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
     return command_call_set_pending(call, on_files_read, CONFIG_FILE_READ_TIMEOUT_NS,
                                     "regha-launcher reads the files of registry %s",
                                     get_registry_name(registry));
@@ -47,13 +47,13 @@ static struct world_registry *get_registry_if_config_read_done(struct command_ca
 {
     struct world_registry *registry = find_registry_from_argument(call);
 
-    *ret_result = registry ? COMMAND_RESULT_PENDING : WORLD_RESULT_FAILED;
+    *ret_result = registry ? COMMAND_RESULT_PENDING : WORLD_COMMAND_FAILED;
     if (!registry || registry->status.config_read_request_id < call->config_read_request_serial)
         return NULL;
     if (registry->status.config_read_error[0] == '\0')
         return registry;
     *ret_result = command_call_finish(
-        call, WORLD_RESULT_PRECONDITION_UNMET, "the files of registry %s cannot be read: %s",
+        call, WORLD_COMMAND_PRECONDITION_UNMET, "the files of registry %s cannot be read: %s",
         get_registry_name(registry), registry->status.config_read_error);
     return NULL;
 }
@@ -67,8 +67,8 @@ static int write_config_diff(struct command_call *call)
     if (!registry)
         return result;
     if (bundle_publish_write_diff(registry, call->out, &err) < 0)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
-    return WORLD_RESULT_DONE;
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
+    return WORLD_COMMAND_DONE;
 }
 
 static int poll_config_publish_result(struct command_call *call)
@@ -76,16 +76,16 @@ static int poll_config_publish_result(struct command_call *call)
     const struct world_registry *registry = find_registry_from_argument(call);
 
     if (!registry)
-        return WORLD_RESULT_FAILED;
+        return WORLD_COMMAND_FAILED;
     const struct world_bundle_publish_attempt *publish_attempt = &registry->bundle.publish_attempt;
     const unsigned long long generation = publish_attempt->generation;
     if (publish_attempt->is_running)
         return COMMAND_RESULT_PENDING;
     if (!publish_attempt->succeeded)
-        return command_call_finish(call, WORLD_RESULT_FAILED,
+        return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "generation %llu is not published: %s", generation,
                                    publish_attempt->message);
-    return command_call_finish(call, WORLD_RESULT_DONE, "generation %llu is current", generation);
+    return command_call_finish(call, WORLD_COMMAND_DONE, "generation %llu is current", generation);
 }
 
 static int start_publishing_config(struct command_call *call, struct world_registry *registry,
@@ -95,9 +95,9 @@ static int start_publishing_config(struct command_call *call, struct world_regis
     const int r = bundle_publish_begin(registry, generation, call->uid, &err);
 
     if (r == -EALREADY)
-        return command_call_finish(call, WORLD_RESULT_DONE, "nothing to publish: %s", err.text);
+        return command_call_finish(call, WORLD_COMMAND_DONE, "nothing to publish: %s", err.text);
     if (r < 0)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "not published: %s",
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "not published: %s",
                                    err.text);
     return command_call_set_pending(call, poll_config_publish_result, CONFIG_PUBLISH_TIMEOUT_NS,
                                     "the nodes agree on it");
@@ -121,7 +121,7 @@ static int request_second_config_file_read(struct command_call *call,
     const struct world_registry *registry = find_registry_from_argument(call);
 
     if (!registry)
-        return WORLD_RESULT_FAILED;
+        return WORLD_COMMAND_FAILED;
     return registry->status.config_read_request_id < call->config_read_request_serial
                ? COMMAND_RESULT_PENDING
                : request_config_file_read(call, on_files_read);
@@ -154,9 +154,9 @@ int command_bundle_rollback(struct command_call *call)
     const unsigned long long generation = strtoull(call->arguments[1], &end, 10);
 
     if (!registry)
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     if (*end != '\0' || generation == 0)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is no generation; see bundle history",
                                    call->arguments[1]);
     return start_publishing_config(call, registry, generation);
@@ -168,11 +168,11 @@ int command_bundle_resume_voting(struct command_call *call)
     struct err err;
 
     if (!registry)
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     const int r = bundle_publish_resume_after_lost_votes(registry, call->uid, &err);
     if (r < 0)
         return command_call_finish(
-            call, r == -EALREADY ? WORLD_RESULT_DONE : WORLD_RESULT_PRECONDITION_UNMET, "%s",
+            call, r == -EALREADY ? WORLD_COMMAND_DONE : WORLD_COMMAND_PRECONDITION_UNMET, "%s",
             err.text);
-    return command_call_finish(call, WORLD_RESULT_DONE, "this node votes again");
+    return command_call_finish(call, WORLD_COMMAND_DONE, "this node votes again");
 }

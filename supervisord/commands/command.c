@@ -102,7 +102,7 @@ static int report_unknown_command(struct command_call *call)
         }
     }
     return command_call_finish(
-        call, WORLD_RESULT_USAGE_ERROR, "unknown command \"%s\"%s%s", call->line_text,
+        call, WORLD_COMMAND_USAGE_ERROR, "unknown command \"%s\"%s%s", call->line_text,
         best_match ? ", the nearest one is: " : "; try: help", best_match ? best_match : "");
 }
 
@@ -165,9 +165,10 @@ static void count_command_result(struct command_context *context, size_t command
 {
     struct world *world = &context->core->world;
 
-    assert(result >= 0 && result < WORLD_RESULT_COUNT && command_index < WORLD_COMMANDS_MAX);
-    world->command_counts[result != WORLD_RESULT_DONE]++;
-    world->command_results[command_index][result]++;
+    assert(result >= 0 && result < WORLD_COMMAND_RESULT_COUNT &&
+           command_index < WORLD_COMMANDS_MAX);
+    world->command_counts[result != WORLD_COMMAND_DONE]++;
+    world->command_result_counts[command_index][result]++;
 }
 
 void command_register_names_for_metrics(struct world *world)
@@ -178,7 +179,7 @@ void command_register_names_for_metrics(struct world *world)
 
 void command_count_invalid_input(struct command_context *context)
 {
-    count_command_result(context, WORLD_COMMANDS_MAX - 1, WORLD_RESULT_USAGE_ERROR);
+    count_command_result(context, WORLD_COMMANDS_MAX - 1, WORLD_COMMAND_USAGE_ERROR);
 }
 
 static int report_permission_denied(struct command_call *call)
@@ -190,7 +191,7 @@ static int report_permission_denied(struct command_call *call)
                                                 "root"};
 
     return command_call_finish(
-        call, WORLD_RESULT_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
+        call, WORLD_COMMAND_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
         call->definition->name, allowed_users[call->definition->required_permission],
         (unsigned)call->uid, level_descriptions[call->permission_level]);
 }
@@ -219,7 +220,7 @@ static int validate_and_dispatch_command(struct command_call *call)
     const struct world *world = &call->context->core->world;
 
     if (call->is_from_other_node && definition->target_node == COMMAND_RUNS_LOCALLY)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "that is not done for other nodes");
     if (call->permission_level < definition->required_permission)
         return report_permission_denied(call);
@@ -229,15 +230,16 @@ static int validate_and_dispatch_command(struct command_call *call)
         return command_remote_forward(call, node);
     if (definition->target_node == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
         call->argument_count > definition->max_args && call->arguments[0][0] != '-')
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "there is no node \"%.40s\"; see show nodes",
                                    call->arguments[0]);
     if (call->argument_count < definition->min_args || call->argument_count > definition->max_args)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: %s%s%s",
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s%s%s",
                                    definition->name, definition->argument_synopsis[0] ? " " : "",
                                    definition->argument_synopsis);
     if (call->wants_json && definition->handler && definition->handler != command_gc_run)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "-j goes with show and gc only");
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
+                                   "-j goes with show and gc only");
     return definition->handler ? definition->handler(call) : command_table_run_show_command(call);
 }
 
@@ -248,13 +250,13 @@ static void log_command(struct command_call *call, int result)
     char quoted_line[2 * COMMAND_LINE_TEXT_BYTES];
 
     log_quote(call->line_text, quoted_line, sizeof(quoted_line));
-    if (result == WORLD_RESULT_DENIED && log_limit_allows(&call->context->denied_command_log_limit,
-                                                          NS_PER_S, call->now, &suppressed_count))
+    if (result == WORLD_COMMAND_DENIED && log_limit_allows(&call->context->denied_command_log_limit,
+                                                           NS_PER_S, call->now, &suppressed_count))
         log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
                     (unsigned)call->uid, quoted_line, (unsigned long long)suppressed_count);
-    if (result != WORLD_RESULT_DENIED && call->definition->is_mutating)
+    if (result != WORLD_COMMAND_DENIED && call->definition->is_mutating)
         log_info("a command was given", "uid=%u command=\"%s\" result=%s", (unsigned)call->uid,
-                 quoted_line, world_result_name((enum world_result)result));
+                 quoted_line, world_command_result_name((enum world_command_result)result));
 }
 
 /* Finishes the command, unless it is still pending and has time left. */
@@ -267,9 +269,9 @@ static int finish_command_unless_pending(struct command_call *call, int result)
         return result;
     if (result == COMMAND_RESULT_PENDING)
         result = command_call_finish(
-            call, WORLD_RESULT_TIMEOUT, "not done after %s: %s; see show history",
+            call, WORLD_COMMAND_TIMEOUT, "not done after %s: %s; see show history",
             command_call_format_elapsed(call, duration), call->pending_state.description);
-    const int result_for_metrics = result == COMMAND_RESULT_NO_REPLY ? WORLD_RESULT_DONE : result;
+    const int result_for_metrics = result == COMMAND_RESULT_NO_REPLY ? WORLD_COMMAND_DONE : result;
     call->pending_state.poll_handler = NULL;
     if (fclose(call->out) != 0)
         call->output_bytes = 0; /* Out of memory: discard the incomplete output. */
@@ -309,13 +311,13 @@ int command_run(struct command_call *call, const struct parsed_command *command,
     call->started_at = call->now = now;
     call->out = open_memstream(&call->output_text, &call->output_bytes);
     if (!call->out)
-        return WORLD_RESULT_FAILED;
+        return WORLD_COMMAND_FAILED;
     copy_arguments(call, command);
     call->definition = find_command_by_full_name(&call->parsed_command);
     if (!call->definition)
         call->definition = find_command_by_abbreviation(call);
     if (!call->definition)
-        return finish_command_unless_pending(call, WORLD_RESULT_USAGE_ERROR);
+        return finish_command_unless_pending(call, WORLD_COMMAND_USAGE_ERROR);
     const size_t name_word_count = count_words(call->definition->name);
     call->argument_count = call->parsed_command.count - name_word_count;
     call->arguments = call->parsed_command.args + name_word_count;

@@ -107,16 +107,16 @@ static int poll_wait_condition(struct command_call *call)
     while (condition->keyword && strcmp(condition->keyword, keyword) != 0)
         condition++;
     if (!condition->keyword)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is none of active, backup, ready, up, heard",
                                    keyword);
     const char *current_state = condition->check(&call->context->core->world, name, &is_met);
     if (!current_state)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "there is no %s \"%s\"; see show %s", condition->object_kind,
                                    name, condition->show_topic_name);
     if (is_met)
-        return command_call_finish(call, WORLD_RESULT_DONE, "%s %s is %s after %s",
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s %s is %s after %s",
                                    condition->object_kind, name, keyword,
                                    command_call_format_elapsed(call, duration));
     snprintf(call->pending_state.description, sizeof(call->pending_state.description),
@@ -131,7 +131,7 @@ int command_condition_wait(struct command_call *call)
 
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
         timeout_ns > WAIT_COMMAND_MAX_TIMEOUT_NS)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is no span up to 10m; write it as in 30s",
                                    timeout_text);
     (void)command_call_set_pending(call, poll_wait_condition, timeout_ns, "%s", "");

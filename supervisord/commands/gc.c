@@ -96,7 +96,8 @@ static int write_gc_result(struct command_call *call, int result, const char *te
         write_storage_problems(problems, count, call->out);
         return result;
     }
-    write_json_member("{", "result", world_result_name((enum world_result)result), call->out);
+    write_json_member("{", "result", world_command_result_name((enum world_command_result)result),
+                      call->out);
     write_json_member(",", "text", text, call->out);
     write_storage_problems_json(problems, count, call->out);
     return command_call_finish(call, result, "}");
@@ -110,7 +111,7 @@ static int poll_gc_result(struct command_call *call)
     (void)parse_gc_options(call, &options);
     const struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
-        return WORLD_RESULT_FAILED;
+        return WORLD_COMMAND_FAILED;
     world_gc_format_summary(&registry->gc, summary);
     if (registry->gc.is_running) {
         snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.127s",
@@ -120,8 +121,8 @@ static int poll_gc_result(struct command_call *call)
     return write_gc_result(
         call,
         options.should_abort_collection || registry->gc.report.phase == GC_PHASE_DONE
-            ? WORLD_RESULT_DONE
-            : WORLD_RESULT_FAILED,
+            ? WORLD_COMMAND_DONE
+            : WORLD_COMMAND_FAILED,
         summary,
         gc_coordinator_storage_problems(call->context->core, registry->settings.params.name));
 }
@@ -133,12 +134,12 @@ int command_gc_run(struct command_call *call)
     struct err err;
 
     if (!parse_gc_options(call, &options))
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "usage: gc %s; AGE is as 720h, at least 1s",
                                    call->definition->argument_synopsis);
     struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     struct gc_job job = {.settings = registry->settings.gc,
                          .dry_run = options.dry_run,
                          .readonly = options.readonly,
@@ -146,7 +147,7 @@ int command_gc_run(struct command_call *call)
     if (options.untagged_min_age_ns > 0)
         job.settings.untagged_retention_ns = options.untagged_min_age_ns;
     if (options.should_abort_collection && !registry->gc.is_running)
-        return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return write_gc_result(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                "no collection runs on this node", NULL);
     if (options.should_abort_collection) {
         gc_coordinator_abort_collection(core);
@@ -154,7 +155,7 @@ int command_gc_run(struct command_call *call)
         char text[WORLD_GC_SUMMARY_BYTES];
 
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize_text(err.text));
-        return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET, text, NULL);
+        return write_gc_result(call, WORLD_COMMAND_PRECONDITION_UNMET, text, NULL);
     }
     return command_call_set_pending(call, poll_gc_result, GC_COMMAND_TIMEOUT_NS,
                                     "the collector is told");

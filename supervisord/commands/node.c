@@ -19,10 +19,10 @@
 static int poll_operator_state_saved(struct command_call *call)
 {
     if (!call->context->core->world.has_unsaved_overrides)
-        return WORLD_RESULT_DONE;
+        return WORLD_COMMAND_DONE;
     if (!monotime_is_deadline_reached(call->pending_state.deadline, call->now))
         return COMMAND_RESULT_PENDING;
-    return command_call_finish(call, WORLD_RESULT_FAILED,
+    return command_call_finish(call, WORLD_COMMAND_FAILED,
                                "it is not on the disk, and would be forgotten at a restart");
 }
 
@@ -46,7 +46,7 @@ int command_node_pause(struct command_call *call)
 
     if (call->argument_count > 0 &&
         (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is neither a node nor a span; write a span as in 30m",
                                    call->arguments[0]);
     /* If the end time overflows, the pause lasts until it is resumed. */
@@ -74,7 +74,7 @@ static int set_probe_enabled(struct command_call *call, bool should_enable, cons
 
     if (core_operator_set_probe_enabled(call->context->core, name, should_enable, call->uid, &err) <
         0)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "%s", err.text);
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "%s", err.text);
     fprintf(call->out, "probe %s %s\n", name, message);
     return wait_until_operator_state_saved(call);
 }
@@ -179,7 +179,7 @@ static int report_drain_complete(struct command_call *call)
                         ? address_format_host(&status->active_address, address)
                         : "nobody that is heard");
     }
-    return command_call_finish(call, WORLD_RESULT_DONE, "%s after %s; reghactl ready ends it",
+    return command_call_finish(call, WORLD_COMMAND_DONE, "%s after %s; reghactl ready ends it",
                                operator_mode_name(world->overrides.mode),
                                command_call_format_elapsed(call, duration));
 }
@@ -194,12 +194,12 @@ static int poll_drain_progress(struct command_call *call)
     const struct world_lb_port *draining_port = lb_ports_find_draining_port(world, NULL);
 
     if (world->overrides.mode == OPERATOR_MODE_READY)
-        return command_call_finish(call, WORLD_RESULT_FAILED,
+        return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "somebody said that this node is ready");
     if (failed_router && !world->is_override_forced) {
         core_operator_set_mode(call->context->core, call->previous_node_mode, call->uid,
                                call->previous_mode_flags, call->now);
-        return command_call_finish(call, WORLD_RESULT_FAILED, "%s; this node stays as it was: %s",
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "%s; this node stays as it was: %s",
                                    failed_router->handover.failure_reason,
                                    operator_mode_name(call->previous_node_mode));
     }
@@ -235,7 +235,7 @@ static int wait_until_drained(struct command_call *call)
             registry->start_timeout_ns + registry->params.drain_timeout_ns;
         longest_drain_ns = MAX(registry_drain_ns, longest_drain_ns);
     }
-    if (world->lb_count > 0)
+    if (world->lb_port_count > 0)
         longest_drain_ns += world->settings->policy.lb_drain_timeout_ns;
     return command_call_set_pending(
         call, poll_drain_progress, longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS, "it is handed over");
@@ -244,7 +244,7 @@ static int wait_until_drained(struct command_call *call)
 static int start_draining_node(struct command_call *call, enum operator_mode mode, unsigned flags)
 {
     if (!(flags & CORE_OPERATOR_MODE_FORCED) && !can_peers_take_over_all_routers(call))
-        return WORLD_RESULT_PRECONDITION_UNMET;
+        return WORLD_COMMAND_PRECONDITION_UNMET;
     const int result = wait_until_drained(call);
     core_operator_set_mode(call->context->core, mode, call->uid, flags, call->now);
     return result;
@@ -257,7 +257,7 @@ int command_node_drain(struct command_call *call)
     unsigned flags;
 
     if (!parse_drain_flags(call, &flags))
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_MODE_READY)
         return start_draining_node(call, OPERATOR_MODE_DRAINED, flags);
     /*
@@ -266,37 +266,38 @@ int command_node_drain(struct command_call *call)
      */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);
-    return command_call_finish(call, WORLD_RESULT_DONE, "this node is %s already",
+    return command_call_finish(call, WORLD_COMMAND_DONE, "this node is %s already",
                                operator_mode_name(mode));
 }
 
 static int poll_minio_maintenance_query(struct command_call *call)
 {
-    const struct minio_maint_check *reply = &call->context->core->world.minio_maint_check;
+    const struct minio_maintenance_check *reply =
+        &call->context->core->world.minio_maintenance_check;
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
-    if (reply->kind == MINIO_MAINT_PENDING &&
+    if (reply->kind == MINIO_MAINTENANCE_PENDING &&
         !monotime_is_deadline_reached(call->pending_state.deadline, call->now))
         return COMMAND_RESULT_PENDING;
-    if (reply->kind == MINIO_MAINT_WOULD_LOSE_QUORUM)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+    if (reply->kind == MINIO_MAINTENANCE_WOULD_LOSE_QUORUM)
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "MinIO needs this node for its quorum (%s); --force goes on",
                                    detail);
-    if (reply->kind == MINIO_MAINT_DRIVES_HEALING)
+    if (reply->kind == MINIO_MAINTENANCE_DRIVES_HEALING)
         return command_call_finish(
-            call, WORLD_RESULT_PRECONDITION_UNMET,
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
             "MinIO heals drives, and until they are whole no node should leave "
             "(%s); --force goes on",
             detail);
-    if (reply->kind == MINIO_MAINT_NO_SERVER_CONFIGURED)
+    if (reply->kind == MINIO_MAINTENANCE_NO_SERVER_CONFIGURED)
         fputs("MinIO was not asked: no probe of it is configured\n", call->out);
-    else if (reply->kind == MINIO_MAINT_NO_LOCAL_SERVER)
+    else if (reply->kind == MINIO_MAINTENANCE_NO_LOCAL_SERVER)
         fprintf(call->out, "MinIO was not asked: it is not on this node (%s)\n", detail);
-    else if (reply->kind == MINIO_MAINT_ALLOWED)
+    else if (reply->kind == MINIO_MAINTENANCE_ALLOWED)
         fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
     else
         return command_call_finish(
-            call, WORLD_RESULT_PRECONDITION_UNMET,
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
             "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
     return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, 0);
 }
@@ -307,11 +308,11 @@ int command_node_enter_maintenance(struct command_call *call)
     unsigned flags;
 
     if (!parse_drain_flags(call, &flags))
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     if (flags & CORE_OPERATOR_MODE_FORCED)
         return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, flags);
     if (!can_peers_take_over_all_routers(call))
-        return WORLD_RESULT_PRECONDITION_UNMET;
+        return WORLD_COMMAND_PRECONDITION_UNMET;
     maintenance_query_start(&core->maintenance_query, core->world.settings, call->now);
     return command_call_set_pending(call, poll_minio_maintenance_query,
                                     MINIO_MAINTENANCE_QUERY_TIMEOUT_NS, "MinIO is asked");

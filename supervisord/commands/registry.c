@@ -35,16 +35,16 @@ static int poll_restart_progress(struct command_call *call)
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry || !registry->should_run)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "registry %s is no longer to run on this node", name);
     if (registry->status.state == REGISTRY_FAILED)
-        return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s failed: %s", name,
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "registry %s failed: %s", name,
                                    registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_readiness_has_passed_probe(world, registry))
         return update_progress_description(call, registry);
     return command_call_finish(
-        call, WORLD_RESULT_DONE, "registry %s runs again as process %lld, ready after %s", name,
+        call, WORLD_COMMAND_DONE, "registry %s runs again as process %lld, ready after %s", name,
         (long long)registry->status.pid, command_call_format_elapsed(call, duration));
 }
 
@@ -54,14 +54,14 @@ static int restart_registry(struct command_call *call, const struct world_regist
     struct err err;
 
     if (!core->world.processes[WORLD_PROCESS_LAUNCHER].is_connected)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "regha-launcher is away; see journalctl -u regha-launcher");
     if (!registry->should_run)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "registry %s is not to run on this node: %s",
-                                   registry->settings.params.name, registry->decision_reason);
+                                   registry->settings.params.name, registry->run_decision_reason);
     if (core_operator_restart_registry(core, registry->settings.params.name, &err) < 0)
-        return command_call_finish(call, WORLD_RESULT_FAILED, "%s", err.text);
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_restart_progress, RESTART_TIMEOUT_MARGIN_NS);
 }
 
@@ -73,7 +73,7 @@ static int poll_registry_state_change(struct command_call *call)
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry)
-        return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s is gone",
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "registry %s is gone",
                                    call->arguments[0]);
     const bool is_in_desired_state =
         registry->should_run ? registry->status.state == REGISTRY_RUNNING &&
@@ -83,10 +83,10 @@ static int poll_registry_state_change(struct command_call *call)
     if (!is_in_desired_state || world->has_unsaved_overrides)
         return update_progress_description(call, registry);
     return command_call_finish(
-        call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
+        call, WORLD_COMMAND_DONE, "registry %s is %s%s after %s (%s)",
         registry->settings.params.name, registry->should_run ? "running" : "stopped",
         registry->should_be_readonly ? ", read-only" : "",
-        command_call_format_elapsed(call, duration), registry->decision_reason);
+        command_call_format_elapsed(call, duration), registry->run_decision_reason);
 }
 
 int command_registry_run_action(struct command_call *call)
@@ -98,7 +98,7 @@ int command_registry_run_action(struct command_call *call)
     int r;
 
     if (!registry)
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     if (strcmp(action, "restart") == 0)
         return restart_registry(call, registry);
     if (strcmp(action, "stop") == 0)
@@ -114,11 +114,11 @@ int command_registry_run_action(struct command_call *call)
         r = core_operator_set_readonly_override(core, name, OPERATOR_WRITE_OVERRIDE_READWRITE,
                                                 call->uid, &err);
     else
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
                                    action);
     if (r < 0)
-        return command_call_finish(call, WORLD_RESULT_FAILED, "%s", err.text);
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_registry_state_change,
                              STATE_CHANGE_TIMEOUT_MARGIN_NS);
 }
@@ -129,9 +129,9 @@ int command_registry_clear_failures(struct command_call *call)
     const char *name = call->argument_count > 0 ? call->arguments[0] : NULL;
 
     if (name && !command_call_find_registry(call, name))
-        return WORLD_RESULT_USAGE_ERROR;
+        return WORLD_COMMAND_USAGE_ERROR;
     core_operator_clear_registry_failures(core, name, call->uid);
-    return command_call_finish(call, WORLD_RESULT_DONE, "what failed here is forgotten%s",
+    return command_call_finish(call, WORLD_COMMAND_DONE, "what failed here is forgotten%s",
                                operator_is_paused(&core->world.overrides, core->world.wall_ns)
                                    ? "; this node is judged anew after the pause"
                                    : "");

@@ -71,7 +71,8 @@ static void handle_forwarded_command_reply(void *owner, const struct request_rep
         return;
     }
     forwarded->is_answered = true;
-    forwarded->result = reply->result < WORLD_RESULT_COUNT ? reply->result : WORLD_RESULT_FAILED;
+    forwarded->result =
+        reply->result < WORLD_COMMAND_RESULT_COUNT ? reply->result : WORLD_COMMAND_FAILED;
     if (reply->result >= 0)
         copy_reply_text(reply, forwarded->call->out);
 }
@@ -80,25 +81,25 @@ static int report_forwarding_failure(struct command_call *call, const char *name
 {
     switch (error_number) {
     case ETIMEDOUT:
-        return command_call_finish(call, WORLD_RESULT_TIMEOUT,
+        return command_call_finish(call, WORLD_COMMAND_TIMEOUT,
                                    "%s did not answer in time; whether it did it is not known",
                                    name);
     case EOPNOTSUPP:
-        return command_call_finish(call, WORLD_RESULT_FAILED,
+        return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "%s cannot do that: its version does not know it", name);
     case EPROTONOSUPPORT:
         return command_call_finish(
-            call, WORLD_RESULT_PRECONDITION_UNMET,
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
             "%s cannot be asked: its version and this one do not understand each other", name);
     case EPROTO:
         return command_call_finish(
-            call, WORLD_RESULT_PRECONDITION_UNMET,
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
             "%s cut the connection: it has another cluster key, or other nodes", name);
     case ENOKEY:
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "%s cannot be asked: there is no cluster key here", name);
     default:
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s cannot be asked: %s",
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s cannot be asked: %s",
                                    name, strerror(error_number));
     }
 }

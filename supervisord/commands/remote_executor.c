@@ -34,7 +34,7 @@ static bool reply_unless_command_pending(struct remote_executor *executor,
 {
     if (result == COMMAND_RESULT_PENDING)
         return true;
-    send_reply(executor, slot->call_id, result < 0 ? WORLD_RESULT_DONE : result,
+    send_reply(executor, slot->call_id, result < 0 ? WORLD_COMMAND_DONE : result,
                slot->call.output_text ? slot->call.output_text : "");
     command_cleanup(&slot->call);
     slot->call_id = 0;
@@ -84,11 +84,11 @@ static void handle_request(void *owner, const struct incoming_request *request, 
     size_t offset = 0;
 
     if (request->body_bytes >= CONTROL_LINE_MAX_BYTES) {
-        send_reply(executor, request->call_id, WORLD_RESULT_USAGE_ERROR, "the line is too long\n");
+        send_reply(executor, request->call_id, WORLD_COMMAND_USAGE_ERROR, "the line is too long\n");
         return;
     }
     if (!slot) {
-        send_reply(executor, request->call_id, WORLD_RESULT_FAILED,
+        send_reply(executor, request->call_id, WORLD_COMMAND_FAILED,
                    "too much is being done for other nodes\n");
         return;
     }
@@ -99,7 +99,7 @@ static void handle_request(void *owner, const struct incoming_request *request, 
     if (line_parse_next_command(slot->line, request->body_bytes, &offset, &command) !=
             LINE_PARSE_OK ||
         offset < request->body_bytes || command.count == 0) {
-        send_reply(executor, request->call_id, WORLD_RESULT_USAGE_ERROR,
+        send_reply(executor, request->call_id, WORLD_COMMAND_USAGE_ERROR,
                    "that is not done for other nodes\n");
         return;
     }

@@ -128,7 +128,7 @@ static void queue_error_reply(struct session *session, const char *message)
     const int bytes = snprintf(text, sizeof(text), "%s\n", message);
 
     command_count_invalid_input(session->call.context);
-    queue_reply(session, text, (size_t)bytes, WORLD_RESULT_USAGE_ERROR);
+    queue_reply(session, text, (size_t)bytes, WORLD_COMMAND_USAGE_ERROR);
 }
 
 /* Queues the command's reply. Does nothing for COMMAND_PENDING and COMMAND_NO_REPLY. */

@@ -79,9 +79,9 @@ int command_support_dump(struct command_call *call, const struct command_definit
         write_support_dump(call, commands, count, out);
     if (!out || fclose(out) != 0) {
         free(text);
-        return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "out of memory");
     }
     redact_write(text, call->out);
     free(text);
-    return WORLD_RESULT_DONE;
+    return WORLD_COMMAND_DONE;
 }

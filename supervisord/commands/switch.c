@@ -23,7 +23,7 @@ struct switchover_options {
 
 static int report_usage_error(struct command_call *call)
 {
-    return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: %s %s",
+    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s",
                                call->definition->name, call->definition->argument_synopsis);
 }
 
@@ -42,18 +42,18 @@ static int parse_switchover_options(struct command_call *call, struct switchover
         } else if (strcmp(argument, "--force") == 0 && has_next_argument) {
             options->is_forced = true;
             options->force_reason_args = call->arguments + i + 1;
-            return WORLD_RESULT_DONE; /* All remaining arguments are the reason. */
+            return WORLD_COMMAND_DONE; /* All remaining arguments are the reason. */
         } else if (strcmp(argument, "to") == 0 && has_next_argument) {
             options->target_node = command_remote_find_node(world, call->arguments[++i]);
             if (options->target_node < 0)
-                return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                            "there is no node \"%.40s\"; see show nodes",
                                            call->arguments[i]);
         } else {
             return report_usage_error(call);
         }
     }
-    return WORLD_RESULT_DONE;
+    return WORLD_COMMAND_DONE;
 }
 
 /*
@@ -93,7 +93,7 @@ static int report_unknown_router(struct command_call *call, const char *name)
     for (size_t i = 0; i < world->router_count; i++)
         nearest_name =
             edit_distance_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
-    return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                "there is no virtual router \"%.40s\"%s%s", name,
                                nearest_name ? ", the nearest name is " : "; see show routers",
                                nearest_name ? nearest_name : "");
@@ -122,7 +122,8 @@ static const char *get_handover_blocked_reason(const struct command_call *call,
                                                const struct world_node *node, bool is_forced)
 {
     const struct world *world = &call->context->core->world;
-    const char *reason = world_candidate_blocked_reason(world, router, node, is_forced, call->now);
+    const char *reason =
+        world_candidate_takeover_blocker(world, router, node, is_forced, call->now);
 
     /*
      * A switchover also rejects a node whose registry configuration differs. A drain does not,
@@ -203,7 +204,7 @@ static int start_handover(struct command_call *call, struct world_router *router
     struct err err;
 
     if (core_handover_begin(call->context->core, router, &handover, call->now, &err) < 0)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
     if (options->is_forced)
         log_forced_failover(call, options, target);
     return command_call_set_pending(call, poll_handover_progress, COMMAND_REMOTE_TIMEOUT_NS,
@@ -218,24 +219,24 @@ static int hand_over_active_router(struct command_call *call, struct world_route
     char group[SYNC_GROUP_SUFFIX_TEXT_BYTES];
 
     if (options->target_node != HANDOVER_ANY_NODE && world->nodes[options->target_node]->is_local)
-        return command_call_finish(call, WORLD_RESULT_DONE, "%s holds virtual router %s already",
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s holds virtual router %s already",
                                    world->nodes[options->target_node]->settings.name,
                                    options->router_name);
     if (operator_is_paused(&world->overrides, world->wall_ns) && !options->is_forced)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "this node is paused: nothing changes by itself; see resume");
     const int target = choose_handover_target(call, router, options);
     if (target < 0)
-        return WORLD_RESULT_PRECONDITION_UNMET;
+        return WORLD_COMMAND_PRECONDITION_UNMET;
     const char *target_name = world->nodes[target]->settings.name;
     if (would_preempt_after_handover(world, router, target) && !options->is_forced)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "%s would not keep it: preempt is set, and this node has the "
                                    "higher priority; drain it instead",
                                    target_name);
     if (options->is_dry_run)
         return command_call_finish(
-            call, WORLD_RESULT_DONE,
+            call, WORLD_COMMAND_DONE,
             "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
             options->router_name, format_sync_group_suffix(world, router, group), target_name,
             options->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
@@ -252,13 +253,13 @@ static int run_or_forward_switchover(struct command_call *call,
         return report_unknown_router(call, options->router_name);
     const int active_node = find_active_node(world, router);
     if (active_node < 0)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "no node is known to hold virtual router %s; see show routers",
                                    options->router_name);
     if (world->nodes[active_node]->is_local)
         return hand_over_active_router(call, router, options);
     if (call->is_from_other_node)
-        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "virtual router %s is not held here any more",
                                    options->router_name);
     return command_remote_forward(call, active_node);
@@ -269,9 +270,9 @@ int command_switch_run_switchover(struct command_call *call)
     struct switchover_options options;
     const int result = parse_switchover_options(call, &options);
 
-    if (result == WORLD_RESULT_DONE && options.is_forced)
+    if (result == WORLD_COMMAND_DONE && options.is_forced)
         return report_usage_error(call);
-    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &options) : result;
+    return result == WORLD_COMMAND_DONE ? run_or_forward_switchover(call, &options) : result;
 }
 
 int command_switch_force_failover(struct command_call *call)
@@ -279,10 +280,10 @@ int command_switch_force_failover(struct command_call *call)
     struct switchover_options options;
     const int result = parse_switchover_options(call, &options);
 
-    if (result == WORLD_RESULT_DONE &&
+    if (result == WORLD_COMMAND_DONE &&
         (!options.is_forced || options.force_reason_args[0][0] == '\0' || options.is_dry_run))
         return report_usage_error(call);
-    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &options) : result;
+    return result == WORLD_COMMAND_DONE ? run_or_forward_switchover(call, &options) : result;
 }
 
 /*
@@ -305,7 +306,7 @@ static int report_handover_failure(struct command_call *call, const struct world
     const int target_node = handover_destination_node(&router->handover);
 
     return command_call_finish(
-        call, WORLD_RESULT_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
+        call, WORLD_COMMAND_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
         target_node >= 0 ? " to " : "",
         target_node >= 0 ? call->context->core->world.nodes[target_node]->settings.name : "",
         was_rolled_back ? "was rolled back" : "failed", router->handover.failure_reason,
@@ -323,11 +324,11 @@ static int report_handover_done(struct command_call *call, const struct world_ro
     command_call_format_elapsed(call, duration);
     if (!is_confirmed)
         return command_call_finish(
-            call, WORLD_RESULT_FAILED,
+            call, WORLD_COMMAND_FAILED,
             "virtual router %s left this node %s ago, and %s does not say that it serves",
             call->arguments[0], duration, target_name);
     return command_call_finish(
-        call, WORLD_RESULT_DONE,
+        call, WORLD_COMMAND_DONE,
         "virtual router %s%s is held by %s after %s, %s; what served here has ended",
         call->arguments[0], format_sync_group_suffix(world, router, group), target_name, duration,
         router->handover.is_successor_verified ? "which answers a read through the address"
@@ -340,7 +341,7 @@ static int poll_handover_progress(struct command_call *call)
     const struct world_router *router = find_sync_group_leader(world, call->arguments[0]);
 
     if (!router || router->handover.started_at.ns < call->started_at.ns)
-        return command_call_finish(call, WORLD_RESULT_FAILED,
+        return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "virtual router %s is gone from the configuration",
                                    call->arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)

@@ -22,10 +22,10 @@ int command_table_run_show_command(struct command_call *call)
 
     if (r < 0)
         return command_call_finish(
-            call, r == -ENOMEM ? WORLD_RESULT_FAILED : WORLD_RESULT_USAGE_ERROR, "%s", err.text);
+            call, r == -ENOMEM ? WORLD_COMMAND_FAILED : WORLD_COMMAND_USAGE_ERROR, "%s", err.text);
     if (call->wants_json)
         fputc('\n', call->out);
-    return WORLD_RESULT_DONE;
+    return WORLD_COMMAND_DONE;
 }
 
 /*
@@ -66,11 +66,11 @@ static int run_help(struct command_call *call)
         fprintf(call->out, "%-24s  %s\n", synopsis, command->help);
     }
     if (count == 0)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "no command begins so; try: help");
     if (call->argument_count > 0)
-        return WORLD_RESULT_DONE;
-    return command_call_finish(call, WORLD_RESULT_DONE,
+        return WORLD_COMMAND_DONE;
+    return command_call_finish(call, WORLD_COMMAND_DONE,
                                "Words of show may be cut short; -j after them gives JSON; ';' "
                                "separates commands.");
 }
@@ -92,7 +92,8 @@ static int run_set_exit_status_option(struct command_call *call)
     const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
 
     if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
-        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off");
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
+                                   "usage: set exit-status on|off");
     call->prints_exit_status = is_enabled;
     return COMMAND_RESULT_NO_REPLY;
 }
@@ -122,7 +123,7 @@ static int run_nagios_check(struct command_call *call)
         active_count +=
             world->routers[i]->has_vrrp_status && world->routers[i]->status.state == VRRP_ACTIVE;
     return command_call_finish(call, health_level, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
-                               state_names[health_level], world_overall_state_name(world),
+                               state_names[health_level], world_overall_vrrp_state_name(world),
                                worst_issue.message[0] ? ": " : "", worst_issue.message,
                                active_count, world->router_count);
 }
@@ -133,18 +134,18 @@ static int run_clear_counters(struct command_call *call)
         error_counters_take_snapshot(&call->context->core->world);
 
     if (!baseline)
-        return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "out of memory");
     error_counters_free_snapshot(call->context->error_counts_at_last_clear);
     call->context->error_counts_at_last_clear = baseline;
-    return command_call_finish(call, WORLD_RESULT_DONE,
+    return command_call_finish(call, WORLD_COMMAND_DONE,
                                "show errors counts from now on; metrics go on");
 }
 
 static int run_config_check(struct command_call *call)
 {
     if (core_check_config(call->context->core, call->out) < 0)
-        return WORLD_RESULT_FAILED;
-    return command_call_finish(call, WORLD_RESULT_DONE, "the configuration file is right");
+        return WORLD_COMMAND_FAILED;
+    return command_call_finish(call, WORLD_COMMAND_DONE, "the configuration file is right");
 }
 
 static int run_reload(struct command_call *call)
@@ -153,14 +154,14 @@ static int run_reload(struct command_call *call)
     struct err err = {""};
 
     if (core_reload_config(core, call->now, &err) == 0)
-        return command_call_finish(call, WORLD_RESULT_DONE,
+        return command_call_finish(call, WORLD_COMMAND_DONE,
                                    "the configuration has been read and applied");
-    const char *errors = core->world.reload.errors;
+    const char *errors = core->world.reload_stats.errors;
     if (errors && errors[0])
         fputs(errors, call->out);
     else
         fprintf(call->out, "%s\n", err.text);
-    return command_call_finish(call, WORLD_RESULT_FAILED,
+    return command_call_finish(call, WORLD_COMMAND_FAILED,
                                "refused; the former configuration runs on");
 }
 

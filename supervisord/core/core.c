@@ -108,7 +108,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     return 0;
 }
 
-static void save_reload_errors(struct world_reload *reload, struct memory_stream *errors)
+static void save_reload_errors(struct world_reload_stats *reload, struct memory_stream *errors)
 {
     free(reload->errors);
     reload->errors = errors->text;
@@ -117,7 +117,7 @@ static void save_reload_errors(struct world_reload *reload, struct memory_stream
 
 static void record_reload_result(struct core *core, bool succeeded, struct monotime now)
 {
-    struct world_reload *reload = &core->world.reload;
+    struct world_reload_stats *reload = &core->world.reload_stats;
     const struct journal_entry entry = {
         WORLD_EVENT_RELOAD, succeeded ? LOG_LEVEL_INFO : LOG_LEVEL_ERR, core->world.settings_path,
         "", succeeded ? "applied" : "refused"};
@@ -125,7 +125,7 @@ static void record_reload_result(struct core *core, bool succeeded, struct monot
     reload->attempt_count++;
     reload->failure_count += !succeeded;
     reload->last_succeeded = succeeded;
-    reload->last_wall_ns = wall_clock_ns();
+    reload->last_attempt_wall_ns = wall_clock_ns();
     journal_add(&core->world, now, &entry, "%s",
                 succeeded ? "read again" : "the old configuration goes on");
 }
@@ -148,7 +148,7 @@ int core_reload_config(struct core *core, struct monotime now, struct err *err)
     else
         r = apply_settings(core, settings, err);
     record_reload_result(core, r == 0, now);
-    save_reload_errors(&core->world.reload, &errors);
+    save_reload_errors(&core->world.reload_stats, &errors);
     free(errors.text);
     return r;
 }
@@ -206,7 +206,7 @@ void core_recompute_default_settings(struct core *core, struct monotime now)
             now);
     } else if (r < 0) {
         log_defaults_update_postponed(core, errors.text, now);
-        save_reload_errors(&core->world.reload, &errors);
+        save_reload_errors(&core->world.reload_stats, &errors);
     } else if (apply_settings(core, settings, &err) < 0) {
         log_defaults_update_postponed(core, err.text, now);
     }
@@ -256,7 +256,7 @@ static void notify_systemd_status(struct core *core)
                               "waits: none of the nodes' addresses is on this host");
     else
         systemd_notify_status(&core->systemd_notifier, "%s, %zu of %zu registries running",
-                              world_overall_state_name(world), running_count,
+                              world_overall_vrrp_state_name(world), running_count,
                               world->registry_count);
 }
 
@@ -268,12 +268,12 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     core->world.wall_ns = wall_clock_ns();
     core_operator_handle_clock_jump(core, core->world.wall_ns, now);
     process_read_stats(core->loop, &state);
-    core->world.processes[WORLD_PROCESS_REGHAD].state = state;
+    core->world.processes[WORLD_PROCESS_REGHAD].stats = state;
     host_watch_poll_missing_address(core);
     storage_watch_rerun_due_probes(core, now);
     gc_coordinator_run_periodic_checks(core, now);
     other_vrrp_daemon_poll(core, now);
-    saved_rules_poll(&core->world.saved_rules, now);
+    boot_ruleset_poll(&core->world.boot_ruleset, now);
     reports_expire_stale_vrrp_states(core, now);
     /*
      * Force a reconciliation on every tick, which also refreshes the status sent to the other
@@ -389,7 +389,7 @@ static void init_runtime_state(struct core *core, const char *path)
     core->world.settings_path = path;
     core->world.started_at = core->probes_started_at;
     core->world.started_wall_ns = core->world.wall_ns = wall_clock_ns();
-    core->world.reload.last_succeeded = true;
+    core->world.reload_stats.last_succeeded = true;
     core->world.processes[WORLD_PROCESS_REGHAD].is_connected = true;
     core->world.processes[WORLD_PROCESS_REGHAD].connection_changed_at = core->probes_started_at;
 }
@@ -470,8 +470,8 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
         settings_free(settings);
         return r;
     }
-    maintenance_query_init(&core->maintenance_query, loop, &core->world.minio_maint_check);
-    saved_rules_init(&core->world.saved_rules, loop);
+    maintenance_query_init(&core->maintenance_query, loop, &core->world.minio_maintenance_check);
+    boot_ruleset_init(&core->world.boot_ruleset, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, core->probes_started_at);
@@ -503,11 +503,11 @@ void core_close(struct core *core)
         probe_set_free(core->world.probes);
     core_operator_fini(core);
     maintenance_query_fini(&core->maintenance_query);
-    saved_rules_fini(&core->world.saved_rules);
+    boot_ruleset_fini(&core->world.boot_ruleset);
     runtime_state_free(core);
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
     explicit_bzero(&core->registry_cache, sizeof(core->registry_cache));
     explicit_bzero(&core->sent_heartbeat_config, sizeof(core->sent_heartbeat_config));
-    free(core->world.reload.errors);
+    free(core->world.reload_stats.errors);
     free(core->world.events);
 }

@@ -135,7 +135,7 @@ static bool build_registry_hook_message(const struct world *world,
  * (0 or 1), or -1 if the channel is lost.
  */
 static int send_hook_message_if_changed(struct core *core, const struct registry_hook_goal *message,
-                                        struct world_hook_dispatch *hooks, bool resend_unchanged)
+                                        struct world_hook_tracker *hooks, bool resend_unchanged)
 {
     if (!resend_unchanged && hooks->is_goal_sent &&
         memcmp(message, &hooks->last_goal, sizeof(*message)) == 0)
@@ -154,7 +154,7 @@ static int send_registry_hook_messages(struct core *core, bool resend_unchanged)
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
-        struct world_hook_dispatch *hooks = &registry->hooks;
+        struct world_hook_tracker *hooks = &registry->hooks;
         struct registry_hook_goal message;
 
         if (registry->has_launcher_status)
@@ -177,7 +177,7 @@ int hooks_send_states_to_launcher(struct core *core, bool resend_unchanged)
 
     for (size_t i = 0; sent_count >= 0 && i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
-        struct world_hook_dispatch *hooks = &router->hooks;
+        struct world_hook_tracker *hooks = &router->hooks;
         struct registry_hook_goal message;
 
         if (is_second_of_dual_stack_pair(router, &core->world))

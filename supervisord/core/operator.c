@@ -10,7 +10,8 @@
 static void handle_save_result(void *owner, int result, struct monotime now)
 {
     struct core *core = owner;
-    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", "not kept"};
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR_OVERRIDE, LOG_LEVEL_ERR, "", "",
+                                        "not kept"};
 
     core->world.has_unsaved_overrides = result < 0;
     core->world.are_saved_overrides_lost &= result < 0;
@@ -33,7 +34,7 @@ static void save_overrides(struct core *core, struct monotime now)
 void core_operator_load_overrides(struct core *core, const char *path)
 {
     struct world *world = &core->world;
-    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", ""};
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR_OVERRIDE, LOG_LEVEL_ERR, "", "", ""};
     struct err err;
 
     if (!path)
@@ -75,7 +76,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
                             struct monotime now)
 {
     struct operator_overrides *overrides = &core->world.overrides;
-    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "",
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR_OVERRIDE, LOG_LEVEL_INFO, "",
                                         operator_mode_name(overrides->mode),
                                         operator_mode_name(mode)};
 
@@ -100,7 +101,7 @@ void core_operator_set_pause_deadline(struct core *core, int64_t until_wall_ns, 
                                       struct monotime now)
 {
     struct operator_overrides *overrides = &core->world.overrides;
-    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "", "",
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR_OVERRIDE, LOG_LEVEL_INFO, "", "",
                                         until_wall_ns != 0 ? "paused" : "resumed"};
 
     overrides->paused_until_wall_ns = until_wall_ns;
@@ -136,7 +137,8 @@ get_or_add_registry_override(struct core *core, const char *name, uid_t uid, str
 static void log_action_and_save_overrides(struct core *core, const char *name, const char *action,
                                           uid_t uid)
 {
-    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, name, "", action};
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR_OVERRIDE, LOG_LEVEL_INFO, name, "",
+                                        action};
     const struct monotime now = monotime_now();
 
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
@@ -196,8 +198,8 @@ int core_operator_set_probe_enabled(struct core *core, const char *name, bool en
 
 void core_operator_clear_registry_failures(struct core *core, const char *name, uid_t uid)
 {
-    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, name ? name : "", "",
-                                        "failures cleared"};
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR_OVERRIDE, LOG_LEVEL_INFO,
+                                        name ? name : "", "", "failures cleared"};
     const struct monotime now = monotime_now();
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
@@ -206,8 +208,9 @@ void core_operator_clear_registry_failures(struct core *core, const char *name, 
         if (!registry->tracked_router ||
             (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        failover_clear_registry_failure(&registry->tracked_router->group_leader->role_memory,
-                                        &registry->recovery, now);
+        failover_clear_registry_failure(
+            &registry->tracked_router->group_leader->eligibility_history,
+            &registry->recovery_attempts, now);
         registry->failed_at = (struct monotime){0};
         /* Restart the registry if the launcher has stopped retrying it. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;

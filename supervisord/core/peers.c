@@ -179,9 +179,9 @@ static void add_lb_ports_to_status(const struct core *core, struct peer_status *
     const struct world *world = &core->world;
 
     status->lb_ports_not_ready = !core->has_ever_sent_lb_state;
-    for (size_t i = 0; i < world->lb_count; i++) {
+    for (size_t i = 0; i < world->lb_port_count; i++) {
         const struct peer_status_lb_port *report =
-            &world->lb_ports[i].nodes[world->settings->self_index].report;
+            &world->lb_ports[i].nodes[world->settings->self_index].port_status;
 
         if (report->address.family != 0)
             status->lb_ports[status->lb_port_count++] = *report;
@@ -396,7 +396,7 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
 
     if (!node)
         return;
-    world_node_update(node, state, now);
+    world_node_apply_peer_state(node, state, now);
     if (node->is_local)
         return;
     breakers_handle_node_heartbeat_state(core, state, now);
@@ -405,7 +405,7 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
     node->is_reachable = state->is_reachable;
     node->is_shutting_down = state->is_shutting_down;
     node->last_seen_at = (struct monotime){state->last_heartbeat_ns};
-    node->reachable_changed_at = (struct monotime){state->reachable_changed_ns};
+    node->reachability_changed_at = (struct monotime){state->reachable_changed_ns};
     node->vrrp_state = get_peer_vrrp_state(core, state);
     if (reachability_changed && (node->is_reachable || state->last_heartbeat_ns != 0))
         log_node_reachability(core, node, state->is_shutting_down, now);

@@ -32,7 +32,7 @@
 static struct vrrp_goal build_router_desired_state(const struct core *core,
                                                    const struct world_router *router)
 {
-    const struct failover_decision *verdict = &router->role_verdict;
+    const struct failover_decision *verdict = &router->eligibility_verdict;
     struct vrrp_goal goal = {
         .params = router->settings.params,
         .priority = verdict->priority,
@@ -208,11 +208,11 @@ static void log_failover_decision(struct core *core, struct world_router *router
                                   const struct collected_failover_inputs *failover_inputs,
                                   const struct failover_decision *verdict, struct monotime now)
 {
-    const struct failover_decision *previous_verdict = &router->role_verdict;
+    const struct failover_decision *previous_verdict = &router->eligibility_verdict;
     const char *cause_name = policy_inputs_get_decision_cause_name(failover_inputs, verdict);
     const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
-        WORLD_EVENT_ROLE_DECISION,
+        WORLD_EVENT_ELIGIBILITY_DECISION,
         verdict->cause > FAILOVER_REASON_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, failover_reason_text(previous_verdict->cause),
         failover_reason_text(verdict->cause)};
@@ -243,7 +243,7 @@ static void record_failover_decision(struct core *core, struct world_router *rou
                                      const struct collected_failover_inputs *failover_inputs,
                                      const struct failover_decision *verdict, struct monotime now)
 {
-    const struct failover_decision *previous_verdict = &router->role_verdict;
+    const struct failover_decision *previous_verdict = &router->eligibility_verdict;
     const char *cause_name = policy_inputs_get_decision_cause_name(failover_inputs, verdict);
 
     router->is_eligible = is_eligible_as_successor(verdict);
@@ -254,7 +254,7 @@ static void record_failover_decision(struct core *core, struct world_router *rou
     if (verdict->cause != previous_verdict->cause ||
         verdict->may_become_active != previous_verdict->may_become_active)
         log_failover_decision(core, router, failover_inputs, verdict, now);
-    router->role_verdict = *verdict;
+    router->eligibility_verdict = *verdict;
 }
 
 /*
@@ -288,7 +288,7 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
 {
     const char *name = registry->settings.params.name;
     const bool is_readonly_for_gc =
-        world_gc_pause_has_effect(&core->world.gc_pause, name, WORLD_GC_PAUSE_READONLY);
+        world_gc_pause_has_effect(&core->world.gc_pause, name, WORLD_GC_PAUSE_MAKES_READONLY);
     const bool readonly =
         is_readonly_for_gc || should_registry_be_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
@@ -322,10 +322,11 @@ static void adopt_existing_readonly_mode(struct world_router *router,
          registry_index++) {
         struct world_registry *registry = failover_inputs->registries[registry_index];
 
-        if (registry->is_readonly_mode_synced || !registry->has_launcher_status)
+        if (registry->is_readonly_mode_adopted || !registry->has_launcher_status)
             continue;
-        registry->is_readonly_mode_synced = true;
-        router->role_memory.is_readonly |= registry->status.readonly && registry->status.pid != 0;
+        registry->is_readonly_mode_adopted = true;
+        router->eligibility_history.is_readonly |=
+            registry->status.readonly && registry->status.pid != 0;
     }
 }
 
@@ -369,17 +370,17 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
         .is_router_state_known = router->is_initial_state_known,
         .is_election_pending =
             router->status.state != VRRP_ACTIVE && router->status.active_address.family == 0,
-        .is_in_startup_wait = router->role_verdict.cause == FAILOVER_REASON_STARTING,
-        .is_active_or_taking_over = router->role_verdict.should_run_registries,
-        .may_become_active = router->role_verdict.may_become_active,
-        .is_stopped_for_storage = router->role_verdict.is_stopped_for_storage,
+        .is_in_startup_wait = router->eligibility_verdict.cause == FAILOVER_REASON_STARTING,
+        .is_active_or_taking_over = router->eligibility_verdict.should_run_registries,
+        .may_become_active = router->eligibility_verdict.may_become_active,
+        .is_stopped_for_storage = router->eligibility_verdict.is_stopped_for_storage,
         .was_recently_active =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
              !monotime_is_deadline_reached(
                  monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
         .is_config_pending = !registry->is_config_read && !world_has_bad_registry_config(registry),
-        .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_start_bundle_known,
+        .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_startup_bundle_known,
         .is_stopped_for_gc = world_gc_pause_has_effect(
             &core->world.gc_pause, registry->settings.params.name, WORLD_GC_PAUSE_STOPS_REGISTRY),
         .is_stopped_by_operator =
@@ -415,8 +416,8 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
     const struct world_router *router = registry->tracked_router->group_leader;
     const char *name = registry->settings.params.name,
                *router_name = registry->settings.router_name;
-    char *text = registry->decision_reason;
-    const size_t size_bytes = sizeof(registry->decision_reason);
+    char *text = registry->run_decision_reason;
+    const size_t size_bytes = sizeof(registry->run_decision_reason);
 
     switch (reason) {
     case RUN_REASON_STOPPED_FOR_GC:
@@ -452,7 +453,8 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
         snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
                  router_name, vrrp_message_state_name(router->status.state),
-                 router->role_verdict.is_stopped_for_storage ? "; the storage is out of order"
+                 router->eligibility_verdict.is_stopped_for_storage
+                     ? "; the storage is out of order"
                  : registry->config_error[0] ? "; its configuration cannot be understood"
                                              : "");
         return;
@@ -482,7 +484,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     const bool is_active = router->status.state == VRRP_ACTIVE;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
-    const struct monotime last_restart_at = registry->purging_restart_at;
+    const struct monotime last_restart_at = registry->purge_switch_restart_at;
     const struct monotime router_state_since = {router->status.state_changed_ns};
     const struct run_policy_upload_purge_inputs purging_inputs = {
         .mode = registry->settings.mode,
@@ -501,7 +503,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         run_policy_must_disable_upload_purge(registry->settings.mode, is_active);
     if (run_policy_needs_restart_for_upload_purge(&purging_inputs, now, &next_check_at)) {
         registry->restart_serial++;
-        registry->purging_restart_at = now;
+        registry->purge_switch_restart_at = now;
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
                     is_active ? "this registry" : "that of another node");
     }
@@ -524,7 +526,7 @@ static void restart_registry_if_cache_setting_differs(struct core *core,
     if (!registry->has_launcher_status || !registry->should_run ||
         !registry->settings.is_config_parsed || status->state != REGISTRY_RUNNING ||
         status->disable_descriptor_cache == registry->settings.is_cache_disabled ||
-        status->pid == registry->cache_restart_pid ||
+        status->pid == registry->cache_switch_pid ||
         operator_is_paused(&core->world.overrides, core->world.wall_ns))
         return;
     if (lb_ports_have_recent_traffic(&core->world, registry, now)) {
@@ -534,7 +536,7 @@ static void restart_registry_if_cache_setting_differs(struct core *core,
                              monotime_min(core->evaluation_timer.deadline, retry_at));
         return;
     }
-    registry->cache_restart_pid = status->pid;
+    registry->cache_switch_pid = status->pid;
     registry->restart_serial++;
     journal_add(&core->world, now, &entry, "restarted %s its blob descriptor cache",
                 registry->settings.is_cache_disabled ? "without" : "with");
@@ -552,7 +554,7 @@ static void copy_sync_group_failover_decision(struct world_router *router)
     router->eligibility_cause = group_leader->eligibility_cause;
     memcpy(router->ineligible_reason, group_leader->ineligible_reason,
            sizeof(router->ineligible_reason));
-    router->role_verdict = group_leader->role_verdict;
+    router->eligibility_verdict = group_leader->eligibility_verdict;
 }
 
 static void evaluate_router(struct core *core, struct world_router *router, struct monotime now)
@@ -568,7 +570,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     core_preempt_start_handover_if_due(core, router, now);
     core_handover_advance(core, router, &failover_inputs, now);
     const struct failover_decision verdict =
-        failover_evaluate(&failover_inputs.inputs, &router->role_memory, now);
+        failover_evaluate(&failover_inputs.inputs, &router->eligibility_history, now);
     record_failover_decision(core, router, &failover_inputs, &verdict, now);
     apply_failover_decision_to_registries(core, &failover_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->evaluation_timer,
@@ -594,7 +596,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         probe_set_update_applicability(
             probes, i,
             world_readiness_should_run_probe(&core->world, params->name) &&
-                world_readiness_may_probe_write(&core->world, params),
+                world_readiness_is_write_probe_allowed(&core->world, params),
             now);
     }
     for (size_t i = 0; i < core->world.registry_count; i++) {

@@ -59,15 +59,15 @@ static void handle_process_stats(struct core *core, enum world_process_kind proc
 {
     struct world_process *process = &core->world.processes[process_kind];
 
-    if (process->state.pid != 0 && (process->state.pid != stats->pid ||
-                                    process->state.started_at_ns != stats->started_at_ns)) {
+    if (process->stats.pid != 0 && (process->stats.pid != stats->pid ||
+                                    process->stats.started_at_ns != stats->started_at_ns)) {
         const struct journal_entry entry = {WORLD_EVENT_PROCESS, LOG_LEVEL_WARNING,
                                             world_process_name(process_kind), "", ""};
         process->restart_count++;
         journal_add(&core->world, now, &entry, "was restarted, pid %lld after %lld",
-                    (long long)stats->pid, (long long)process->state.pid);
+                    (long long)stats->pid, (long long)process->stats.pid);
     }
-    process->state = *stats;
+    process->stats = *stats;
 }
 
 /* Reports from regha-vrrp. */
@@ -133,17 +133,17 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
 static void record_unknown_vrid_adverts(struct world *world,
                                         const struct vrrp_unmatched_counters *advert_counters)
 {
-    const size_t capacity = ARRAY_SIZE(world->unmatched_packets);
+    const size_t capacity = ARRAY_SIZE(world->unmatched_counters);
     size_t i = 0;
 
-    while (i < world->unmatched_packets_count &&
-           strcmp(world->unmatched_packets[i].interface, advert_counters->interface) != 0)
+    while (i < world->unmatched_interface_count &&
+           strcmp(world->unmatched_counters[i].interface, advert_counters->interface) != 0)
         i++;
     if (i == capacity)
         return;
-    world->unmatched_packets[i] = *advert_counters;
-    if (i == world->unmatched_packets_count)
-        world->unmatched_packets_count++;
+    world->unmatched_counters[i] = *advert_counters;
+    if (i == world->unmatched_interface_count)
+        world->unmatched_interface_count++;
 }
 
 /*
@@ -204,7 +204,7 @@ static void handle_address_conflict(struct world *world, const struct vrrp_addre
     /* regha-vrrp sends its last conflict report again after reconnecting. */
     const bool is_duplicate = conflict->last_report.detected_ns == report->detected_ns;
     if (!is_duplicate)
-        conflict->previously_seen_ns = conflict->last_report.detected_ns;
+        conflict->previous_report_ns = conflict->last_report.detected_ns;
     conflict->last_report = *report;
     if (is_duplicate ||
         (is_same_host && conflict->logged_at.ns != 0 &&
@@ -272,10 +272,10 @@ static void handle_address_status(struct world *world, const struct kernel_statu
 
     if (!router)
         return;
-    if (router->has_kernel_status)
-        log_address_status_change(world, &router->kernel_status, status, now);
-    router->kernel_status = *status;
-    router->has_kernel_status = true;
+    if (router->has_address_status)
+        log_address_status_change(world, &router->address_status, status, now);
+    router->address_status = *status;
+    router->has_address_status = true;
 }
 
 static void handle_link_status(struct world *world, const struct kernel_link *link)
@@ -338,7 +338,7 @@ static void describe_registry_state_change(const struct world_registry *registry
     else if (status->state == REGISTRY_STOPPING && registry->should_run)
         snprintf(text, size_bytes, "to be started anew");
     else if (status->state == REGISTRY_STOPPING || is_normal_start)
-        snprintf(text, size_bytes, "%s", registry->decision_reason);
+        snprintf(text, size_bytes, "%s", registry->run_decision_reason);
     else
         snprintf(text, size_bytes, "%s", status->detail[0] != '\0' ? status->detail : "as asked");
 }
@@ -549,7 +549,7 @@ void reports_handle_ipc_connection_change(struct core *core, enum world_process_
     if (is_connected)
         return;
     for (size_t i = 0; i < core->world.router_count && process_kind == WORLD_PROCESS_NET; i++)
-        core->world.routers[i]->has_kernel_status = false;
+        core->world.routers[i]->has_address_status = false;
     for (size_t i = 0; i < core->world.registry_count && process_kind == WORLD_PROCESS_LAUNCHER;
          i++)
         core->world.registries[i]->has_launcher_status = false;

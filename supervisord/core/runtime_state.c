@@ -33,9 +33,9 @@ static void free_unused_objects(const struct world *state, const struct world *s
         if (world_find_registry(state_to_keep, registry->settings.params.name) == registry)
             continue;
         for (size_t router = 0; router < state_to_keep->router_count; router++)
-            failover_remove_registry(&state_to_keep->routers[router]->role_memory,
-                                     &registry->recovery);
-        bundle_agreement_free(registry->agreement);
+            failover_remove_registry(&state_to_keep->routers[router]->eligibility_history,
+                                     &registry->recovery_attempts);
+        bundle_agreement_free(registry->bundle_consensus);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
     }
@@ -69,11 +69,11 @@ static bool reuse_or_allocate_registry(const struct world *world,
 
     if (!registry && (registry = calloc(1, sizeof(*registry)))) {
         registry->settings = *object_settings;
-        registry->agreement = bundle_agreement_new(registry);
+        registry->bundle_consensus = bundle_agreement_new(registry);
     }
     if (registry)
         new_state->registries[new_state->registry_count++] = registry;
-    return registry && registry->agreement;
+    return registry && registry->bundle_consensus;
 }
 
 static bool reuse_or_allocate_node(const struct world *world,
@@ -197,13 +197,13 @@ static void copy_sync_group_state(const struct world *new_state)
         struct world_router *router = new_state->routers[i];
 
         if (router->group_leader && router->group_leader != router)
-            router->role_memory = router->group_leader->role_memory;
-        router->role_memory.has_failure_expired = false;
+            router->eligibility_history = router->group_leader->eligibility_history;
+        router->eligibility_history.has_failure_expired = false;
         /*
          * `cause_index` identifies a probe or registry by its position, which the new settings may
          * have changed.
          */
-        router->role_memory.last_verdict.cause_index = -1;
+        router->eligibility_history.last_verdict.cause_index = -1;
     }
 }
 

@@ -33,10 +33,10 @@ static bool has_registry_failed(const struct world *world, const struct world_ro
     return false;
 }
 
-const char *world_candidate_blocked_reason(const struct world *world,
-                                           const struct world_router *group_leader,
-                                           const struct world_node *node, bool is_forced,
-                                           struct monotime now)
+const char *world_candidate_takeover_blocker(const struct world *world,
+                                             const struct world_router *group_leader,
+                                             const struct world_node *node, bool is_forced_takeover,
+                                             struct monotime now)
 {
     const uint8_t router_id = world_sync_group_router_id(group_leader);
 
@@ -49,7 +49,7 @@ const char *world_candidate_blocked_reason(const struct world *world,
     if (node->status.operator_mode != OPERATOR_MODE_READY)
         return node->status.operator_mode == OPERATOR_MODE_DRAINED ? "it is drained"
                                                                    : "it is in maintenance";
-    if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
+    if (is_forced_takeover || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
         return NULL;
     return has_registry_failed(world, group_leader, node) ? "its registry failed there"
                                                           : "it does not say that it is eligible";

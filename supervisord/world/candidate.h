@@ -15,10 +15,10 @@
  * Returns why the node cannot take over, or NULL if it can. With `is_forced`, the node need not be
  * healthy.
  */
-const char *world_candidate_blocked_reason(const struct world *world,
-                                           const struct world_router *group_leader,
-                                           const struct world_node *node, bool is_forced,
-                                           struct monotime now);
+const char *world_candidate_takeover_blocker(const struct world *world,
+                                             const struct world_router *group_leader,
+                                             const struct world_node *node, bool is_forced_takeover,
+                                             struct monotime now);
 
 /*
  * Whether all registries of the sync group are ready for requests on `node`. Registries that an

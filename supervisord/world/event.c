@@ -15,11 +15,11 @@ const char *world_event_kind_name(enum world_event_kind kind)
         [WORLD_EVENT_REGISTRY] = "registry",
         [WORLD_EVENT_PROCESS] = "process",
         [WORLD_EVENT_RELOAD] = "reload",
-        [WORLD_EVENT_ROLE_DECISION] = "decision",
+        [WORLD_EVENT_ELIGIBILITY_DECISION] = "decision",
         [WORLD_EVENT_NODE] = "node",
-        [WORLD_EVENT_OPERATOR] = "operator",
-        [WORLD_EVENT_BREAKER] = "breaker",
-        [WORLD_EVENT_BUNDLE] = "bundle",
+        [WORLD_EVENT_OPERATOR_OVERRIDE] = "operator",
+        [WORLD_EVENT_CIRCUIT_BREAKER] = "breaker",
+        [WORLD_EVENT_CONFIG_BUNDLE] = "bundle",
         [WORLD_EVENT_GC] = "gc",
         [WORLD_EVENT_LB_PORT] = "share",
     };
@@ -42,10 +42,10 @@ static size_t find_slot_to_evict(const struct world *world)
     size_t probe_event_count = 0, oldest_slots[2] = {WORLD_EVENTS_MAX, WORLD_EVENTS_MAX};
 
     for (size_t i = WORLD_EVENTS_MAX; i-- > 0;) {
-        const bool is_probe = world->events[i].kind == WORLD_EVENT_PROBE;
+        const bool is_probe_event = world->events[i].kind == WORLD_EVENT_PROBE;
 
-        probe_event_count += is_probe;
-        oldest_slots[is_probe] = i;
+        probe_event_count += is_probe_event;
+        oldest_slots[is_probe_event] = i;
     }
     return oldest_slots[probe_event_count > WORLD_EVENTS_MAX / 2];
 }
@@ -66,14 +66,14 @@ struct world_event *world_event_add(struct world *world, const struct world_even
     return &world->events[slot];
 }
 
-const struct world_event *world_event_find(const struct world *world, uint64_t max_number)
+const struct world_event *world_event_find(const struct world *world, uint64_t max_sequence_number)
 {
     size_t low = 0, high = count_retained_events(world);
 
     while (low < high) {
         const size_t middle = low + (high - low) / 2;
 
-        if (world->events[middle].number <= max_number)
+        if (world->events[middle].number <= max_sequence_number)
             low = middle + 1;
         else
             high = middle;

@@ -23,13 +23,13 @@ enum world_event_kind {
     WORLD_EVENT_PROCESS,  /* A regha process disconnected or came back. */
     WORLD_EVENT_RELOAD,
     /* Reghad decided whether this node may become Active; the event lists the decision's inputs. */
-    WORLD_EVENT_ROLE_DECISION,
-    WORLD_EVENT_NODE,     /* Another node became reachable or unreachable. */
-    WORLD_EVENT_OPERATOR, /* An operator changed an override on this node. */
-    WORLD_EVENT_BREAKER,  /* A storage peer's circuit breaker opened or closed. */
-    WORLD_EVENT_BUNDLE,   /* A configuration bundle was published, refused or not confirmed. */
-    WORLD_EVENT_LB_PORT,  /* A node joined or left the load balancing of a port. */
-    WORLD_EVENT_GC,       /* Garbage collection found, deleted or kept unreferenced blobs. */
+    WORLD_EVENT_ELIGIBILITY_DECISION,
+    WORLD_EVENT_NODE,              /* Another node became reachable or unreachable. */
+    WORLD_EVENT_OPERATOR_OVERRIDE, /* An operator changed an override on this node. */
+    WORLD_EVENT_CIRCUIT_BREAKER,   /* A storage peer's circuit breaker opened or closed. */
+    WORLD_EVENT_CONFIG_BUNDLE, /* A configuration bundle was published, refused or not confirmed. */
+    WORLD_EVENT_LB_PORT,       /* A node joined or left the load balancing of a port. */
+    WORLD_EVENT_GC,            /* Garbage collection found, deleted or kept unreferenced blobs. */
     WORLD_EVENT_KIND_COUNT,
 };
 
@@ -49,6 +49,6 @@ const char *world_event_kind_name(enum world_event_kind kind);
 struct world_event *world_event_add(struct world *world, const struct world_event *event);
 
 /* Returns the newest retained event whose sequence number is at most `max_number`, or NULL. */
-const struct world_event *world_event_find(const struct world *world, uint64_t max_number);
+const struct world_event *world_event_find(const struct world *world, uint64_t max_sequence_number);
 
 #endif

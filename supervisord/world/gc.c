@@ -28,13 +28,13 @@ static void write_blob_totals(FILE *out, const char *prefix, const struct gc_blo
     write_count_with_noun(out, " in ", totals->blobs, "blob");
 }
 
-static void write_result(FILE *out, const struct gc_report *report, bool dry_run)
+static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_run)
 {
-    const struct gc_blob_totals *freed = dry_run ? &report->garbage : &report->deleted;
+    const struct gc_blob_totals *freed_totals = dry_run ? &report->garbage : &report->deleted;
 
-    write_blob_totals(out, dry_run ? "would free " : "freed ", freed);
-    if (freed->manifests > 0)
-        write_count_with_noun(out, " with ", freed->manifests, "untagged manifest");
+    write_blob_totals(out, dry_run ? "would free " : "freed ", freed_totals);
+    if (freed_totals->manifests > 0)
+        write_count_with_noun(out, " with ", freed_totals->manifests, "untagged manifest");
     write_blob_totals(out, ", of ", &report->stored);
     if (report->pause_count > 0) {
         write_count_with_noun(out, "; ", report->pause_count, "close");
@@ -62,7 +62,7 @@ static void write_summary(FILE *out, const struct world_gc *gc)
         write_blob_totals(out, "to be freed: ", &report->garbage);
         write_blob_totals(out, "; so far ", &report->deleted);
     } else if (report->phase == GC_PHASE_DONE) {
-        write_result(out, report, gc->dry_run);
+        write_gc_result(out, report, gc->dry_run);
     } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted_objects) {
         write_blob_totals(out, "ended after freeing at least ", &report->deleted);
         fprintf(out, ": %s", report->reason);

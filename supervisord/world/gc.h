@@ -20,13 +20,13 @@ struct world_gc {
     int64_t last_success_wall_ns; /* Time of the last successful collection; 0 if none. */
     int64_t next_run_wall_ns;     /* Time of the next scheduled collection; 0 if none. */
     /* Why the scheduled collection is postponed; empty if it is not. */
-    char postponed_reason[ERR_TEXT_BYTES];
+    char postponement_reason[ERR_TEXT_BYTES];
 };
 
 enum world_gc_pause_effect {
     WORLD_GC_PAUSE_DELAYS_SYNS = 1 << 0, /* New connections are delayed by dropping their SYNs. */
     WORLD_GC_PAUSE_STOPS_REGISTRY = 1 << 1,
-    WORLD_GC_PAUSE_READONLY = 1 << 2,
+    WORLD_GC_PAUSE_MAKES_READONLY = 1 << 2,
 };
 
 /*

@@ -17,11 +17,11 @@ static const struct log_format {
     [WORLD_EVENT_REGISTRY] = {"registry", "registry"},
     [WORLD_EVENT_PROCESS] = {"process", "process"},
     [WORLD_EVENT_RELOAD] = {"configuration", "configuration"},
-    [WORLD_EVENT_ROLE_DECISION] = {"decision", "vrouter"},
+    [WORLD_EVENT_ELIGIBILITY_DECISION] = {"decision", "vrouter"},
     [WORLD_EVENT_NODE] = {"node", "peer"},
-    [WORLD_EVENT_OPERATOR] = {"operator command" LOG_ID("an operator spoke"), "object"},
-    [WORLD_EVENT_BREAKER] = {"circuit breaker", "storage"},
-    [WORLD_EVENT_BUNDLE] = {"bundle", "registry"},
+    [WORLD_EVENT_OPERATOR_OVERRIDE] = {"operator command" LOG_ID("an operator spoke"), "object"},
+    [WORLD_EVENT_CIRCUIT_BREAKER] = {"circuit breaker", "storage"},
+    [WORLD_EVENT_CONFIG_BUNDLE] = {"bundle", "registry"},
     [WORLD_EVENT_GC] = {"garbage collection", "registry"},
     [WORLD_EVENT_LB_PORT] = {"shared port", "peer"},
 };
@@ -29,7 +29,7 @@ static const struct log_format {
 /*
  * Returns a quotation mark if the value contains spaces, which would otherwise end the log field.
  */
-static const char *quote_if_needed(const char *value)
+static const char *get_quote_mark(const char *value)
 {
     return strchr(value, ' ') ? "\"" : "";
 }
@@ -37,8 +37,8 @@ static const char *quote_if_needed(const char *value)
 static void write_event_to_log(const struct world_event *event, enum log_level level)
 {
     const struct log_format *log_format = &log_formats[event->kind];
-    const char *from_quote = quote_if_needed(event->from_state),
-               *to_quote = quote_if_needed(event->to_state);
+    const char *from_quote = get_quote_mark(event->from_state),
+               *to_quote = get_quote_mark(event->to_state);
     char quoted_text[sizeof(event->text) * 2];
 
     log_quote(event->text, quoted_text, sizeof(quoted_text));

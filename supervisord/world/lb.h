@@ -22,17 +22,17 @@ struct world_lb_node {
      * The node's last status for this port; for the local node, the status that we send to the
      * others.
      */
-    struct peer_status_lb_port report;
-    struct monotime report_received_at; /* When `report` arrived; 0 means never. */
+    struct peer_status_lb_port port_status;
+    struct monotime status_received_at; /* When `report` arrived; 0 means never. */
     enum vrrp_lb_path_state path_state;
     enum lb_node_state state;
     struct monotime state_entered_at; /* When `state` was entered. */
     /* When the node last rejoined the load balancing; 0 means never. */
     struct monotime rejoined_at;
     /* When the node last dropped out of the load balancing; 0 means never. */
-    struct monotime left_ring_at;
+    struct monotime dropped_out_at;
     /* Connections that all nodes reset in the minute after this node dropped out. */
-    uint32_t lost_connections;
+    uint32_t lost_connection_count;
 };
 
 struct world_lb_port {
@@ -51,10 +51,10 @@ struct world_lb_port {
     struct monotime startup_completed_at;
     struct kernel_lb_status status; /* As reported by regha-net. */
     /* Number of connections that regha-vrrp has reset because no node had a socket for them. */
-    uint32_t orphan_reset_count;
+    uint32_t reset_connection_count;
     struct address active_address; /* Address of the last known Active router. */
     uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
-    struct lb_drain_state drain;
+    struct lb_drain_state drain_state;
     struct lb_syn_backoff syn_backoff;
     bool
         is_finishing_connections; /* This node accepts no new connections but still has some to finish. */

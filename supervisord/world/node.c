@@ -43,26 +43,26 @@ static void update_active_routers(struct world_node *node, const struct vrrp_pee
 
     for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS_MAX; i++) {
         const struct vrrp_peer_router *router = &state->routers[i];
-        const struct monotime since = find_active_since(node, router->vrid, router->family);
+        const struct monotime active_since = find_active_since(node, router->vrid, router->family);
 
         if (router->state == VRRP_ACTIVE && has_unique_vrid(state, router))
             active_routers[count++] = (struct world_node_active_router){
-                router->vrid, router->family, since.ns != 0 ? since : now};
+                router->vrid, router->family, active_since.ns != 0 ? active_since : now};
     }
     memcpy(node->active_routers, active_routers, count * sizeof(active_routers[0]));
     node->active_router_count = count;
 }
 
-void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
-                       struct monotime now)
+void world_node_apply_peer_state(struct world_node *node, const struct vrrp_peer_state *state,
+                                 struct monotime now)
 {
     if (state->rejected_heartbeats[VRRP_HEARTBEAT_AUTH_FAILED] >
         node->rejected_heartbeat_counts[VRRP_HEARTBEAT_AUTH_FAILED])
-        node->wrong_cluster_key_at = now;
+        node->wrong_key_seen_at = now;
     memcpy(node->rejected_heartbeat_counts, state->rejected_heartbeats,
            sizeof(node->rejected_heartbeat_counts));
     node->unlisted_sender = state->unlisted_node;
-    node->unlisted_sender_at = (struct monotime){state->unlisted_node_seen_ns};
+    node->unlisted_sender_seen_at = (struct monotime){state->unlisted_node_seen_ns};
     update_active_routers(node, state, now);
 }
 

@@ -27,8 +27,8 @@ struct world_node {
     bool is_reachable;
     bool is_heartbeat_overdue; /* A heartbeat or advert from the node is overdue. */
     bool is_shutting_down;     /* The node announced its shutdown, so its silence is expected. */
-    struct monotime reachable_changed_at; /* When `is_reachable` last changed; 0 means never. */
-    struct monotime last_seen_at;         /* When the node was last seen; 0 means never. */
+    struct monotime reachability_changed_at; /* When `is_reachable` last changed; 0 means never. */
+    struct monotime last_seen_at;            /* When the node was last seen; 0 means never. */
     char version[32];
     uint8_t vrrp_state; /* The enum vrrp_state of the node's first virtual router. */
     char config_digest
@@ -51,10 +51,11 @@ struct world_node {
     /*
      * When the last heartbeat with a different cluster key arrived from this node; 0 means never.
      */
-    struct monotime wrong_cluster_key_at;
+    struct monotime wrong_key_seen_at;
     /* Local node only: the last sender that has our cluster key but is not in the node list. */
     struct address unlisted_sender;
-    struct monotime unlisted_sender_at; /* When `unlisted_sender` was last seen; 0 means never. */
+    struct monotime
+        unlisted_sender_seen_at; /* When `unlisted_sender` was last seen; 0 means never. */
     size_t active_router_count;
     /* The virtual routers for which the node is Active, according to its heartbeats. */
     struct world_node_active_router active_routers[VRRP_PEER_ROUTERS_MAX];
@@ -64,8 +65,8 @@ struct world_node {
  * Applies regha-vrrp's report on a peer: its rejected heartbeats and the virtual routers for which
  * it is Active.
  */
-void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
-                       struct monotime now);
+void world_node_apply_peer_state(struct world_node *node, const struct vrrp_peer_state *state,
+                                 struct monotime now);
 
 /* Whether the node is reachable and its status is recent. */
 bool world_node_has_recent_status(const struct world_node *node, struct monotime now);

@@ -15,13 +15,13 @@ bool world_readiness_is_registry_alive(const struct world_registry *registry)
 
 bool world_readiness_should_run_probe(const struct world *world, const char *probe_name)
 {
-    bool is_independent_probe = true, has_running_registry = false;
+    bool is_unrelated_to_readiness = true, has_running_registry = false;
 
     for (size_t i = 0; i < world->registry_count; i++) {
         const bool is_readiness_probe =
             strcmp(world->registries[i]->settings.readiness_probe, probe_name) == 0;
 
-        is_independent_probe &= !is_readiness_probe;
+        is_unrelated_to_readiness &= !is_readiness_probe;
         has_running_registry |=
             is_readiness_probe && world_readiness_is_registry_alive(world->registries[i]);
     }
@@ -30,11 +30,12 @@ bool world_readiness_should_run_probe(const struct world *world, const char *pro
     if (probed_registry && (!probed_registry->tracked_router ||
                             probed_registry->tracked_router->status.state == VRRP_ACTIVE))
         return false; /* Probing the VIP from the Active node would not test the network path. */
-    return (is_independent_probe || has_running_registry) &&
+    return (is_unrelated_to_readiness || has_running_registry) &&
            !operator_probe_override(&world->overrides, probe_name);
 }
 
-bool world_readiness_may_probe_write(const struct world *world, const struct probe_params *params)
+bool world_readiness_is_write_probe_allowed(const struct world *world,
+                                            const struct probe_params *params)
 {
     if (params->registry_config_path[0] == '\0' || params->bucket.write_key[0] == '\0')
         return true;
@@ -93,8 +94,9 @@ bool world_readiness_has_passed_probe(const struct world *world,
                  : registry->status.state == REGISTRY_RUNNING;
 }
 
-bool world_readiness_is_unstartable(const struct world *world,
-                                    const struct world_registry *registry, struct monotime now)
+bool world_readiness_is_registry_unstartable(const struct world *world,
+                                             const struct world_registry *registry,
+                                             struct monotime now)
 {
     const struct world_process *launcher = &world->processes[WORLD_PROCESS_LAUNCHER];
     const struct probe_state *readiness_probe = world_readiness_find_probe(world, registry);

@@ -27,7 +27,8 @@ bool world_readiness_should_run_probe(const struct world *world, const char *pro
  * registry should run may write, because writes cost more than reads and the other nodes do not
  * need the result.
  */
-bool world_readiness_may_probe_write(const struct world *world, const struct probe_params *params);
+bool world_readiness_is_write_probe_allowed(const struct world *world,
+                                            const struct probe_params *params);
 
 /* Like probe_health_name(), but returns "disabled" for a disabled probe. */
 const char *world_readiness_probe_health_name(const struct world *world,
@@ -55,7 +56,8 @@ bool world_readiness_has_passed_probe(const struct world *world,
  * Whether a registry that should run here is down and cannot be started, because regha-launcher has
  * been gone for longer than a restart takes.
  */
-bool world_readiness_is_unstartable(const struct world *world,
-                                    const struct world_registry *registry, struct monotime now);
+bool world_readiness_is_registry_unstartable(const struct world *world,
+                                             const struct world_registry *registry,
+                                             struct monotime now);
 
 #endif

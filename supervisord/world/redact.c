@@ -17,7 +17,7 @@ static bool is_name_char(char byte)
     return isalnum((unsigned char)byte) || byte == '_' || byte == '-' || byte == '.';
 }
 
-static size_t name_length(const char *text)
+static size_t measure_name(const char *text)
 {
     size_t length = 0;
 
@@ -73,7 +73,7 @@ static size_t find_value_offset(const char *name_end, bool is_option)
 }
 
 /* Returns the length of the user part of a URL's authority; 0 if there is none. */
-static size_t url_userinfo_bytes(const char *authority)
+static size_t measure_url_userinfo(const char *authority)
 {
     const size_t length = strcspn(authority, "/ \"\n");
     const char *at_sign = memrchr(authority, '@', length);
@@ -85,36 +85,36 @@ static size_t url_userinfo_bytes(const char *authority)
  * Returns the length of the next token in `text`. `ret_shown_bytes` receives how many of its
  * leading bytes may be shown; the rest is secret.
  */
-static size_t scan_token(const char *text, size_t *ret_shown_bytes)
+static size_t scan_token(const char *text, size_t *ret_visible_bytes)
 {
-    const size_t name_bytes = name_length(text);
+    const size_t name_bytes = measure_name(text);
 
-    *ret_shown_bytes = name_bytes > 0 ? name_bytes : 1;
+    *ret_visible_bytes = name_bytes > 0 ? name_bytes : 1;
     if (strncmp(text, PROBE_ARGUMENTS_PREFIX, strlen(PROBE_ARGUMENTS_PREFIX)) == 0) {
-        *ret_shown_bytes = strlen(PROBE_ARGUMENTS_PREFIX);
+        *ret_visible_bytes = strlen(PROBE_ARGUMENTS_PREFIX);
         return strcspn(text, "\n");
     }
     if (strncmp(text, "://", 3) == 0) {
-        *ret_shown_bytes = 3;
-        return 3 + url_userinfo_bytes(text + 3);
+        *ret_visible_bytes = 3;
+        return 3 + measure_url_userinfo(text + 3);
     }
     const size_t value_offset_bytes = redact_is_secret_name(text, name_bytes)
                                           ? find_value_offset(text + name_bytes, text[0] == '-')
                                           : 0;
     if (value_offset_bytes == 0)
-        return *ret_shown_bytes;
-    *ret_shown_bytes = name_bytes + value_offset_bytes;
-    return *ret_shown_bytes + strcspn(text + *ret_shown_bytes, "\"\n");
+        return *ret_visible_bytes;
+    *ret_visible_bytes = name_bytes + value_offset_bytes;
+    return *ret_visible_bytes + strcspn(text + *ret_visible_bytes, "\"\n");
 }
 
 void redact_write(const char *text, FILE *out)
 {
     while (*text != '\0') {
-        size_t shown_bytes;
-        const size_t token_bytes = scan_token(text, &shown_bytes);
+        size_t visible_bytes;
+        const size_t token_bytes = scan_token(text, &visible_bytes);
 
-        fwrite(text, 1, shown_bytes, out);
-        if (token_bytes > shown_bytes)
+        fwrite(text, 1, visible_bytes, out);
+        if (token_bytes > visible_bytes)
             fputs(REDACT_REPLACEMENT_TEXT, out);
         text += token_bytes;
     }

@@ -5,7 +5,7 @@
 
 #define REASON_TEXT_BYTES 128
 
-static const char *family_name(const struct world_router *router)
+static const char *describe_source_family(const struct world_router *router)
 {
     return router->settings.params.family == AF_INET6 ? "link-local IPv6" : "IPv4";
 }
@@ -30,7 +30,7 @@ const char *world_router_interface_issue(const struct world_router *router,
     else if (address->family == 0)
         snprintf(text, REASON_TEXT_BYTES,
                  "%s has no %s address of its own, which adverts come from", link->interface,
-                 family_name(router));
+                 describe_source_family(router));
     else
         return NULL;
     return text;

@@ -21,7 +21,7 @@
  */
 struct world_address_conflict {
     struct vrrp_address_conflict last_report; /* regha-vrrp's latest report of the conflict. */
-    int64_t previously_seen_ns; /* Time of the report before `last_report`; 0 if there was none. */
+    int64_t previous_report_ns; /* Time of the report before `last_report`; 0 if there was none. */
     struct monotime logged_at;  /* When the conflict was last recorded in the journal. */
 };
 
@@ -32,7 +32,7 @@ struct world_address_conflict {
  * The state reported to hook scripts for a virtual router or registry, and the last hook request
  * sent to regha-launcher.
  */
-struct world_hook_dispatch {
+struct world_hook_tracker {
     struct hook_state state;
     bool is_goal_sent;
     struct registry_hook_goal last_goal;
@@ -58,12 +58,12 @@ struct world_router {
     struct vrrp_status status;
     struct vrrp_counters counters;
     /* When an advert with mismatching parameters was last dropped; 0 means never. */
-    struct monotime advert_mismatch_at;
+    struct monotime last_advert_mismatch_at;
     uint64_t transition_counts[VRRP_STATE_COUNT][VRRP_STATE_COUNT][VRRP_REASON_COUNT];
     /* The interface as reported by regha-net; its name is empty until the first report. */
     struct kernel_link link;
-    bool has_kernel_status;
-    struct kernel_status kernel_status;
+    bool has_address_status;
+    struct kernel_status address_status;
     /* Address conflicts with other hosts, in no particular order. */
     struct world_address_conflict conflicts[WORLD_CONFLICTS_MAX];
     bool is_eligible; /* This node may become Active for this virtual router. */
@@ -81,8 +81,8 @@ struct world_router {
     struct histogram failover_durations;
 
     /* State that role_evaluate() keeps between its decisions whether this node may be Active. */
-    struct failover_history role_memory;
-    struct failover_decision role_verdict;
+    struct failover_history eligibility_history;
+    struct failover_decision eligibility_verdict;
     struct monotime verdict_changed_at; /* When `role_verdict` last changed; 0 means never. */
     /*
      * After an operator forced the virtual router onto this node, it stays here until this time,
@@ -109,7 +109,7 @@ struct world_router {
     int64_t previous_active_seen_ns;
     uint8_t last_transition_reason; /* The enum vrrp_transition_reason of the newest transition. */
 
-    struct world_hook_dispatch hooks;
+    struct world_hook_tracker hooks;
     bool is_goal_sent;
     struct vrrp_goal last_goal; /* The last desired state sent to regha-vrrp. */
 };

@@ -8,7 +8,7 @@
  * An address conflict counts as persistent if the other host is seen again within this time plus
  * the self-fencing timeout. A host that keeps the address is normally seen again after 10 s.
  */
-#define CONFLICT_REPEAT_WINDOW_NS (15 * NS_PER_S)
+#define ADDRESS_CONFLICT_REPEAT_WINDOW_NS (15 * NS_PER_S)
 
 struct world_router *world_find_router(const struct world *world, const char *name,
                                        sa_family_t family)
@@ -56,14 +56,14 @@ const struct vrrp_address_conflict *world_find_conflicting_host(const struct wor
     return conflict ? &conflict->last_report : NULL;
 }
 
-bool world_conflict_persists(const struct world_router *router, const struct address *address,
-                             struct monotime now)
+bool world_is_address_conflict_persistent(const struct world_router *router,
+                                          const struct address *address, struct monotime now)
 {
     const struct world_address_conflict *conflict = find_conflict(router, address);
-    const int64_t window_ns = CONFLICT_REPEAT_WINDOW_NS + router->settings.params.guard_ns;
+    const int64_t window_ns = ADDRESS_CONFLICT_REPEAT_WINDOW_NS + router->settings.params.guard_ns;
 
-    return conflict && conflict->previously_seen_ns != 0 &&
-           conflict->last_report.detected_ns - conflict->previously_seen_ns < window_ns &&
+    return conflict && conflict->previous_report_ns != 0 &&
+           conflict->last_report.detected_ns - conflict->previous_report_ns < window_ns &&
            now.ns - conflict->last_report.detected_ns < window_ns;
 }
 
@@ -80,23 +80,23 @@ const char *world_process_name(enum world_process_kind kind)
     return names[kind];
 }
 
-const char *world_result_name(enum world_result result)
+const char *world_command_result_name(enum world_command_result result)
 {
-    static const char *const names[WORLD_RESULT_COUNT] = {
-        [WORLD_RESULT_DONE] = "done",
-        [WORLD_RESULT_FAILED] = "failed",
-        [WORLD_RESULT_USAGE_ERROR] = "usage",
-        [WORLD_RESULT_NO_DAEMON] = "no-daemon",
-        [WORLD_RESULT_DENIED] = "denied",
-        [WORLD_RESULT_TIMEOUT] = "timeout",
-        [WORLD_RESULT_PRECONDITION_UNMET] = "unmet",
+    static const char *const names[WORLD_COMMAND_RESULT_COUNT] = {
+        [WORLD_COMMAND_DONE] = "done",
+        [WORLD_COMMAND_FAILED] = "failed",
+        [WORLD_COMMAND_USAGE_ERROR] = "usage",
+        [WORLD_COMMAND_NO_DAEMON] = "no-daemon",
+        [WORLD_COMMAND_DENIED] = "denied",
+        [WORLD_COMMAND_TIMEOUT] = "timeout",
+        [WORLD_COMMAND_PRECONDITION_UNMET] = "unmet",
     };
 
-    assert(result < WORLD_RESULT_COUNT);
+    assert(result < WORLD_COMMAND_RESULT_COUNT);
     return names[result];
 }
 
-const char *world_overall_state_name(const struct world *world)
+const char *world_overall_vrrp_state_name(const struct world *world)
 {
     size_t active_count = 0, backup_count = 0;
 
@@ -120,10 +120,10 @@ bool world_has_bad_registry_config(const struct world_registry *registry)
 
 static uint64_t count_advert_mismatches(const struct vrrp_counters *counters)
 {
-    const uint64_t *discarded = counters->discarded;
+    const uint64_t *discard_counts = counters->discarded;
 
-    return discarded[VRRP_DROP_AUTHENTICATION] + discarded[VRRP_DROP_VERSION_MISMATCH] +
-           discarded[VRRP_DROP_INTERVAL_MISMATCH] + discarded[VRRP_DROP_ADDRESS_MISMATCH];
+    return discard_counts[VRRP_DROP_AUTHENTICATION] + discard_counts[VRRP_DROP_VERSION_MISMATCH] +
+           discard_counts[VRRP_DROP_INTERVAL_MISMATCH] + discard_counts[VRRP_DROP_ADDRESS_MISMATCH];
 }
 
 void world_update_router_counters(struct world_router *router, const struct vrrp_counters *counters,
@@ -132,11 +132,12 @@ void world_update_router_counters(struct world_router *router, const struct vrrp
     /* Ignore the first report after reghad starts, because its counts may be old. */
     if (router->counters.name[0] != '\0' &&
         count_advert_mismatches(counters) > count_advert_mismatches(&router->counters))
-        router->advert_mismatch_at = now;
+        router->last_advert_mismatch_at = now;
     router->counters = *counters;
 }
 
-bool world_breaker_has_effect(const struct breaker_view *view, const struct breaker_view_peer *peer)
+bool world_would_breaker_affect_peer(const struct breaker_view *view,
+                                     const struct breaker_view_peer *peer)
 {
     return view->is_supported && peer->has_kernel_status && peer->has_seen_connection;
 }

@@ -18,11 +18,11 @@
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/settings.h"
+#include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/gc.h"
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
-#include "supervisord/world/saved_rules.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
@@ -31,15 +31,15 @@
  * for display.
  */
 
-#define BREAKER_VIEW_LABEL_BYTES (ADDRESS_TEXT_BYTES + 8)
-#define BREAKER_VIEW_NODE_BYTES  32
+#define BREAKER_VIEW_LABEL_BYTES     (ADDRESS_TEXT_BYTES + 8)
+#define BREAKER_VIEW_NODE_NAME_BYTES 32
 
 struct breaker_view_peer {
     struct address address;
     uint16_t port;
     char label[BREAKER_VIEW_LABEL_BYTES]; /* For example "10.0.0.12:9000". */
     /* Name of the regha node that runs this storage peer; empty if none does. */
-    char node_name[BREAKER_VIEW_NODE_BYTES];
+    char node_name[BREAKER_VIEW_NODE_NAME_BYTES];
     struct breaker_peer_decision verdict;
     enum breaker_host_reachability host_reachability;
     /*
@@ -52,7 +52,7 @@ struct breaker_view_peer {
     /* Start of the first unanswered probe; 0 if the peer answers. */
     struct monotime unanswered_since;
     struct monotime last_reply_at; /* Time of the last reply; 0 means never. */
-    uint64_t open_counts[BREAKER_REASON_COUNT];
+    uint64_t breaker_open_counts[BREAKER_REASON_COUNT];
     bool has_kernel_status; /* regha-net has reported this peer. */
     struct kernel_breaker_peer_status
         kernel_status; /* regha-net's report on the connections to this peer. */
@@ -85,25 +85,25 @@ struct breaker_view {
  * Whether opening the peer's circuit breaker would have any effect, which requires that connections
  * to it have been seen on this node.
  */
-bool world_breaker_has_effect(const struct breaker_view *view,
-                              const struct breaker_view_peer *peer);
+bool world_would_breaker_affect_peer(const struct breaker_view *view,
+                                     const struct breaker_view_peer *peer);
 
 /* MinIO's reply to the query whether this node may go down for maintenance. */
 
-enum minio_maint_result {
-    MINIO_MAINT_NOT_CHECKED, /* No query was made. */
-    MINIO_MAINT_PENDING,     /* No reply yet. */
+enum minio_maintenance_result {
+    MINIO_MAINTENANCE_NOT_CHECKED, /* No query was made. */
+    MINIO_MAINTENANCE_PENDING,     /* No reply yet. */
     /* No MinIO probe is configured, so there is no server to query. */
-    MINIO_MAINT_NO_SERVER_CONFIGURED,
-    MINIO_MAINT_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
-    MINIO_MAINT_ALLOWED,         /* The node may go down. */
-    MINIO_MAINT_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
-    MINIO_MAINT_INCONCLUSIVE,      /* No reply in time, or an inconclusive one. */
-    MINIO_MAINT_DRIVES_HEALING,    /* HTTP 412: some drives are still healing. */
+    MINIO_MAINTENANCE_NO_SERVER_CONFIGURED,
+    MINIO_MAINTENANCE_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
+    MINIO_MAINTENANCE_ALLOWED,           /* The node may go down. */
+    MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
+    MINIO_MAINTENANCE_INCONCLUSIVE,      /* No reply in time, or an inconclusive one. */
+    MINIO_MAINTENANCE_DRIVES_HEALING, /* HTTP 412: some drives are still healing. */
 };
 
-struct minio_maint_check {
-    enum minio_maint_result kind;
+struct minio_maintenance_check {
+    enum minio_maintenance_result kind;
     char text[160]; /* Description of the server and its reply. */
 };
 
@@ -128,11 +128,11 @@ struct world_bundle_publish_attempt {
 #define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_CONSENSUS_VOTE_COUNT + 1)
 
 /* Source of a damaged bundle, whose content did not match its digest. */
-enum world_bundle_damage_source {
-    WORLD_BUNDLE_DAMAGE_IN_OFFER, /* Offered by another node. */
-    WORLD_BUNDLE_DAMAGE_IN_FETCH, /* Fetched from another node. */
-    WORLD_BUNDLE_DAMAGE_ON_DISK,  /* Read from this node's disk. */
-    WORLD_BUNDLE_DAMAGE_SOURCE_COUNT,
+enum world_bundle_corruption_source {
+    WORLD_BUNDLE_CORRUPT_IN_OFFER, /* Offered by another node. */
+    WORLD_BUNDLE_CORRUPT_IN_FETCH, /* Fetched from another node. */
+    WORLD_BUNDLE_CORRUPT_ON_DISK,  /* Read from this node's disk. */
+    WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT,
 };
 
 /* A configuration bundle that is or was in effect. */
@@ -146,7 +146,7 @@ struct world_bundle_history_entry {
 struct world_bundle {
     bool is_consensus_possible; /* There is a cluster key, or only one node. */
     /* It is known which configuration bundle the registry starts with. */
-    bool is_start_bundle_known;
+    bool is_startup_bundle_known;
     bool is_confirmed_by_majority; /* A majority of the nodes confirms the active bundle. */
     uint64_t generation;
     /* Digest of the active bundle; empty if this node's local files are used. */
@@ -160,7 +160,7 @@ struct world_bundle {
     size_t binary_mismatch_count;  /* Number of reachable nodes with a different registry binary. */
     char binary_mismatch_node[32]; /* Name of one node with a different registry binary. */
     /* A proposed bundle generation whose vote has an unknown outcome; 0 if none. */
-    uint64_t undecided_generation;
+    uint64_t unresolved_vote_generation;
     size_t reachable_count, node_count;
     size_t
         node_list_mismatch_count; /* Nodes with a different node list. They count as unreachable. */
@@ -168,10 +168,10 @@ struct world_bundle {
     /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
     char replication_issue[160];
     struct bundle_config_trial
-        verification; /* Whether the registry has proven to work with the current bundle. */
+        config_trial; /* Whether the registry has proven to work with the current bundle. */
     struct world_bundle_publish_attempt publish_attempt;
     uint64_t offer_result_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
-    uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCE_COUNT];
+    uint64_t corrupt_bundle_counts[WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT];
     size_t history_count;
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
@@ -187,7 +187,7 @@ enum world_process_kind {
 
 struct world_process {
     bool is_connected; /* The channel to the process is ready; always true for reghad itself. */
-    struct process_stats state; /* The last state received from the process. */
+    struct process_stats stats; /* The last state received from the process. */
     uint64_t restart_count;     /* Number of times the process has restarted and reconnected. */
     struct monotime connection_changed_at; /* When `connected` last changed. */
 };
@@ -201,9 +201,9 @@ struct world_registry {
     struct world_router *tracked_router;
     bool has_launcher_status; /* regha-launcher has sent a status for this registry. */
     struct registry_status status;
-    bool should_run;           /* reghad has decided that the registry should run on this node. */
-    bool should_be_readonly;   /* reghad has decided that the registry should reject pushes. */
-    char decision_reason[128]; /* Why the registry runs or does not. */
+    bool should_run;         /* reghad has decided that the registry should run on this node. */
+    bool should_be_readonly; /* reghad has decided that the registry should reject pushes. */
+    char run_decision_reason[128]; /* Why the registry runs or does not. */
     /*
      * Since when a configuration difference (see has_config_drift) has been seen; 0 if there is
      * none.
@@ -218,32 +218,32 @@ struct world_registry {
     struct world_bundle bundle;
     struct world_gc gc;
     /* State of the nodes' vote on this registry's configuration bundle. */
-    struct agreement *agreement;
+    struct agreement *bundle_consensus;
     struct registry_hook_status hook_status; /* Results of the registry's hook scripts. */
     struct histogram time_to_ready;          /* Time from start to the first successful probe. */
     bool is_config_read;                     /* The registry's own configuration has been read. */
     char config_error[192];
 
     /* When the registry was last retried or restarted after a failure. */
-    struct registry_recovery_attempts recovery;
+    struct registry_recovery_attempts recovery_attempts;
     uint32_t restart_serial;
     /* PID of the registry that is being restarted to switch its blob descriptor cache on or off. */
-    int64_t cache_restart_pid;
+    int64_t cache_switch_pid;
     /*
      * The registry's next start disables the purging of stale uploads, because another node does
      * it.
      */
     bool is_upload_purging_disabled;
     /* When the registry was last restarted to switch upload purging; 0 means never. */
-    struct monotime purging_restart_at;
+    struct monotime purge_switch_restart_at;
     struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
     /* PID of the registry that is being stopped to switch read-only mode; 0 if none. */
     int64_t readonly_switch_pid;
     /* After its own start, reghad has taken over the read-only mode of the running registry. */
-    bool is_readonly_mode_synced;
+    bool is_readonly_mode_adopted;
     int64_t ready_pid; /* PID of the registry that was seen to be ready; 0 if none. */
 
-    struct world_hook_dispatch hooks;
+    struct world_hook_tracker hooks;
     /*
      * Serial number of the last request to regha-launcher to reread the configuration files; 0 if
      * none was sent.
@@ -259,15 +259,15 @@ struct world_registry {
 };
 
 /* Exit statuses of commands; also the `result` label of regha_control_commands_total. */
-enum world_result {
-    WORLD_RESULT_DONE = 0,
-    WORLD_RESULT_FAILED = 1, /* The command was refused or failed. */
-    WORLD_RESULT_USAGE_ERROR = 2,
-    WORLD_RESULT_NO_DAEMON = 3, /* reghad is not reachable; set only by reghactl. */
-    WORLD_RESULT_DENIED = 4,
-    WORLD_RESULT_TIMEOUT = 5,
-    WORLD_RESULT_PRECONDITION_UNMET = 6,
-    WORLD_RESULT_COUNT,
+enum world_command_result {
+    WORLD_COMMAND_DONE = 0,
+    WORLD_COMMAND_FAILED = 1, /* The command was refused or failed. */
+    WORLD_COMMAND_USAGE_ERROR = 2,
+    WORLD_COMMAND_NO_DAEMON = 3, /* reghad is not reachable; set only by reghactl. */
+    WORLD_COMMAND_DENIED = 4,
+    WORLD_COMMAND_TIMEOUT = 5,
+    WORLD_COMMAND_PRECONDITION_UNMET = 6,
+    WORLD_COMMAND_RESULT_COUNT,
 };
 
 /*
@@ -276,11 +276,11 @@ enum world_result {
  */
 #define WORLD_COMMANDS_MAX 80
 
-struct world_reload {
+struct world_reload_stats {
     uint64_t attempt_count, failure_count;
     bool last_succeeded;
-    int64_t last_wall_ns; /* CLOCK_REALTIME time of the last reload; 0 means never. */
-    char *errors;         /* Errors of the last failed reload; NULL if there are none. */
+    int64_t last_attempt_wall_ns; /* CLOCK_REALTIME time of the last reload; 0 means never. */
+    char *errors;                 /* Errors of the last failed reload; NULL if there are none. */
 };
 
 struct world {
@@ -296,28 +296,28 @@ struct world {
     struct world_registry **registries;
     size_t node_count;
     struct world_node **nodes;
-    size_t lb_count;
+    size_t lb_port_count;
     struct world_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     struct probe_set *probes;
     struct breaker_view breakers;
     struct world_gc_pause gc_pause;
     uint64_t probe_health_change_count;
-    size_t unmatched_packets_count;
-    struct vrrp_unmatched_counters unmatched_packets[8];
+    size_t unmatched_interface_count;
+    struct vrrp_unmatched_counters unmatched_counters[8];
     uint64_t event_count;       /* Total number of events since startup. */
     struct world_event *events; /* The retained events; see world/event.h. */
-    struct world_reload reload;
+    struct world_reload_stats reload_stats;
     /* Number of commands that succeeded (index 0) and that did not (index 1). */
     uint64_t command_counts[2];
-    uint64_t command_results[WORLD_COMMANDS_MAX][WORLD_RESULT_COUNT];
+    uint64_t command_result_counts[WORLD_COMMANDS_MAX][WORLD_COMMAND_RESULT_COUNT];
     /*
      * Name of the command for each row of command_results, for example "show info"; NULL if unused.
      */
     const char *command_names[WORLD_COMMANDS_MAX];
     /* Overrides that an operator set on this node, such as drain. */
     struct operator_overrides overrides;
-    struct minio_maint_check
-        minio_maint_check;         /* Whether the storage cluster can spare this node. */
+    struct minio_maintenance_check
+        minio_maintenance_check;   /* Whether the storage cluster can spare this node. */
     bool are_saved_overrides_lost; /* The saved operator overrides could not be read. */
     /* The operator overrides are not saved on disk yet, or cannot be saved. */
     bool has_unsaved_overrides;
@@ -328,7 +328,7 @@ struct world {
     const struct request_counters *request_counters;
     struct import_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
-    struct saved_rules saved_rules;
+    struct boot_ruleset boot_ruleset;
     /* lacks_cluster_key: other nodes are configured, but there is no cluster key. */
     bool is_stopping, lacks_cluster_key;
 };
@@ -350,17 +350,18 @@ const struct vrrp_address_conflict *world_find_conflicting_host(const struct wor
  * Whether another host keeps using the address. A single late packet from a host that has released
  * the address does not count.
  */
-bool world_conflict_persists(const struct world_router *router, const struct address *address,
-                             struct monotime now);
+bool world_is_address_conflict_persistent(const struct world_router *router,
+                                          const struct address *address, struct monotime now);
 
 /* For example "reghad" or "regha-vrrp". */
 const char *world_process_name(enum world_process_kind kind);
-const char *world_result_name(enum world_result result); /* For example "done" or "denied". */
+const char *
+world_command_result_name(enum world_command_result result); /* For example "done" or "denied". */
 
 /*
  * Summarizes the VRRP states of all virtual routers: "active", "backup", "mixed" or "initialize".
  */
-const char *world_overall_state_name(const struct world *world);
+const char *world_overall_vrrp_state_name(const struct world *world);
 
 /* Stores the counters received from regha-vrrp. */
 void world_update_router_counters(struct world_router *router, const struct vrrp_counters *counters,

@@ -25,7 +25,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 static void check_result(const struct command_call *call, int result)
 {
     assert(result == COMMAND_RESULT_PENDING || result == COMMAND_RESULT_NO_REPLY ||
-           (result >= WORLD_RESULT_DONE && result < WORLD_RESULT_COUNT));
+           (result >= WORLD_COMMAND_DONE && result < WORLD_COMMAND_RESULT_COUNT));
     assert((result == COMMAND_RESULT_PENDING) == (call->pending_state.poll_handler != NULL));
     for (size_t i = 0; result != COMMAND_RESULT_PENDING && i < call->output_bytes; i++)
         assert((unsigned char)call->output_text[i] >= 0x20 || call->output_text[i] == '\n');
@@ -39,7 +39,7 @@ static void complete_remote_command(struct command_call *call, bool is_in_time)
 {
     if (!is_in_time)
         command_cleanup(call);
-    core_fixture_reply(WORLD_RESULT_DONE, "done there");
+    core_fixture_reply(WORLD_COMMAND_DONE, "done there");
     if (is_in_time)
         check_result(call, command_poll(call, core_fixture.world.now));
 }

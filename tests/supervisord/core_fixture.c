@@ -78,7 +78,7 @@ void __wrap_maintenance_query_start(struct maintenance_query *query,
     (void)query;
     (void)settings;
     (void)now;
-    core_fixture.core.world.minio_maint_check.kind = MINIO_MAINT_PENDING;
+    core_fixture.core.world.minio_maintenance_check.kind = MINIO_MAINTENANCE_PENDING;
 }
 
 int __wrap_launcher_request_config_reread(struct core *core, struct world_registry *registry,

@@ -88,15 +88,15 @@ static void init_process(struct world_fixture *fixture, enum world_process_kind 
 
     process->is_connected = true;
     process->connection_changed_at = AGO(900);
-    process->state.pid = pid;
-    process->state.started_at_ns = AGO(900.5).ns;
-    process->state.cpu_time_ns = 1250 * (uint64_t)NS_PER_MS;
-    process->state.resident_memory_bytes = 5 * 1024 * 1024;
-    process->state.timer_lateness_buckets[0] = 90;
-    process->state.timer_lateness_buckets[4] = 10;
-    process->state.timer_lateness_count = 100;
-    process->state.timer_lateness_sum_ns = 12 * NS_PER_MS;
-    SET_TEXT(process->state.version, REGHA_VERSION);
+    process->stats.pid = pid;
+    process->stats.started_at_ns = AGO(900.5).ns;
+    process->stats.cpu_time_ns = 1250 * (uint64_t)NS_PER_MS;
+    process->stats.resident_memory_bytes = 5 * 1024 * 1024;
+    process->stats.timer_lateness_buckets[0] = 90;
+    process->stats.timer_lateness_buckets[4] = 10;
+    process->stats.timer_lateness_count = 100;
+    process->stats.timer_lateness_sum_ns = 12 * NS_PER_MS;
+    SET_TEXT(process->stats.version, REGHA_VERSION);
 }
 
 static void init_router(struct world_router *router, const char *name, uint8_t vrid,
@@ -111,7 +111,7 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->settings.params.priority = 140;
     router->settings.params.address_count = 1;
     router->settings.params.addresses[0] = parse_address(vip);
-    router->has_vrrp_status = router->has_kernel_status = router->is_eligible = true;
+    router->has_vrrp_status = router->has_address_status = router->is_eligible = true;
     SET_TEXT(status->name, name);
     SET_TEXT(status->interface, "eth0");
     status->vrid = vrid;
@@ -127,20 +127,20 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->counters.adverts_sent = state == VRRP_ACTIVE ? 1920 : 0;
     router->counters.adverts_received = 7011;
     router->transition_counts[VRRP_INITIALIZE][VRRP_BACKUP][VRRP_REASON_STARTUP] = 1;
-    SET_TEXT(router->kernel_status.name, name);
-    SET_TEXT(router->kernel_status.interface, "eth0");
-    SET_TEXT(router->kernel_status.device, "eth0");
-    router->kernel_status.device_index = 2;
-    router->kernel_status.vrid = vrid;
-    router->kernel_status.family = AF_INET;
-    router->kernel_status.should_own = router->kernel_status.is_address_present[0] =
+    SET_TEXT(router->address_status.name, name);
+    SET_TEXT(router->address_status.interface, "eth0");
+    SET_TEXT(router->address_status.device, "eth0");
+    router->address_status.device_index = 2;
+    router->address_status.vrid = vrid;
+    router->address_status.family = AF_INET;
+    router->address_status.should_own = router->address_status.is_address_present[0] =
         state == VRRP_ACTIVE;
-    router->kernel_status.address_count = 1;
-    router->kernel_status.addresses[0] = parse_address(vip);
-    router->kernel_status.is_converged = router->kernel_status.has_self_fencing = true;
+    router->address_status.address_count = 1;
+    router->address_status.addresses[0] = parse_address(vip);
+    router->address_status.is_converged = router->address_status.has_self_fencing = true;
     router->settings.params.guard_ns = 300 * NS_PER_MS;
     router->settings.params.advert_interval_ns = 100 * NS_PER_MS;
-    router->kernel_status.converged_ns = AGO(192).ns;
+    router->address_status.converged_ns = AGO(192).ns;
 }
 
 static void init_routers(struct world_fixture *fixture)
@@ -154,13 +154,13 @@ static void init_routers(struct world_fixture *fixture)
     SET_TEXT(active->settings.params.group, "edge");
     active->settings.required_probe_count = 1;
     SET_TEXT(active->settings.required_probes[0], "registry-read");
-    active->kernel_status.announcement_count = 8;
-    active->kernel_status.restored_count = 1;
+    active->address_status.announcement_count = 8;
+    active->address_status.restored_count = 1;
     histogram_add(&active->failover_durations, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
     fixture->routers[1].left_active_at = AGO(192);
-    SET_TEXT(fixture->routers[1].kernel_status.device, "rg4-52-2");
+    SET_TEXT(fixture->routers[1].address_status.device, "rg4-52-2");
     fixture->world.router_count = 2;
     FILL_POINTERS(fixture->router_pointers, fixture->routers);
     fixture->world.routers = fixture->router_pointers;
@@ -243,7 +243,7 @@ static void init_registry(struct world_fixture *fixture)
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_timeout_ns = 30 * NS_PER_S;
     registry->has_launcher_status = registry->should_run = registry->is_config_read = true;
-    SET_TEXT(registry->decision_reason, "registry is Active here");
+    SET_TEXT(registry->run_decision_reason, "registry is Active here");
     SET_TEXT(registry->status.name, "registry");
     registry->status.state = REGISTRY_RUNNING;
     registry->status.backend = REGISTRY_BACKEND_EXEC;
@@ -286,7 +286,7 @@ static void init_peers(struct world_fixture *fixture)
 
 static void init_lb(struct world_fixture *fixture)
 {
-    struct world_lb_port *lb = &fixture->world.lb_ports[fixture->world.lb_count++];
+    struct world_lb_port *lb = &fixture->world.lb_ports[fixture->world.lb_port_count++];
 
     lb->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
     lb->router = &fixture->routers[0];
@@ -295,18 +295,18 @@ static void init_lb(struct world_fixture *fixture)
         fixture->peers[i].settings.lb_weight = 10;
         lb->nodes[lb->node_count++] = (struct world_lb_node){
             .node = &fixture->peers[i],
-            .report = {.connection_count = 400 + i,
-                       .sent_bytes = (9 + i) << 28,
-                       .received_bytes = 1 << 24,
-                       .orphaned_connection_reset_count = 4},
-            .report_received_at = AGO(1),
+            .port_status = {.connection_count = 400 + i,
+                            .sent_bytes = (9 + i) << 28,
+                            .received_bytes = 1 << 24,
+                            .orphaned_connection_reset_count = 4},
+            .status_received_at = AGO(1),
             .state = LB_NODE_TAKING_CONNECTIONS,
             .state_entered_at = AGO(890),
         };
     }
     lb->nodes[2].state = LB_NODE_UNREACHABLE;
-    lb->nodes[2].state_entered_at = lb->nodes[2].left_ring_at = AGO(74);
-    lb->nodes[2].lost_connections = 12;
+    lb->nodes[2].state_entered_at = lb->nodes[2].dropped_out_at = AGO(74);
+    lb->nodes[2].lost_connection_count = 12;
 }
 
 static void init_breakers(struct world_fixture *fixture)
@@ -336,7 +336,7 @@ static void init_breakers(struct world_fixture *fixture)
     view->peers[1].state_entered_at = AGO(74);
     view->peers[1].unanswered_since = AGO(74);
     view->peers[1].last_reply_at = AGO(75);
-    view->peers[1].open_counts[BREAKER_REASON_HOST_SILENT] = 1;
+    view->peers[1].breaker_open_counts[BREAKER_REASON_HOST_SILENT] = 1;
     view->peers[1].kernel_status.socket_count = 0;
     view->peers[1].kernel_status.destroyed_sockets = 6;
 }
@@ -375,7 +375,7 @@ static void init_events(struct world_fixture *fixture)
     event = world_fixture_event(fixture, WORLD_EVENT_REGISTRY, "registry", "follows registry");
     SET_TEXT(event->from_state, "stopped");
     SET_TEXT(event->to_state, "running");
-    (void)world_fixture_event(fixture, WORLD_EVENT_ROLE_DECISION, "registry",
+    (void)world_fixture_event(fixture, WORLD_EVENT_ELIGIBILITY_DECISION, "registry",
                               "run: router active, every required probe up");
 }
 
@@ -395,12 +395,12 @@ void world_fixture_init(struct world_fixture *fixture)
     init_process(fixture, WORLD_PROCESS_NET, 103);
     init_process(fixture, WORLD_PROCESS_LAUNCHER, 104);
     world->processes[WORLD_PROCESS_LAUNCHER].restart_count = 2;
-    world->processes[WORLD_PROCESS_NET].state.loop_stall_count = 1;
-    world->processes[WORLD_PROCESS_NET].state.stalled_callback_count = 1;
-    world->processes[WORLD_PROCESS_NET].state.stalled_callbacks[0] =
+    world->processes[WORLD_PROCESS_NET].stats.loop_stall_count = 1;
+    world->processes[WORLD_PROCESS_NET].stats.stalled_callback_count = 1;
+    world->processes[WORLD_PROCESS_NET].stats.stalled_callbacks[0] =
         (struct process_callback_stall_count){"netlink", 1};
-    world->processes[WORLD_PROCESS_NET].state.longest_stall_ns = 63 * NS_PER_MS;
-    SET_TEXT(world->processes[WORLD_PROCESS_NET].state.longest_stall_handler, "netlink");
+    world->processes[WORLD_PROCESS_NET].stats.longest_stall_ns = 63 * NS_PER_MS;
+    SET_TEXT(world->processes[WORLD_PROCESS_NET].stats.longest_stall_handler, "netlink");
     init_routers(fixture);
     init_probes(fixture);
     init_registry(fixture);
@@ -414,17 +414,17 @@ void world_fixture_init(struct world_fixture *fixture)
     fixture->requests.incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_ANSWERED_FROM_CACHE] =
         1;
     world->request_counters = &fixture->requests;
-    world->unmatched_packets_count = 1;
-    SET_TEXT(world->unmatched_packets[0].interface, "eth0");
-    world->unmatched_packets[0].discarded[VRRP_DROP_UNKNOWN_VRID] = 17;
-    world->reload.attempt_count = 1;
-    world->reload.last_succeeded = true;
-    world->reload.last_wall_ns = WALL_NS + 60 * NS_PER_S;
+    world->unmatched_interface_count = 1;
+    SET_TEXT(world->unmatched_counters[0].interface, "eth0");
+    world->unmatched_counters[0].discarded[VRRP_DROP_UNKNOWN_VRID] = 17;
+    world->reload_stats.attempt_count = 1;
+    world->reload_stats.last_succeeded = true;
+    world->reload_stats.last_attempt_wall_ns = WALL_NS + 60 * NS_PER_S;
     command_register_names_for_metrics(world);
     world->command_counts[0] = 12;
     world->command_counts[1] = 1;
-    world->command_results[0][WORLD_RESULT_DONE] = 12;
-    world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR] = 1;
+    world->command_result_counts[0][WORLD_COMMAND_DONE] = 12;
+    world->command_result_counts[WORLD_COMMANDS_MAX - 1][WORLD_COMMAND_USAGE_ERROR] = 1;
 }
 
 void world_fixture_init_healthy(struct world_fixture *fixture)
@@ -446,16 +446,16 @@ void world_fixture_init_down(struct world_fixture *fixture)
     world_fixture_init(fixture);
     world->lb_ports[0].nodes[0].state = LB_NODE_FORWARDING_PATH_DOWN;
     world->lb_ports[0].nodes[3].state = LB_NODE_NOT_PARTICIPATING;
-    world->reload.failure_count = 1;
-    world->reload.last_succeeded = false;
+    world->reload_stats.failure_count = 1;
+    world->reload_stats.last_succeeded = false;
     world->is_stopping = world->is_waiting_for_node_address = true;
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++)
         world->processes[kind].is_connected = false;
     world->processes[WORLD_PROCESS_NET].connection_changed_at = (struct monotime){0};
-    fixture->routers[0].kernel_status.is_converged =
-        fixture->routers[0].kernel_status.is_address_present[0] = false;
-    fixture->routers[0].kernel_status.error = 1; /* EPERM */
-    fixture->routers[0].kernel_status.has_self_fencing = false;
+    fixture->routers[0].address_status.is_converged =
+        fixture->routers[0].address_status.is_address_present[0] = false;
+    fixture->routers[0].address_status.error = 1; /* EPERM */
+    fixture->routers[0].address_status.has_self_fencing = false;
     fixture->routers[0].is_eligible = false;
     fixture->routers[0].eligibility_cause = FAILOVER_REASON_REQUIRED_PROBE_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
@@ -464,8 +464,8 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].counters.discarded[VRRP_DROP_OWN_SOURCE] = 5;
     fixture->routers[0].counters.discarded[VRRP_DROP_BAD_CHECKSUM] = 6;
     fixture->routers[1].status.active_address.family = 0;
-    fixture->routers[1].kernel_status.is_converged = false;
-    fixture->routers[1].kernel_status.is_address_present[0] = true;
+    fixture->routers[1].address_status.is_converged = false;
+    fixture->routers[1].address_status.is_address_present[0] = true;
     fixture->registries[0].status.state = REGISTRY_BACKOFF;
     SET_TEXT(fixture->registries[0].status.config_read_error, "permission denied");
     SET_TEXT(fixture->registries[0].config_error, "line 3: no mapping");

@@ -8,8 +8,8 @@ static void visit_addresses(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->router_count; i++) {
         const struct world_router *router = iterator->ctx.world->routers[i];
-        const size_t count = router->has_kernel_status ? router->kernel_status.address_count
-                                                       : router->settings.params.address_count;
+        const size_t count = router->has_address_status ? router->address_status.address_count
+                                                        : router->settings.params.address_count;
 
         for (size_t index = 0; index < count; index++)
             field_visit_object(iterator, router, index);
@@ -20,8 +20,8 @@ static const struct address *get_current_address(const struct field_context *ctx
 {
     const struct world_router *router = ctx->object;
 
-    return router->has_kernel_status ? &router->kernel_status.addresses[ctx->index]
-                                     : &router->settings.params.addresses[ctx->index];
+    return router->has_address_status ? &router->address_status.addresses[ctx->index]
+                                      : &router->settings.params.addresses[ctx->index];
 }
 
 static void write_address(const struct field_context *ctx, FILE *out)
@@ -54,15 +54,15 @@ static void add_address_labels_without_prefix(const struct field_context *ctx,
  * only with that address, so that they appear once.
  */
 FIELD_DEFINE_NUMBER_GETTER(is_first_address_of_router, world_router,
-                           ctx->index == 0 && object->has_kernel_status)
+                           ctx->index == 0 && object->has_address_status)
 FIELD_DEFINE_NUMBER_GETTER(is_address_in_kernel, world_router,
-                           object->kernel_status.is_address_present[ctx->index])
+                           object->address_status.is_address_present[ctx->index])
 
 /*
  * Returns the record of another host that also uses this virtual address, or NULL if none was seen.
  */
 FIELD_DEFINE_STRUCT_GETTER(get_address_conflict, world_router,
-                           object->has_kernel_status
+                           object->has_address_status
                                ? world_find_conflicting_host(object, get_current_address(ctx))
                                : NULL)
 
@@ -97,32 +97,32 @@ static const struct field address_fields[] = {
      .help = "The virtual address."},
     {"router", "ROUTER", ROUTER_FIELD(STRING, settings.params.name),
      .help = "Name of the virtual router that the address belongs to."},
-    {"interface", "INTERFACE", ROUTER_FIELD(STRING, kernel_status.interface),
+    {"interface", "INTERFACE", ROUTER_FIELD(STRING, address_status.interface),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Interface of the virtual router."},
     {"present", "PRESENT", FIELD_FROM_GETTER(FLAG, is_address_in_kernel),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_GAUGE_METRIC("regha_vip_present", "vip", .add_labels = add_address_labels),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
-    {"wanted", "WANTED", ROUTER_FIELD(FLAG, kernel_status.should_own),
+    {"wanted", "WANTED", ROUTER_FIELD(FLAG, address_status.should_own),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Whether this node is to hold the address."},
-    {"settled", "SETTLED", ROUTER_FIELD(FLAG, kernel_status.is_converged),
+    {"settled", "SETTLED", ROUTER_FIELD(FLAG, address_status.is_converged),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_GAUGE_METRIC("regha_vip_settled",
                         .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Whether the kernel's addresses are those that this node is to hold."},
-    {"settled_seconds", "FOR", ROUTER_FIELD(ELAPSED, kernel_status.converged_ns),
+    {"settled_seconds", "FOR", ROUTER_FIELD(ELAPSED, address_status.converged_ns),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Time since the kernel's addresses last settled."},
-    {"announcements", "ANNOUNCED", ROUTER_FIELD(NUMBER, kernel_status.announcement_count),
+    {"announcements", "ANNOUNCED", ROUTER_FIELD(NUMBER, address_status.announcement_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_announcements_sent_total",
                           .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
-    {"restored", "RESTORED", ROUTER_FIELD(NUMBER, kernel_status.restored_count),
+    {"restored", "RESTORED", ROUTER_FIELD(NUMBER, address_status.restored_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_address_restored_total",
                           .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Virtual addresses added again after another program had removed them."},
-    {"strays_removed", NULL, ROUTER_FIELD(NUMBER, kernel_status.removed_leftover_count),
+    {"strays_removed", NULL, ROUTER_FIELD(NUMBER, address_status.removed_leftover_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_address_strays_removed_total",
                           .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
@@ -144,9 +144,9 @@ static const struct field address_fields[] = {
     {"virtual_mac", "VIRTUAL MAC", FIELD_FROM_TEXT_WRITER(STRING, fields_router_write_virtual_mac),
      .valid_if = FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC,
      .help = "Virtual MAC address that moves with the address, if it has one."},
-    {"device", "DEVICE", ROUTER_FIELD(OPTIONAL_STRING, kernel_status.device),
+    {"device", "DEVICE", ROUTER_FIELD(OPTIONAL_STRING, address_status.device),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Device that the address is on."},
-    {"error", "ERROR", FIELD_FROM_ENUM_MEMBER(world_router, kernel_status.error, get_errno_text),
+    {"error", "ERROR", FIELD_FROM_ENUM_MEMBER(world_router, address_status.error, get_errno_text),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      .help = "Error of the last change that the kernel refused."},
     {.help = NULL},
@@ -163,11 +163,11 @@ const struct field_table address_field_table = {
 };
 
 FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_enabled, world_router,
-                           object->settings.params.guard_ns > 0 && object->has_kernel_status)
+                           object->settings.params.guard_ns > 0 && object->has_address_status)
 FIELD_DEFINE_NUMBER_GETTER(should_own_addresses, world_router,
-                           object->has_kernel_status && object->kernel_status.should_own)
+                           object->has_address_status && object->address_status.should_own)
 FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_active, world_router,
-                           object->has_kernel_status && object->kernel_status.has_self_fencing)
+                           object->has_address_status && object->address_status.has_self_fencing)
 
 static void write_fencing_inactive_reason(const struct field_context *ctx, FILE *out)
 {
@@ -175,9 +175,9 @@ static void write_fencing_inactive_reason(const struct field_context *ctx, FILE 
 
     if (router->settings.params.guard_ns == 0)
         fputs("guard.enabled is false", out);
-    else if (!router->has_kernel_status)
+    else if (!router->has_address_status)
         fputs("regha-net has not reported", out);
-    else if (!router->kernel_status.has_self_fencing)
+    else if (!router->address_status.has_self_fencing)
         fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);
 }
 
@@ -198,7 +198,7 @@ static const struct field self_fencing_fields[] = {
     {"advert_interval_seconds", "ADVERTS EACH",
      ROUTER_FIELD(DURATION, settings.params.advert_interval_ns),
      .help = "Configured time from one advert to the next."},
-    {"rebuilt", "REBUILT", ROUTER_FIELD(NUMBER, kernel_status.fencing_rebuild_count),
+    {"rebuilt", "REBUILT", ROUTER_FIELD(NUMBER, address_status.fencing_rebuild_count),
      FIELD_COUNTER_METRIC("regha_guard_rebuilt_total", .export_if = IF_KERNEL_STATUS_KNOWN),
      .help = "Times that the guard's rules were removed by another program and added again."},
     {"why_not", "WHY NOT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_fencing_inactive_reason),

@@ -36,7 +36,7 @@ FIELD_DEFINE_TEXT_WRITER(write_probe_result, breaker_view_peer,
 FIELD_DEFINE_NUMBER_GETTER(is_breaker_status_known, breaker_view_peer,
                            ctx->world->breakers.has_kernel_status)
 FIELD_DEFINE_NUMBER_GETTER(would_open_breaker_block_traffic, breaker_view_peer,
-                           world_breaker_has_effect(&ctx->world->breakers, object))
+                           world_would_breaker_affect_peer(&ctx->world->breakers, object))
 FIELD_DEFINE_NUMBER_GETTER(is_peer_answering_probes, breaker_view_peer,
                            object->last_reply_at.ns != 0 && !object->is_refusing_connections &&
                                !object->verdict.is_suspect)
@@ -101,8 +101,9 @@ static const struct field breaker_fields[] = {
     {"sockets", "SOCKETS", FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.socket_count),
      .help = "Open connections from this host to the peer."},
     {"opened", "OPENED",
-     FIELD_FROM_COUNTER_ARRAY(COUNTER_SUM, breaker_view_peer, open_counts, get_breaker_reason_name,
-                              BREAKER_REASON_HOST_SILENT, BREAKER_REASON_NO_ANSWER + 1),
+     FIELD_FROM_COUNTER_ARRAY(COUNTER_SUM, breaker_view_peer, breaker_open_counts,
+                              get_breaker_reason_name, BREAKER_REASON_HOST_SILENT,
+                              BREAKER_REASON_NO_ANSWER + 1),
      FIELD_COUNTER_METRIC("regha_breaker_opened_total", "reason"),
      .help = "Times that the storage peer was cut off, by reason."},
     {"destroyed", NULL,

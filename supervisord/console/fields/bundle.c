@@ -13,8 +13,8 @@ FIELD_DEFINE_NUMBER_GETTER(is_confirmed_by_majority, world_registry,
 FIELD_DEFINE_NUMBER_GETTER(
     was_rolled_back, world_registry,
     object->bundle.differs_from_local_files &&
-        (object->bundle.verification.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK ||
-         object->bundle.verification.state == BUNDLE_CONFIG_TRIAL_ROLLED_BACK))
+        (object->bundle.config_trial.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK ||
+         object->bundle.config_trial.state == BUNDLE_CONFIG_TRIAL_ROLLED_BACK))
 FIELD_DEFINE_NUMBER_GETTER(can_vote_in_config_consensus, world_registry,
                            object->bundle.is_consensus_possible &&
                                !object->bundle.lacks_vote_record)
@@ -44,7 +44,7 @@ static void write_config_trial_state(const struct field_context *ctx, FILE *out)
         [BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED] = "has not served; nor did",
     };
     const struct bundle_config_trial *config_trial =
-        &((const struct world_registry *)ctx->object)->bundle.verification;
+        &((const struct world_registry *)ctx->object)->bundle.config_trial;
 
     if (config_trial->state < BUNDLE_CONFIG_TRIAL_STATE_COUNT && state_texts[config_trial->state])
         fprintf(out, "%s generation %llu%s%s", state_texts[config_trial->state],
@@ -61,8 +61,8 @@ static const char *get_bundle_offer_result_name(int result)
 
 static const char *get_corrupt_bundle_origin_name(int source)
 {
-    static const char *const names[WORLD_BUNDLE_DAMAGE_SOURCE_COUNT] = {"offered", "fetched",
-                                                                        "stored"};
+    static const char *const names[WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT] = {"offered", "fetched",
+                                                                            "stored"};
 
     return names[source];
 }
@@ -101,7 +101,7 @@ static const struct field bundle_fields[] = {
     {"other_binaries", "ELSEWHERE", REGISTRY_FIELD(NUMBER, bundle.binary_mismatch_count),
      FIELD_GAUGE_METRIC("regha_registry_binary_differs", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Nodes whose registry program differs from the one on this node."},
-    {"undecided", NULL, REGISTRY_FIELD(NUMBER, bundle.undecided_generation),
+    {"undecided", NULL, REGISTRY_FIELD(NUMBER, bundle.unresolved_vote_generation),
      .help = "Generation whose agreement is not known yet; 0 if there is none."},
     {"blank", NULL, REGISTRY_FIELD(FLAG, bundle.lacks_vote_record),
      .help = "Whether this node lost its record of former votes, and does not vote yet."},
@@ -119,8 +119,9 @@ static const struct field bundle_fields[] = {
      FIELD_COUNTER_METRIC("regha_bundle_offers_total", "result",
                           .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Bundles that other nodes offered to this one, by result."},
-    {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, bundle.damaged_counts,
-                              get_corrupt_bundle_origin_name, 0, WORLD_BUNDLE_DAMAGE_SOURCE_COUNT),
+    {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, bundle.corrupt_bundle_counts,
+                              get_corrupt_bundle_origin_name, 0,
+                              WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT),
      FIELD_COUNTER_METRIC("regha_bundle_damaged_total", "where",
                           .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Bundles refused because their content did not match their digest, by source."},

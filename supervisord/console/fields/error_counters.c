@@ -36,8 +36,8 @@ static void write_router_name(const struct field_context *ctx, FILE *out)
 
 static void visit_interfaces(struct field_iterator *iterator)
 {
-    for (size_t i = 0; i < iterator->ctx.world->unmatched_packets_count; i++)
-        field_visit_object(iterator, &iterator->ctx.world->unmatched_packets[i], i);
+    for (size_t i = 0; i < iterator->ctx.world->unmatched_interface_count; i++)
+        field_visit_object(iterator, &iterator->ctx.world->unmatched_counters[i], i);
 }
 
 static void write_no_object_name(const struct field_context *ctx, FILE *out)
@@ -66,7 +66,7 @@ static const struct error_counter_group {
                   {"adverts late", FIELD_FROM_MEMBER(NUMBER, world_router, counters.adverts_late)},
                   {"send errors", FIELD_FROM_MEMBER(NUMBER, world_router, counters.send_errors)},
                   {"addresses restored",
-                   FIELD_FROM_MEMBER(NUMBER, world_router, kernel_status.restored_count)}}},
+                   FIELD_FROM_MEMBER(NUMBER, world_router, address_status.restored_count)}}},
     {"interface", &interface_field_table,
      .counters = {{"discarded",
                    FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, vrrp_unmatched_counters, discarded,
@@ -99,9 +99,9 @@ static const struct error_counter_group {
                                             VRRP_HEARTBEAT_DROP_COUNT)}}},
     {"process", &process_field_table,
      .counters = {{"restarted", FIELD_FROM_MEMBER(NUMBER, world_process, restart_count)},
-                  {"stalled", FIELD_FROM_MEMBER(NUMBER, world_process, state.loop_stall_count)}}},
+                  {"stalled", FIELD_FROM_MEMBER(NUMBER, world_process, stats.loop_stall_count)}}},
     {"reload", &node_info_field_table, write_no_object_name,
-     .counters = {{"refused", FIELD_FROM_MEMBER(NUMBER, world, reload.failure_count)}}},
+     .counters = {{"refused", FIELD_FROM_MEMBER(NUMBER, world, reload_stats.failure_count)}}},
     {"command", &node_info_field_table, write_no_object_name,
      .counters = {{"refused", FIELD_FROM_MEMBER(NUMBER, world, command_counts[1])}}},
 };

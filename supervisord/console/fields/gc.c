@@ -11,7 +11,7 @@ FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
                            world_gc_pause_has_effect(&ctx->world->gc_pause,
                                                      object->settings.params.name,
                                                      WORLD_GC_PAUSE_STOPS_REGISTRY |
-                                                         WORLD_GC_PAUSE_READONLY))
+                                                         WORLD_GC_PAUSE_MAKES_READONLY))
 FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
                            is_registry_paused_for_gc(ctx)
                                ? monotime_since(ctx->now, ctx->world->gc_pause.expires_at)
@@ -77,7 +77,7 @@ static const struct field gc_fields[] = {
      .help = "When a collection on this node last went well."},
     {"next", "NEXT", GC_FIELD(WALL_TIME, next_run_wall_ns),
      .help = "When the Active node begins the next scheduled collection."},
-    {"postponed", "POSTPONED", GC_FIELD(OPTIONAL_STRING, postponed_reason),
+    {"postponed", "POSTPONED", GC_FIELD(OPTIONAL_STRING, postponement_reason),
      .help = "Why a collection that is due has not begun."},
     {"text", "RESULT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_gc_summary),
      .help = "Progress or result of the latest collection."},

@@ -24,11 +24,11 @@ FIELD_DEFINE_STRUCT_GETTER(get_probe_start_delay_histogram, world,
                                           : NULL)
 FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
 FIELD_DEFINE_TEXT_WRITER(write_version, world, REGHA_VERSION)
-FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_overall_state_name(object))
+FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_overall_vrrp_state_name(object))
 FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
-                         object->reload.attempt_count == 0 ? "never asked for"
-                         : object->reload.last_succeeded   ? "done"
-                                                           : "refused")
+                         object->reload_stats.attempt_count == 0 ? "never asked for"
+                         : object->reload_stats.last_succeeded   ? "done"
+                                                                 : "refused")
 FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world,
                            health_write_issues(object, ctx->now, NULL))
 FIELD_DEFINE_ENUM_NAME_FN(get_health_status_name, health_status_name, health_level)
@@ -44,7 +44,8 @@ FIELD_DEFINE_NUMBER_GETTER(is_automation_paused, world,
                            operator_is_paused(&object->overrides, object->wall_ns))
 
 FIELD_DEFINE_NUMBER_GETTER(did_last_reload_succeed, world,
-                           object->reload.attempt_count == 0 || object->reload.last_succeeded)
+                           object->reload_stats.attempt_count == 0 ||
+                               object->reload_stats.last_succeeded)
 FIELD_DEFINE_NUMBER_GETTER(count_probes, world,
                            object->probes ? (int64_t)probe_set_count(object->probes) : 0)
 
@@ -88,19 +89,21 @@ static void write_command_counter_samples(const struct metric *metric, struct me
 {
     const struct world *world = ctx->world;
 
-    for (int i = 0; i < WORLD_COMMANDS_MAX * WORLD_RESULT_COUNT; i++) {
-        const int command_index = i / WORLD_RESULT_COUNT, result = i % WORLD_RESULT_COUNT;
+    for (int i = 0; i < WORLD_COMMANDS_MAX * WORLD_COMMAND_RESULT_COUNT; i++) {
+        const int command_index = i / WORLD_COMMAND_RESULT_COUNT,
+                  result = i % WORLD_COMMAND_RESULT_COUNT;
         const bool is_unknown = command_index == WORLD_COMMANDS_MAX - 1;
-        const uint64_t count = world->command_results[command_index][result];
+        const uint64_t count = world->command_result_counts[command_index][result];
 
         if ((!world->command_names[command_index] && !is_unknown) ||
-            (count == 0 && (result != WORLD_RESULT_DONE || is_unknown)))
+            (count == 0 && (result != WORLD_COMMAND_DONE || is_unknown)))
             continue;
         labels->used_bytes = 0;
         metric_add_label(labels, "verb",
                          is_unknown ? "unknown" : world->command_names[command_index]);
-        metric_write_integer_with_label(metric, labels, "result",
-                                        world_result_name((enum world_result)result), count);
+        metric_write_integer_with_label(
+            metric, labels, "result", world_command_result_name((enum world_command_result)result),
+            count);
     }
 }
 
@@ -144,7 +147,7 @@ static const struct field node_info_fields[] = {
      .get_containing_struct = get_settings, .help = "Name of the cluster."},
     {"version", "version", FIELD_FROM_TEXT_WRITER(STRING, write_version),
      FIELD_INFO_METRIC("regha_build_info", "version"), .help = "Version of reghad."},
-    {"pid", "pid", DAEMON_STATE_FIELD(NUMBER, processes[WORLD_PROCESS_REGHAD].state.pid),
+    {"pid", "pid", DAEMON_STATE_FIELD(NUMBER, processes[WORLD_PROCESS_REGHAD].stats.pid),
      .help = "Process ID of reghad."},
     {"role", "role", FIELD_FROM_TEXT_WRITER(STRING, write_overall_vrrp_state),
      .help = "State that all virtual routers here have, or mixed."},
@@ -184,9 +187,9 @@ static const struct field node_info_fields[] = {
      .help = "Result of the last reload of the configuration."},
     {FIELD_FROM_GETTER(FLAG, did_last_reload_succeed), FIELD_GAUGE_METRIC("regha_reload_success"),
      .help = "Whether the last reload was applied."},
-    {DAEMON_STATE_FIELD(NUMBER, reload.failure_count),
+    {DAEMON_STATE_FIELD(NUMBER, reload_stats.failure_count),
      FIELD_COUNTER_METRIC("regha_reload_failures_total"), .help = "Reloads that were refused."},
-    {"last_reload_time", "at", DAEMON_STATE_FIELD(WALL_TIME, reload.last_wall_ns),
+    {"last_reload_time", "at", DAEMON_STATE_FIELD(WALL_TIME, reload_stats.last_attempt_wall_ns),
      .help = "Time of the last reload."},
     {"routers", "virtual routers", DAEMON_STATE_FIELD(NUMBER, router_count),
      .help = "Virtual routers; one with IPv4 and IPv6 counts twice."},
@@ -223,9 +226,9 @@ static const struct field node_info_fields[] = {
      .get_containing_struct = get_request_counters,
      FIELD_COUNTER_METRIC("regha_requests_rejected_total", "reason"),
      .help = "Connections between nodes that were closed as invalid, by reason."},
-    {DAEMON_STATE_FIELD(DURATION, processes[WORLD_PROCESS_REGHAD].state.cpu_time_ns),
+    {DAEMON_STATE_FIELD(DURATION, processes[WORLD_PROCESS_REGHAD].stats.cpu_time_ns),
      FIELD_COUNTER_METRIC("process_cpu_seconds_total"), .help = "User and system time of reghad."},
-    {DAEMON_STATE_FIELD(NUMBER, processes[WORLD_PROCESS_REGHAD].state.resident_memory_bytes),
+    {DAEMON_STATE_FIELD(NUMBER, processes[WORLD_PROCESS_REGHAD].stats.resident_memory_bytes),
      FIELD_GAUGE_METRIC("process_resident_memory_bytes"), .help = "Resident memory of reghad."},
     {FIELD_FROM_MEMBER(NUMBER, field_context, open_fd_count),
      .get_containing_struct = get_field_context, FIELD_GAUGE_METRIC("process_open_fds"),
@@ -256,13 +259,13 @@ static const struct field version_fields[] = {
     {"reghad", "reghad", FIELD_FROM_TEXT_WRITER(STRING, write_version),
      .help = "Version of reghad."},
     {"regha_vrrp", "regha-vrrp",
-     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_VRRP].state.version),
+     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_VRRP].stats.version),
      .help = "Version of regha-vrrp."},
     {"regha_net", "regha-net",
-     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_NET].state.version),
+     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_NET].stats.version),
      .help = "Version of regha-net."},
     {"regha_launcher", "regha-launcher",
-     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_LAUNCHER].state.version),
+     DAEMON_STATE_FIELD(OPTIONAL_STRING, processes[WORLD_PROCESS_LAUNCHER].stats.version),
      .help = "Version of regha-launcher."},
     {"kernel", "kernel", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_kernel_version),
      .help = "Name and version of the kernel."},

@@ -9,7 +9,7 @@ static void visit_lb_port_nodes(struct field_iterator *iterator)
 {
     const struct world *world = iterator->ctx.world;
 
-    for (size_t port_index = 0; port_index < world->lb_count; port_index++)
+    for (size_t port_index = 0; port_index < world->lb_port_count; port_index++)
         for (size_t i = 0; i < world->lb_ports[port_index].node_count; i++)
             if (!world->lb_ports[port_index].nodes[i].node->settings.is_witness)
                 field_visit_object(iterator, &world->lb_ports[port_index], i);
@@ -32,9 +32,9 @@ FIELD_DEFINE_STRUCT_GETTER(get_lb_node_state, world_lb_port, &object->nodes[ctx-
 FIELD_DEFINE_STRUCT_GETTER(get_node, world_lb_port, object->nodes[ctx->index].node)
 FIELD_DEFINE_NUMBER_GETTER(is_local_node, world_lb_port, object->nodes[ctx->index].node->is_local)
 FIELD_DEFINE_NUMBER_GETTER(has_node_reported_counters, world_lb_port,
-                           object->nodes[ctx->index].report_received_at.ns)
+                           object->nodes[ctx->index].status_received_at.ns)
 FIELD_DEFINE_NUMBER_GETTER(has_node_ever_left_load_balancing, world_lb_port,
-                           object->nodes[ctx->index].left_ring_at.ns)
+                           object->nodes[ctx->index].dropped_out_at.ns)
 
 static int64_t get_node_percent_of_sent_bytes(const struct field_context *ctx)
 {
@@ -42,9 +42,9 @@ static int64_t get_node_percent_of_sent_bytes(const struct field_context *ctx)
     double total_sent_bytes = 0;
 
     for (size_t i = 0; i < lb_port->node_count; i++)
-        total_sent_bytes += (double)lb_port->nodes[i].report.sent_bytes;
+        total_sent_bytes += (double)lb_port->nodes[i].port_status.sent_bytes;
     return total_sent_bytes > 0
-               ? (int64_t)(100 * (double)lb_port->nodes[ctx->index].report.sent_bytes /
+               ? (int64_t)(100 * (double)lb_port->nodes[ctx->index].port_status.sent_bytes /
                                total_sent_bytes +
                            0.5)
                : FIELD_NO_VALUE;
@@ -56,7 +56,7 @@ static int64_t get_node_percent_of_sent_bytes(const struct field_context *ctx)
  * nothing twice.
  */
 #define PER_NODE_COUNTER_FIELD(kind, member, name)                                                 \
-    FIELD_FROM_MEMBER(kind, world_lb_node, report.member),                                         \
+    FIELD_FROM_MEMBER(kind, world_lb_node, port_status.member),                                    \
         .get_containing_struct = get_lb_node_state,                                                \
         .valid_if = FIELD_IF_GETTER_NONZERO(has_node_reported_counters),                           \
         FIELD_COUNTER_METRIC(name, .export_if = FIELD_IF_GETTER_NONZERO(is_local_node))
@@ -93,10 +93,12 @@ static const struct field lb_port_fields[] = {
      PER_NODE_COUNTER_FIELD(NUMBER, orphaned_connection_reset_count,
                             "regha_share_ended_connections_total"),
      .help = "Connections that no node had, and that this one has ended."},
-    {"lost_seconds", "LOST, AGO", FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, world_lb_node, left_ring_at),
+    {"lost_seconds", "LOST, AGO",
+     FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, world_lb_node, dropped_out_at),
      .get_containing_struct = get_lb_node_state,
      .help = "Time since the node last ceased to take part."},
-    {"lost_connections", "ENDED THEN", FIELD_FROM_MEMBER(NUMBER, world_lb_node, lost_connections),
+    {"lost_connections", "ENDED THEN",
+     FIELD_FROM_MEMBER(NUMBER, world_lb_node, lost_connection_count),
      .get_containing_struct = get_lb_node_state,
      .valid_if = FIELD_IF_GETTER_NONZERO(has_node_ever_left_load_balancing),
      FIELD_GAUGE_METRIC("regha_share_lost_connections"),

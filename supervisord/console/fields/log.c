@@ -40,8 +40,9 @@ static bool is_storage_probe_event(const struct world *world, const struct world
 static bool is_state_change(const struct world *world, const struct world_event *event)
 {
     return (event->kind == WORLD_EVENT_ROUTER || event->kind == WORLD_EVENT_REGISTRY ||
-            event->kind == WORLD_EVENT_ROLE_DECISION || event->kind == WORLD_EVENT_OPERATOR ||
-            event->kind == WORLD_EVENT_GC || is_storage_probe_event(world, event)) &&
+            event->kind == WORLD_EVENT_ELIGIBILITY_DECISION ||
+            event->kind == WORLD_EVENT_OPERATOR_OVERRIDE || event->kind == WORLD_EVENT_GC ||
+            is_storage_probe_event(world, event)) &&
            event->to_state[0] != '\0';
 }
 

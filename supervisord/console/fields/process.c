@@ -27,10 +27,10 @@ static void add_process_label(const struct field_context *ctx, struct metric_lab
 static struct histogram build_loop_lag_histogram(const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
-    struct histogram histogram = {.count = process->state.timer_lateness_count,
-                                  .sum_ns = process->state.timer_lateness_sum_ns};
+    struct histogram histogram = {.count = process->stats.timer_lateness_count,
+                                  .sum_ns = process->stats.timer_lateness_sum_ns};
 
-    memcpy(histogram.bucket_counts, process->state.timer_lateness_buckets,
+    memcpy(histogram.bucket_counts, process->stats.timer_lateness_buckets,
            sizeof(histogram.bucket_counts));
     return histogram;
 }
@@ -56,10 +56,10 @@ static void write_stalled_callback_samples(const struct metric *metric,
 {
     const struct world_process *process = ctx->object;
 
-    for (int i = 0; i < process->state.stalled_callback_count; i++)
+    for (int i = 0; i < process->stats.stalled_callback_count; i++)
         metric_write_integer_with_label(metric, labels, "callback",
-                                        process->state.stalled_callbacks[i].name,
-                                        process->state.stalled_callbacks[i].count);
+                                        process->stats.stalled_callbacks[i].name,
+                                        process->stats.stalled_callbacks[i].count);
 }
 
 static const struct field process_fields[] = {
@@ -67,35 +67,35 @@ static const struct field process_fields[] = {
      .help = "Name of the program."},
     {"connected", "CONNECTED", FIELD_FROM_MEMBER(FLAG, world_process, is_connected),
      FIELD_GAUGE_METRIC("regha_process_up"), .help = "Whether reghad is connected to the process."},
-    {"pid", "PID", FIELD_FROM_MEMBER(NUMBER, world_process, state.pid), .help = "Process ID."},
-    {"run_seconds", "FOR", FIELD_FROM_MEMBER(ELAPSED, world_process, state.started_at_ns),
+    {"pid", "PID", FIELD_FROM_MEMBER(NUMBER, world_process, stats.pid), .help = "Process ID."},
+    {"run_seconds", "FOR", FIELD_FROM_MEMBER(ELAPSED, world_process, stats.started_at_ns),
      .help = "Time since the process was started."},
     {"restarts", "RESTARTS", FIELD_FROM_MEMBER(NUMBER, world_process, restart_count),
      FIELD_COUNTER_METRIC("regha_process_restarts_total"),
      .help = "Times that the process was started again."},
-    {"cpu_seconds", "CPU", FIELD_FROM_MEMBER(DURATION, world_process, state.cpu_time_ns),
+    {"cpu_seconds", "CPU", FIELD_FROM_MEMBER(DURATION, world_process, stats.cpu_time_ns),
      FIELD_COUNTER_METRIC("regha_process_cpu_seconds_total"),
      .help = "User and system time of the process."},
     {"resident_kibibytes", "RESIDENT KIB",
-     FIELD_FROM_MEMBER(KIBIBYTES, world_process, state.resident_memory_bytes),
+     FIELD_FROM_MEMBER(KIBIBYTES, world_process, stats.resident_memory_bytes),
      FIELD_GAUGE_METRIC("regha_process_resident_memory_bytes"),
      .help = "Resident memory of the process."},
     {"lag_p99_seconds", "LAG 99 %", FIELD_FROM_GETTER(DURATION, get_loop_lag_p99_ns),
      FIELD_HISTOGRAM_METRIC("regha_loop_lag_seconds", .write_samples = write_loop_lag_samples),
      .help = "Delay of timers in the event loop of the process."},
-    {"stalls", "STALLS", FIELD_FROM_MEMBER(NUMBER, world_process, state.loop_stall_count),
+    {"stalls", "STALLS", FIELD_FROM_MEMBER(NUMBER, world_process, stats.loop_stall_count),
      FIELD_COUNTER_METRIC("regha_loop_stalls_total"),
      .help = "Callbacks that blocked the event loop for too long."},
     {FIELD_COUNTER_METRIC("regha_loop_stalled_callbacks_total", "callback",
                           .write_samples = write_stalled_callback_samples),
      .help = "Blocking callbacks by name, for the first eight of each process."},
     {"worst_stall_seconds", "WORST",
-     FIELD_FROM_MEMBER(DURATION, world_process, state.longest_stall_ns),
+     FIELD_FROM_MEMBER(DURATION, world_process, stats.longest_stall_ns),
      .help = "Duration of the longest blocking callback."},
     {"worst_stall", "IN",
-     FIELD_FROM_MEMBER(OPTIONAL_STRING, world_process, state.longest_stall_handler),
+     FIELD_FROM_MEMBER(OPTIONAL_STRING, world_process, stats.longest_stall_handler),
      .help = "Name of the longest blocking callback."},
-    {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_process, state.version),
+    {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_process, stats.version),
      .help = "Version of the program."},
     {.help = NULL},
 };

@@ -21,7 +21,7 @@ void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *o
     const struct world_registry *registry = ctx->object;
     const struct world_bundle *bundle = &registry->bundle;
 
-    if (!bundle->is_start_bundle_known)
+    if (!bundle->is_startup_bundle_known)
         fputs("awaited", out);
     else if (bundle->generation == 0)
         fputs("own files", out);
@@ -194,7 +194,7 @@ static const struct field registry_fields[] = {
     {"wanted", "WANTED", REGISTRY_FIELD(FLAG, should_run),
      FIELD_GAUGE_METRIC("regha_registry_wanted", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether the registry is to run on this node."},
-    {"why", "WHY", REGISTRY_FIELD(OPTIONAL_STRING, decision_reason),
+    {"why", "WHY", REGISTRY_FIELD(OPTIONAL_STRING, run_decision_reason),
      .help = "Why the registry is to run on this node, or not."},
     {.help = NULL},
 };

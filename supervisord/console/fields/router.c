@@ -62,8 +62,9 @@ static void add_labels_with_interface(const struct field_context *ctx, struct me
 static void write_unmatched_packet_samples(const struct metric *metric,
                                            const struct field_context *ctx)
 {
-    for (size_t i = 0; i < ctx->world->unmatched_packets_count; i++) {
-        const struct vrrp_unmatched_counters *unmatched_packets = &ctx->world->unmatched_packets[i];
+    for (size_t i = 0; i < ctx->world->unmatched_interface_count; i++) {
+        const struct vrrp_unmatched_counters *unmatched_packets =
+            &ctx->world->unmatched_counters[i];
         struct metric_labels labels = {0};
 
         metric_add_label(&labels, "interface", unmatched_packets->interface);
@@ -137,15 +138,15 @@ void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out)
 
 /* True if the virtual router uses a virtual MAC address and its device exists. */
 FIELD_DEFINE_NUMBER_GETTER(has_virtual_mac_device, world_router,
-                           object->settings.params.virtual_mac && object->has_kernel_status &&
-                               object->kernel_status.device_index != 0)
+                           object->settings.params.virtual_mac && object->has_address_status &&
+                               object->address_status.device_index != 0)
 
 static void add_labels_with_device(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
 
     fields_router_add_metric_labels(ctx, labels);
-    metric_add_label(labels, "device", router->kernel_status.device);
+    metric_add_label(labels, "device", router->address_status.device);
 }
 
 static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
@@ -273,7 +274,7 @@ static const struct field router_fields[] = {
                         .export_if = FIELD_IF_GETTER_NONZERO(has_virtual_mac_device),
                         .add_labels = add_labels_with_device),
      .help = "Virtual MAC address that moves with the addresses, if there is one."},
-    {"device", NULL, ROUTER_FIELD(OPTIONAL_STRING, kernel_status.device),
+    {"device", NULL, ROUTER_FIELD(OPTIONAL_STRING, address_status.device),
      .valid_if = FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN, .help = "Device that the addresses are on."},
     {.help = NULL},
 };

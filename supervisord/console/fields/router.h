@@ -10,7 +10,7 @@
 #define FIELDS_ROUTER_METRIC_LABEL_NAMES "vrouter, vrid, family"
 /* Field condition: regha-net has reported the kernel state of the virtual router's addresses. */
 #define FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN                                                       \
-    FIELD_IF_MEMBER_NONZERO(world_router, has_kernel_status)
+    FIELD_IF_MEMBER_NONZERO(world_router, has_address_status)
 #define FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC                                                           \
     FIELD_IF_MEMBER_NONZERO(world_router, settings.params.virtual_mac)
 

@@ -67,7 +67,7 @@ static void check_operator_overrides(struct health_report *report)
  */
 static void check_for_saved_regha_nft_tables(struct health_report *report)
 {
-    const char *path = report->world->saved_rules.path;
+    const char *path = report->world->boot_ruleset.path;
     char hint[120];
 
     if (!path)
@@ -108,10 +108,11 @@ static void check_local_node_health(struct health_report *report)
         health_report_add_issue(
             report, HEALTH_DOWN, "ip address; nodes in the configuration",
             "this host has none of the addresses in nodes, so it does not know which node it is");
-    if (world->reload.attempt_count > 0 && !world->reload.last_succeeded)
-        health_report_add_issue(report, HEALTH_DEGRADED, "reghactl configcheck",
-                                "the reload of %s was refused, the former configuration runs on",
-                                display_format_local_time(world->reload.last_wall_ns, text));
+    if (world->reload_stats.attempt_count > 0 && !world->reload_stats.last_succeeded)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "reghactl configcheck",
+            "the reload of %s was refused, the former configuration runs on",
+            display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
     check_operator_overrides(report);
     check_for_saved_regha_nft_tables(report);
@@ -140,8 +141,8 @@ static struct process_outage_impact get_process_outage_impact(struct health_repo
     };
 
     for (size_t i = 0; kind == WORLD_PROCESS_LAUNCHER && i < report->world->registry_count; i++)
-        if (world_readiness_is_unstartable(report->world, report->world->registries[i],
-                                           report->now))
+        if (world_readiness_is_registry_unstartable(report->world, report->world->registries[i],
+                                                    report->now))
             return (struct process_outage_impact){
                 HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
     return impact_by_process[kind];
@@ -179,8 +180,8 @@ static void check_regha_processes_health(struct health_report *report)
  */
 static bool has_different_cluster_key(struct health_report *report, const struct world_node *node)
 {
-    return !node->is_local && !node->is_reachable && node->wrong_cluster_key_at.ns != 0 &&
-           monotime_since(node->wrong_cluster_key_at, report->now) <
+    return !node->is_local && !node->is_reachable && node->wrong_key_seen_at.ns != 0 &&
+           monotime_since(node->wrong_key_seen_at, report->now) <
                REJECTED_HEARTBEAT_REPORT_DURATION_NS;
 }
 
@@ -224,8 +225,8 @@ static void check_for_unlisted_node(struct health_report *report,
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    if (local_node->unlisted_sender_at.ns != 0 &&
-        monotime_since(local_node->unlisted_sender_at, report->now) <
+    if (local_node->unlisted_sender_seen_at.ns != 0 &&
+        monotime_since(local_node->unlisted_sender_seen_at, report->now) <
             REJECTED_HEARTBEAT_REPORT_DURATION_NS)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
@@ -335,7 +336,7 @@ static void run_all_health_checks(struct health_report *report)
     check_regha_processes_health(report);
     for (size_t i = 0; i < world->router_count; i++)
         health_router_report_issues(report, world->routers[i]);
-    for (size_t i = 0; i < world->lb_count; i++)
+    for (size_t i = 0; i < world->lb_port_count; i++)
         health_router_report_lb_port_issues(report, &world->lb_ports[i]);
     health_registry_report_issues(report);
     health_registry_report_probe_issues(report);

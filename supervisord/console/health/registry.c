@@ -291,7 +291,7 @@ static void check_registry_operator_override(struct health_report *report, const
 static void check_for_failed_config_trial(struct health_report *report,
                                           const struct world_registry *registry)
 {
-    const struct bundle_config_trial *config_trial = &registry->bundle.verification;
+    const struct bundle_config_trial *config_trial = &registry->bundle.config_trial;
     const bool is_rolled_back = config_trial->state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK ||
                                 config_trial->state == BUNDLE_CONFIG_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
@@ -497,7 +497,7 @@ static void check_storage_peer_health(struct health_report *report,
             health_report_format_time_since(peer->unanswered_since.ns, report->now, text),
             breaker_reason_name(peer->verdict.reason));
     if (breakers->has_kernel_status && breakers->is_supported && !is_in_startup_grace &&
-        peer->last_reply_at.ns != 0 && !world_breaker_has_effect(breakers, peer))
+        peer->last_reply_at.ns != 0 && !world_would_breaker_affect_peer(breakers, peer))
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show breakers",
             "no connection from here to storage peer %s is seen: cutting it off would have no "

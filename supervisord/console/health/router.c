@@ -29,10 +29,10 @@ static void format_mismatched_addresses(const struct kernel_status *status, char
 
 static void check_kernel_addresses(struct health_report *report, const struct world_router *router)
 {
-    const struct kernel_status *status = &router->kernel_status;
+    const struct kernel_status *status = &router->address_status;
     char addresses[256], hint[64];
 
-    if (!router->has_kernel_status || status->is_converged ||
+    if (!router->has_address_status || status->is_converged ||
         monotime_since((struct monotime){status->converged_ns}, report->now) <
             HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
@@ -100,13 +100,14 @@ static void check_split_brain(struct health_report *report, const struct world_r
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
-    for (int i = 0; router->has_kernel_status && router->kernel_status.should_own &&
-                    i < router->kernel_status.address_count;
+    for (int i = 0; router->has_address_status && router->address_status.should_own &&
+                    i < router->address_status.address_count;
          i++) {
-        const struct address *own_address = &router->kernel_status.addresses[i];
+        const struct address *own_address = &router->address_status.addresses[i];
         const struct vrrp_address_conflict *conflict =
             world_find_conflicting_host(router, own_address);
-        const bool conflict_persists = world_conflict_persists(router, own_address, report->now);
+        const bool conflict_persists =
+            world_is_address_conflict_persistent(router, own_address, report->now);
         char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES];
 
         if (!conflict || !conflict->was_local_address ||
@@ -130,7 +131,7 @@ static void check_duplicate_node_address(struct health_report *report,
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    if (world_conflict_persists(router, &router->status.source, report->now))
+    if (world_is_address_conflict_persistent(router, &router->status.source, report->now))
         health_report_add_issue(report, HEALTH_DOWN,
                                 "reghactl show events, for the other MAC address",
                                 "this node's address %s is used by two machines: was one cloned?",
@@ -158,9 +159,9 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 static void check_for_missing_self_fencing(struct health_report *report,
                                            const struct world_router *router)
 {
-    const struct kernel_status *status = &router->kernel_status;
+    const struct kernel_status *status = &router->address_status;
 
-    if (!router->has_kernel_status || !status->should_own || status->has_self_fencing ||
+    if (!router->has_address_status || !status->should_own || status->has_self_fencing ||
         router->settings.params.guard_ns == 0 ||
         monotime_since((struct monotime){status->converged_ns}, report->now) <
             HEALTH_STATE_MISMATCH_GRACE_NS)
@@ -209,8 +210,8 @@ static void check_mismatched_adverts(struct health_report *report,
     const int64_t report_duration_ns =
         HEALTH_STATE_MISMATCH_GRACE_NS + 3 * router->settings.params.advert_interval_ns;
 
-    if (router->status.state == VRRP_ACTIVE && router->advert_mismatch_at.ns != 0 &&
-        monotime_since(router->advert_mismatch_at, report->now) < report_duration_ns)
+    if (router->status.state == VRRP_ACTIVE && router->last_advert_mismatch_at.ns != 0 &&
+        monotime_since(router->last_advert_mismatch_at, report->now) < report_duration_ns)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
             "virtual router %s is Active here and on a router whose adverts are "
@@ -368,7 +369,7 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
     const struct world_node *peer = node->node;
 
     if (peer->is_local || peer->settings.is_witness || !peer->is_reachable ||
-        monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
+        monotime_since(peer->reachability_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
         return;
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN)
         health_report_add_issue(

@@ -113,13 +113,13 @@ static void write_status_page_header(const struct world *world, struct monotime 
     fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_INTERVAL_S);
     fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
     html_write_escaped(get_local_node_name(world), out);
-    fprintf(out, " %s, %s</title>\n", world_overall_state_name(world),
+    fprintf(out, " %s, %s</title>\n", world_overall_vrrp_state_name(world),
             get_health_status_text(world, now));
     write_css_style_element(out);
     fputs("</head>\n<body>\n<main>\n<header>\n<h1>", out);
     html_write_escaped(get_local_node_name(world), out);
     fputs("</h1>\n", out);
-    write_state_badge(world_overall_state_name(world), out);
+    write_state_badge(world_overall_vrrp_state_name(world), out);
     write_state_badge(get_health_status_text(world, now), out);
     fputs("<span class=\"dim\">", out);
     html_write_escaped(world->settings->cluster.name, out);
@@ -161,7 +161,7 @@ static int write_status_page(const struct world *world, struct monotime now, int
 
     write_status_page_header(world, now, out);
     for (size_t i = 0; result == 0 && i < ARRAY_SIZE(sections); i++)
-        if (sections[i] != SHOW_TOPIC_LB_PORTS || world->lb_count > 0)
+        if (sections[i] != SHOW_TOPIC_LB_PORTS || world->lb_port_count > 0)
             result = show_write_html(&request, sections[i], out);
     if (result < 0)
         return result;

@@ -42,7 +42,7 @@ static void log_breaker_opened(struct world *world, const struct breaker_inputs 
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[i];
     const struct breaker_peer_probe_status *peer_inputs = &inputs->peers[i];
-    const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label,
+    const struct journal_entry entry = {WORLD_EVENT_CIRCUIT_BREAKER, LOG_LEVEL_WARNING, peer->label,
                                         "closed", breaker_state_name(BREAKER_OPEN)};
     char host_text[64] = "";
 
@@ -61,7 +61,7 @@ static void log_breaker_recovery(struct world *world, const struct breaker_log_c
                                  struct monotime now)
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
-    const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_INFO, peer->label,
+    const struct journal_entry entry = {WORLD_EVENT_CIRCUIT_BREAKER, LOG_LEVEL_INFO, peer->label,
                                         breaker_state_name(context->previous_state),
                                         breaker_state_name(peer->verdict.state)};
 
@@ -89,8 +89,8 @@ static void log_why_breaker_stays_closed(struct world *world, const struct break
     };
     const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
     const enum breaker_reason reason = peer->verdict.reason;
-    const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label, "",
-                                        ""};
+    const struct journal_entry entry = {WORLD_EVENT_CIRCUIT_BREAKER, LOG_LEVEL_WARNING, peer->label,
+                                        "", ""};
 
     if (reason == BREAKER_REASON_NONE)
         *context->logged_reason = BREAKER_REASON_NONE;
@@ -348,8 +348,8 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     display_status->state_entered_at = peer_state->state_entered_at;
     display_status->unanswered_since = peer->probe.results.unanswered_since;
     display_status->last_reply_at = peer->probe.results.answered_at;
-    memcpy(display_status->open_counts, peer_state->open_counts_by_reason,
-           sizeof(display_status->open_counts));
+    memcpy(display_status->breaker_open_counts, peer_state->open_counts_by_reason,
+           sizeof(display_status->breaker_open_counts));
     if (!display_status->verdict.is_suspect)
         peer->suspect_since.ns = 0;
     else if (has_changed || peer->suspect_since.ns == 0)

@@ -55,9 +55,9 @@ static void handle_reply(void *owner, const struct request_reply *reply, struct 
         (void)err_set(&err, EAGAIN, "its version of regha cannot close a registry; upgrade it");
     else if (reply->result < 0 && reply->result > INT16_MIN)
         (void)err_set(&err, EAGAIN, "its reghad does not answer: %s", strerror(-reply->result));
-    else if (reply->result != WORLD_RESULT_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
+    else if (reply->result != WORLD_COMMAND_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
         (void)err_set(&err, EAGAIN, "%.*s", (int)reply->body_bytes, (const char *)reply->body);
-    else if (reply->result != WORLD_RESULT_DONE)
+    else if (reply->result != WORLD_COMMAND_DONE)
         (void)err_set(&err, EAGAIN, "it refuses");
     record_node_reply(owner, reply->node, err.text);
 }

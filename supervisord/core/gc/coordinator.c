@@ -287,12 +287,12 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
     if (!is_due || (!operator_is_paused(&world->overrides, world->wall_ns) &&
                     gc_coordinator_start_collection(core, registry, job, now, &err) == 0)) {
         gc->next_run_wall_ns = compute_next_gc_time_ns(&job.settings, world->wall_ns);
-        gc->postponed_reason[0] = '\0';
+        gc->postponement_reason[0] = '\0';
         return;
     }
-    if (!gc->postponed_reason[0])
+    if (!gc->postponement_reason[0])
         journal_add(world, now, &entry, "%s", err.text);
-    memcpy(gc->postponed_reason, err.text, sizeof(gc->postponed_reason));
+    memcpy(gc->postponement_reason, err.text, sizeof(gc->postponement_reason));
 }
 
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)

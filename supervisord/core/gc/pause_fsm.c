@@ -69,7 +69,7 @@ static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monot
     memcpy(gc_pause->registry_name, fsm->pause_request.registry, sizeof(gc_pause->registry_name));
     if (state == GC_PAUSE_FSM_REGISTRY_STOPPING || state == GC_PAUSE_FSM_REGISTRY_PAUSED)
         gc_pause->effect_mask = fsm->pause_request.readonly
-                                    ? WORLD_GC_PAUSE_READONLY
+                                    ? WORLD_GC_PAUSE_MAKES_READONLY
                                     : WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY;
     else
         gc_pause->effect_mask =
@@ -302,7 +302,7 @@ static void reply_to_node(void *owner, uint64_t call_id, const char *error_text)
     const struct core *core = owner;
 
     request_transport_send_reply(core->requests, call_id,
-                                 error_text[0] ? WORLD_RESULT_FAILED : WORLD_RESULT_DONE,
+                                 error_text[0] ? WORLD_COMMAND_FAILED : WORLD_COMMAND_DONE,
                                  (const uint8_t *)error_text, strlen(error_text));
 }
 

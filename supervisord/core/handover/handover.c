@@ -60,13 +60,13 @@ static struct handover_peer collect_handover_candidate(const struct world *world
                                                        struct monotime now)
 {
     const struct world_node *node = world->nodes[i];
-    const char *blocked_reason = world_candidate_blocked_reason(world, router, node, false, now);
+    const char *blocked_reason = world_candidate_takeover_blocker(world, router, node, false, now);
 
     return (struct handover_peer){
         .node = (int)i,
         .priority = *router_family_get_node_priority(&router->settings, &node->settings),
         .can_take_over = !blocked_reason,
-        .allows_forced_takeover = !world_candidate_blocked_reason(world, router, node, true, now),
+        .allows_forced_takeover = !world_candidate_takeover_blocker(world, router, node, true, now),
         .is_ready = world_candidate_has_ready_registries(world, router, node),
         .ineligible_reason = blocked_reason,
     };
@@ -132,7 +132,7 @@ static int set_no_successor_error(const struct world *world, const struct world_
     if (node == HANDOVER_ANY_NODE)
         return err_set(err, ENOENT,
                        "no other node could take virtual router %s over now; see show nodes", name);
-    reason = world_candidate_blocked_reason(world, router, world->nodes[node], false, now);
+    reason = world_candidate_takeover_blocker(world, router, world->nodes[node], false, now);
     return err_set(err, ENOENT, "%s cannot take virtual router %s over: %s",
                    world->nodes[node]->settings.name, name, reason ? reason : "it is this one");
 }
@@ -164,7 +164,7 @@ static void log_handover_phase_change(struct core *core, struct world_router *ro
     const struct handover *handover = &router->handover;
     const bool has_failed = handover->phase == HANDOVER_FAILED;
     const struct journal_entry entry = {
-        WORLD_EVENT_ROLE_DECISION, has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        WORLD_EVENT_ELIGIBILITY_DECISION, has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, handover_phase_name(previous_phase),
         handover_phase_name(handover->phase)};
     const int node = handover_destination_node(handover);
@@ -194,7 +194,7 @@ static void log_handover_target_change(struct core *core, struct world_router *r
                                        int previous_successor, struct monotime now)
 {
     const struct world *world = &core->world;
-    const struct journal_entry entry = {WORLD_EVENT_ROLE_DECISION, LOG_LEVEL_WARNING,
+    const struct journal_entry entry = {WORLD_EVENT_ELIGIBILITY_DECISION, LOG_LEVEL_WARNING,
                                         router->settings.params.name, "", ""};
 
     journal_add(&core->world, now, &entry, "hand-over to %s, for %s did not get ready",

@@ -100,7 +100,7 @@ static void start_handover(struct core *core, struct world_router *router, int n
                            struct monotime now)
 {
     const struct core_handover_request request = {.target_node = node};
-    const struct journal_entry entry = {WORLD_EVENT_ROLE_DECISION, LOG_LEVEL_INFO,
+    const struct journal_entry entry = {WORLD_EVENT_ELIGIBILITY_DECISION, LOG_LEVEL_INFO,
                                         router->settings.params.name, "", ""};
     struct err err;
 

@@ -111,7 +111,7 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
  */
 static int64_t get_registry_start_timeout_ns(const struct world_registry *registry)
 {
-    const uint8_t config_trial_state = registry->bundle.verification.state;
+    const uint8_t config_trial_state = registry->bundle.config_trial.state;
     const bool is_config_on_trial = config_trial_state == BUNDLE_CONFIG_TRIAL_IN_PROGRESS ||
                                     config_trial_state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK;
 
@@ -133,10 +133,11 @@ static void gather_registry_inputs(const struct core *core, const struct world_r
             continue;
         collected_failover_inputs->registries[inputs->registry_count] = registry;
         inputs->registries[inputs->registry_count++] = (struct failover_registry_status){
-            .recovery_attempts = &registry->recovery,
+            .recovery_attempts = &registry->recovery_attempts,
             .is_state_known = registry->has_launcher_status &&
                               core->world.processes[WORLD_PROCESS_LAUNCHER].is_connected,
-            .is_down_without_launcher = world_readiness_is_unstartable(&core->world, registry, now),
+            .is_down_without_launcher =
+                world_readiness_is_registry_unstartable(&core->world, registry, now),
             .is_config_unreadable =
                 registry->bundle.generation == 0 && world_has_bad_registry_config(registry),
             .state = registry->status.state,

@@ -91,7 +91,8 @@ static bool should_be_last_resort_lb_node(const struct world_lb_port *lb_port, s
     const struct world_registry *registry = lb_port->registry;
 
     return registry &&
-           ((lb_port->router->role_verdict.may_become_active && !lb_port->router->is_eligible) ||
+           ((lb_port->router->eligibility_verdict.may_become_active &&
+             !lb_port->router->is_eligible) ||
             !matches_active_node_readonly_mode(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
              strcmp(registry->bundle.digest, registry->status.running_config_digest) != 0));
@@ -126,7 +127,7 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
                                                                 : (struct address){0},
         .is_fallback_only = should_be_last_resort_lb_node(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
-        .orphaned_connection_reset_count = lb_port->orphan_reset_count,
+        .orphaned_connection_reset_count = lb_port->reset_connection_count,
         .connection_count = lb_port->status.counters.connections,
         .sent_bytes = lb_port->status.counters.sent_bytes,
         .received_bytes = lb_port->status.counters.received_bytes,
@@ -145,11 +146,11 @@ static void attribute_tcp_resets_to_failed_node(struct world_lb_port *lb_port, u
     struct world_lb_node *last_failed_node = &lb_port->nodes[0];
 
     for (size_t i = 1; i < lb_port->node_count; i++)
-        if (lb_port->nodes[i].left_ring_at.ns > last_failed_node->left_ring_at.ns)
+        if (lb_port->nodes[i].dropped_out_at.ns > last_failed_node->dropped_out_at.ns)
             last_failed_node = &lb_port->nodes[i];
-    if (last_failed_node->left_ring_at.ns != 0 &&
-        monotime_since(last_failed_node->left_ring_at, now) < TCP_RESET_ATTRIBUTION_WINDOW_NS)
-        last_failed_node->lost_connections += count;
+    if (last_failed_node->dropped_out_at.ns != 0 &&
+        monotime_since(last_failed_node->dropped_out_at, now) < TCP_RESET_ATTRIBUTION_WINDOW_NS)
+        last_failed_node->lost_connection_count += count;
 }
 
 static void apply_node_port_report(struct world_lb_port *lb_port, struct world_lb_node *node,
@@ -157,21 +158,22 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
 {
     if (report && report->address.family == lb_port->settings.family) {
         if (report->orphaned_connection_reset_count >
-                node->report.orphaned_connection_reset_count &&
-            node->report_received_at.ns != 0)
-            attribute_tcp_resets_to_failed_node(lb_port,
-                                                report->orphaned_connection_reset_count -
-                                                    node->report.orphaned_connection_reset_count,
-                                                now);
-        node->report = *report;
-        node->report_received_at = now;
+                node->port_status.orphaned_connection_reset_count &&
+            node->status_received_at.ns != 0)
+            attribute_tcp_resets_to_failed_node(
+                lb_port,
+                report->orphaned_connection_reset_count -
+                    node->port_status.orphaned_connection_reset_count,
+                now);
+        node->port_status = *report;
+        node->status_received_at = now;
         return;
     }
-    node->report.is_serving = false;
+    node->port_status.is_serving = false;
     if (!node->node->is_local &&
-        monotime_since(node->report_received_at, now) < PEER_PORT_REPORT_LIFETIME_NS)
+        monotime_since(node->status_received_at, now) < PEER_PORT_REPORT_LIFETIME_NS)
         return;
-    node->report.address = (struct address){0};
+    node->port_status.address = (struct address){0};
     node->path_state = VRRP_LB_PATH_UNTESTED;
 }
 
@@ -192,7 +194,7 @@ static bool has_non_fallback_lb_node(const struct world_lb_port *lb_port)
 {
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (lb_port->nodes[i].state == LB_NODE_TAKING_CONNECTIONS &&
-            !lb_port->nodes[i].report.is_fallback_only)
+            !lb_port->nodes[i].port_status.is_fallback_only)
             return true;
     return false;
 }
@@ -204,13 +206,14 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
 {
     const bool is_self = node->node->is_local;
     const struct lb_node_inputs inputs = {
-        .has_forwarding_address = node->report.address.family != 0,
-        .is_reported_ready = node->report.is_serving && node->node->settings.lb_weight > 0,
+        .has_forwarding_address = node->port_status.address.family != 0,
+        .is_reported_ready = node->port_status.is_serving && node->node->settings.lb_weight > 0,
         .is_excluded_from_new_connections =
-            (node->report.is_fallback_only && has_non_fallback_lb_node(lb_port)) ||
-            node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
+            (node->port_status.is_fallback_only && has_non_fallback_lb_node(lb_port)) ||
+            node->port_status.vips_hash !=
+                hash_virtual_addresses(&lb_port->router->settings.params),
         .has_just_reconnected =
-            !is_self && node->left_ring_at.ns != 0 &&
+            !is_self && node->dropped_out_at.ns != 0 &&
             (!lb_is_forwarding_target(node->state) ||
              monotime_since(node->rejoined_at, now) < FORWARDING_TEST_AFTER_REJOIN_NS),
         .is_reachable = node->node->is_reachable,
@@ -253,8 +256,8 @@ static void set_node_lb_state(struct world *world, const struct world_lb_port *l
         node->rejoined_at = now;
     if (is_lb_target || !was_lb_target)
         return;
-    node->left_ring_at = now;
-    node->lost_connections = 0;
+    node->dropped_out_at = now;
+    node->lost_connection_count = 0;
 }
 
 /*
@@ -273,7 +276,7 @@ static bool is_startup_wait_over(const struct world *world, const struct world_l
          i++) {
         const struct world_node *node = lb_port->nodes[i].node;
 
-        if (lb_port->nodes[i].report_received_at.ns == 0 && !node->settings.is_witness &&
+        if (lb_port->nodes[i].status_received_at.ns == 0 && !node->settings.is_witness &&
             (age_ns < PEER_PORT_REPORT_TIMEOUT_NS
                  ? node->is_reachable || !heartbeat_wait_elapsed
                  : node->is_reachable && node->status.lb_ports_not_ready))
@@ -315,7 +318,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
                                    ? &local_report
                                    : peer_status_lb_port(&node->node->status, lb_port->id),
                                now);
-        if (!node->report.is_fallback_only)
+        if (!node->port_status.is_fallback_only)
             set_node_lb_state(world, lb_port, node,
                               evaluate_node_lb_state(world, lb_port, node, now), now);
     }
@@ -323,7 +326,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
      * Evaluate the fallback nodes last, because they get connections only if no regular node does.
      */
     for (size_t i = 0; i < lb_port->node_count; i++)
-        if (lb_port->nodes[i].report.is_fallback_only)
+        if (lb_port->nodes[i].port_status.is_fallback_only)
             set_node_lb_state(world, lb_port, &lb_port->nodes[i],
                               evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], now), now);
     update_failover_count(lb_port);
@@ -360,7 +363,7 @@ static uint32_t compute_lb_port_id(const struct world_router *router,
 
 static struct world_lb_port *find_lb_port(struct world *world, uint32_t id)
 {
-    for (size_t i = 0; i < world->lb_count; i++)
+    for (size_t i = 0; i < world->lb_port_count; i++)
         if (world->lb_ports[i].id == id)
             return &world->lb_ports[i];
     return NULL;
@@ -427,10 +430,10 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
         build_lb_port(core, &settings->lb_ports[i], &lb_ports[count], now);
         count += lb_ports[count].router != NULL;
     }
-    core->is_sent_lb_state_current &= count == world->lb_count;
+    core->is_sent_lb_state_current &= count == world->lb_port_count;
     for (size_t i = 0; i < count; i++)
         world->lb_ports[i] = lb_ports[i];
-    world->lb_count = count;
+    world->lb_port_count = count;
 }
 
 /* Reports from regha-net and regha-vrrp. */
@@ -447,7 +450,7 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
             LB_BUSY_THRESHOLD_BYTES_PER_S)
-        lb_port->drain.last_traffic_at = now;
+        lb_port->drain_state.last_traffic_at = now;
     core->needs_reconcile |= status->state != lb_port->status.state ||
                              !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
@@ -469,7 +472,7 @@ void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrr
 
     if (!lb_port)
         return;
-    lb_port->orphan_reset_count = state->orphan_reset_count;
+    lb_port->reset_connection_count = state->orphan_reset_count;
     for (size_t i = 0; i < state->node_count; i++) {
         struct world_lb_node *node = find_node(lb_port, state->nodes[i].id);
 
@@ -492,21 +495,21 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
 
-    for (size_t i = 0; i < world->lb_count; i++) {
+    for (size_t i = 0; i < world->lb_port_count; i++) {
         struct world_lb_port *lb_port = &world->lb_ports[i];
 
         if (world->overrides.mode == OPERATOR_MODE_READY) {
-            lb_port->drain.started_at = (struct monotime){0};
-        } else if (lb_port->drain.started_at.ns == 0) {
-            lb_port->drain.started_at = now;
+            lb_port->drain_state.started_at = (struct monotime){0};
+        } else if (lb_port->drain_state.started_at.ns == 0) {
+            lb_port->drain_state.started_at = now;
             lb_port->is_finishing_connections = true;
         }
-        lb_port->drain.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
+        lb_port->drain_state.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
             lb_port->status.state <= KERNEL_LB_INSTALLED && !world->is_override_forced &&
-            !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain), now);
+            !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain_state), now);
         if (lb_port->is_finishing_connections)
-            schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain));
+            schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain_state));
     }
 }
 
@@ -535,7 +538,7 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
         if (node->node->is_local)
             goal->self_index = (uint8_t)i;
         else
-            goal->nodes[i].address = node->report.address;
+            goal->nodes[i].address = node->port_status.address;
         goal->nodes[i].id = node->id;
         goal->nodes[i].weight = (uint8_t)node->node->settings.lb_weight;
         goal->nodes[i].is_in_forwarding_ring = lb_is_forwarding_target(node->state);
@@ -555,10 +558,10 @@ static void send_lb_port_desired_states(struct core *core, enum world_process_ki
 
     if (!world->processes[kind].is_connected)
         return;
-    for (size_t i = 0; i < world->lb_count || i == 0; i++)
+    for (size_t i = 0; i < world->lb_port_count || i == 0; i++)
         if (channel_client_send_goal(client, &kernel_message_lb_goal,
-                                     world->lb_count > 0 ? &world->lb_ports[i].last_goal
-                                                         : &empty_desired_state) < 0)
+                                     world->lb_port_count > 0 ? &world->lb_ports[i].last_goal
+                                                              : &empty_desired_state) < 0)
             return;
     (void)channel_client_commit_goals(client, true);
 }
@@ -587,7 +590,7 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
 {
     struct kernel_lb_goal goal;
 
-    for (size_t i = 0; i < core->world.lb_count; i++) {
+    for (size_t i = 0; i < core->world.lb_port_count; i++) {
         struct world_lb_port *lb_port = &core->world.lb_ports[i];
 
         evaluate_lb_port_nodes(&core->world, lb_port, now);
@@ -608,7 +611,7 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
 const struct world_lb_port *lb_ports_find_draining_port(const struct world *world,
                                                         const struct world_registry *registry)
 {
-    for (size_t i = 0; i < world->lb_count; i++)
+    for (size_t i = 0; i < world->lb_port_count; i++)
         if (world->lb_ports[i].is_finishing_connections &&
             (!registry || world->lb_ports[i].registry == registry))
             return &world->lb_ports[i];
@@ -618,9 +621,9 @@ const struct world_lb_port *lb_ports_find_draining_port(const struct world *worl
 bool lb_ports_have_recent_traffic(const struct world *world, const struct world_registry *registry,
                                   struct monotime now)
 {
-    for (size_t i = 0; i < world->lb_count; i++)
+    for (size_t i = 0; i < world->lb_port_count; i++)
         if (world->lb_ports[i].registry == registry &&
-            monotime_since(world->lb_ports[i].drain.last_traffic_at, now) <
+            monotime_since(world->lb_ports[i].drain_state.last_traffic_at, now) <
                 LB_DRAIN_IDLE_TIMEOUT_NS)
             return true;
     return false;
@@ -631,7 +634,7 @@ bool lb_ports_keep_connections_on_handover(const struct world *world,
 {
     bool has_lb_port = false;
 
-    for (size_t i = 0; i < world->lb_count && node >= 0; i++) {
+    for (size_t i = 0; i < world->lb_port_count && node >= 0; i++) {
         const struct world_lb_port *lb_port = &world->lb_ports[i];
 
         if (lb_port->registry != registry)

@@ -15,7 +15,7 @@
 #define QUERY_TIMEOUT_NS           (12 * NS_PER_S)
 #define ONE_SHOT_PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
-static void set_query_result(struct maintenance_query *query, enum minio_maint_result kind,
+static void set_query_result(struct maintenance_query *query, enum minio_maintenance_result kind,
                              const char *server, const char *text)
 {
     query->result->kind = kind;
@@ -28,19 +28,19 @@ static void handle_minio_probe_result(void *owner, const struct probe_state *sta
     struct maintenance_query *query = owner;
 
     (void)health_changed;
-    if (query->result->kind != MINIO_MAINT_PENDING)
+    if (query->result->kind != MINIO_MAINTENANCE_PENDING)
         return;
     if (state->outcome == PROBE_OUTCOME_SUCCESS)
-        set_query_result(query, MINIO_MAINT_ALLOWED, state->params.url, state->text);
+        set_query_result(query, MINIO_MAINTENANCE_ALLOWED, state->params.url, state->text);
     else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
         set_query_result(query,
-                         state->healing_drive_count > 0 ? MINIO_MAINT_DRIVES_HEALING
-                                                        : MINIO_MAINT_WOULD_LOSE_QUORUM,
+                         state->healing_drive_count > 0 ? MINIO_MAINTENANCE_DRIVES_HEALING
+                                                        : MINIO_MAINTENANCE_WOULD_LOSE_QUORUM,
                          state->params.url, state->text);
     else if (query->uses_node_address && state->reason == PROBE_REASON_CONNECTION_REFUSED)
-        set_query_result(query, MINIO_MAINT_NO_LOCAL_SERVER, state->params.url, state->text);
+        set_query_result(query, MINIO_MAINTENANCE_NO_LOCAL_SERVER, state->params.url, state->text);
     else
-        set_query_result(query, MINIO_MAINT_INCONCLUSIVE, state->params.url, state->text);
+        set_query_result(query, MINIO_MAINTENANCE_INCONCLUSIVE, state->params.url, state->text);
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
@@ -54,7 +54,7 @@ static void handle_cleanup_timer(struct loop_timer *timer, struct monotime now)
 }
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct minio_maint_check *ret_result)
+                            struct minio_maintenance_check *ret_result)
 {
     *query = (struct maintenance_query){.loop = loop, .result = ret_result};
     loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup_timer, query);
@@ -137,16 +137,17 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
     struct probe_params params;
     struct err err;
 
-    if (query->result->kind == MINIO_MAINT_PENDING)
+    if (query->result->kind == MINIO_MAINTENANCE_PENDING)
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
     handle_cleanup_timer(&query->cleanup_timer, now);
     if (!minio_probe) {
-        *query->result = (struct minio_maint_check){.kind = MINIO_MAINT_NO_SERVER_CONFIGURED};
+        *query->result =
+            (struct minio_maintenance_check){.kind = MINIO_MAINTENANCE_NO_SERVER_CONFIGURED};
         return;
     }
     if (!build_local_minio_probe_params(query, settings, minio_probe, &params)) {
-        set_query_result(query, MINIO_MAINT_INCONCLUSIVE, minio_probe->url,
+        set_query_result(query, MINIO_MAINTENANCE_INCONCLUSIVE, minio_probe->url,
                          "this node's own address is not known");
         return;
     }
@@ -154,10 +155,10 @@ void maintenance_query_start(struct maintenance_query *query, const struct setti
     params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
     params.interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
     params.timeout_ns = QUERY_TIMEOUT_NS;
-    query->result->kind = MINIO_MAINT_PENDING;
+    query->result->kind = MINIO_MAINTENANCE_PENDING;
     int r = probe_set_new(query->loop, handle_minio_probe_result, query, &query->probes, &err);
     if (r == 0)
         r = probe_set_reconfigure(query->probes, &params, 1, &err);
     if (r < 0)
-        set_query_result(query, MINIO_MAINT_INCONCLUSIVE, "it could not be asked", err.text);
+        set_query_result(query, MINIO_MAINTENANCE_INCONCLUSIVE, "it could not be asked", err.text);
 }

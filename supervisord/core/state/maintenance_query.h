@@ -20,11 +20,11 @@ struct maintenance_query {
     bool uses_node_address;
     /* Frees `probes` later, because a probe set cannot be freed in its own callback. */
     struct loop_timer cleanup_timer;
-    struct minio_maint_check *result;
+    struct minio_maintenance_check *result;
 };
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct minio_maint_check *result);
+                            struct minio_maintenance_check *result);
 void maintenance_query_fini(struct maintenance_query *query);
 
 /*

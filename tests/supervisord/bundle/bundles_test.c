@@ -70,7 +70,7 @@ static void dispatch(void *owner, const struct incoming_request *call, struct mo
 
 static struct agreement *agreement_of(const struct fixture *fixture, int node_index)
 {
-    return fixture->nodes[node_index].world_registry.agreement;
+    return fixture->nodes[node_index].world_registry.bundle_consensus;
 }
 
 static int publish(struct fixture *fixture, int node_index, uint64_t generation, struct err *err)
@@ -107,10 +107,10 @@ static void start_node(struct fixture *fixture, int self)
                      0);
     request_transport_apply_settings(node->requests, &node->settings, key, 1);
     node->world_registry.bundle = (struct world_bundle){.generation = 0};
-    node->world_registry.agreement = bundle_agreement_new(&node->world_registry);
+    node->world_registry.bundle_consensus = bundle_agreement_new(&node->world_registry);
     node->bundles =
         bundle_replication_new(fixture->loop, &node->world, node->requests, &node->facts);
-    assert_true(node->world_registry.agreement && node->bundles);
+    assert_true(node->world_registry.bundle_consensus && node->bundles);
     node->bundles->store_dir = node->dir;
     node->bundles->auto_publish_delay_ns = 0;
     bundle_replication_apply_settings(node->bundles, true, monotime_now());
@@ -122,10 +122,10 @@ static void stop_node(struct fixture *fixture, int node_index)
 
     request_transport_free(node->requests);
     bundle_replication_free(node->bundles);
-    bundle_agreement_free(node->world_registry.agreement);
+    bundle_agreement_free(node->world_registry.bundle_consensus);
     node->requests = NULL;
     node->bundles = NULL;
-    node->world_registry.agreement = NULL;
+    node->world_registry.bundle_consensus = NULL;
 }
 
 static void init_node(struct fixture *fixture, int self)
@@ -553,8 +553,8 @@ static void failing_bundle_is_rolled_back(void **state)
     await_generation(fixture, 3);
     await_trial(fixture, BUNDLE_CONFIG_TRIAL_ROLLED_BACK);
     for (int i = 0; i < NODES; i++) {
-        assert_int_equal(bundle_status(fixture, i)->verification.other_version.generation, 2);
-        assert_string_equal(bundle_status(fixture, i)->verification.failure_reason,
+        assert_int_equal(bundle_status(fixture, i)->config_trial.other_version.generation, 2);
+        assert_string_equal(bundle_status(fixture, i)->config_trial.failure_reason,
                             "/etc/config.yml: exited with status 1");
     }
     for (int pass = 0; pass < 2; pass++) /* The faulty files are copied again. */
@@ -644,7 +644,8 @@ static void corrupt_offer_is_rejected(void **state)
     const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
-    assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_DAMAGE_IN_OFFER], 2);
+    assert_int_equal(
+        bundle_status(fixture, 1)->corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_OFFER], 2);
     await_generation(fixture, 1);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.last_voted_version.generation, 1);
 }
@@ -768,7 +769,8 @@ static void corrupt_stored_bundle_is_refetched(void **state)
     stop_node(fixture, 2);
     assert_int_equal(truncate(path, 10), 0);
     start_node(fixture, 2);
-    assert_int_equal(bundle_status(fixture, 2)->damaged_counts[WORLD_BUNDLE_DAMAGE_ON_DISK], 1);
+    assert_int_equal(bundle_status(fixture, 2)->corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_ON_DISK],
+                     1);
     await_generation(fixture, 1);
     assert_int_equal(bundle_status(fixture, 2)->history_count, 1);
 }

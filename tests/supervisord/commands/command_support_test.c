@@ -59,7 +59,7 @@ static char *dump_support(struct core *core)
     size_t offset = 0;
 
     assert_int_equal(line_parse_next_command(line, strlen(line), &offset, &command), LINE_PARSE_OK);
-    assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_RESULT_DONE);
+    assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_COMMAND_DONE);
     return call.output_text;
 }
 

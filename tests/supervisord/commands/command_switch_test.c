@@ -59,15 +59,15 @@ static void rejects_invalid_arguments(void **unused)
 {
     (void)unused;
     reset_fixture();
-    expect("switchover", WORLD_RESULT_USAGE_ERROR,
+    expect("switchover", WORLD_COMMAND_USAGE_ERROR,
            "usage: switchover VROUTER [to NODE] [--dry-run]");
-    expect("switchover registry n1", WORLD_RESULT_USAGE_ERROR, "usage: switchover");
-    expect("switchover registry --force x", WORLD_RESULT_USAGE_ERROR, "usage: switchover");
-    expect("switchover registri", WORLD_RESULT_USAGE_ERROR, "the nearest name is registry");
-    expect("switchover registry to n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"");
-    expect("failover registry", WORLD_RESULT_USAGE_ERROR,
+    expect("switchover registry n1", WORLD_COMMAND_USAGE_ERROR, "usage: switchover");
+    expect("switchover registry --force x", WORLD_COMMAND_USAGE_ERROR, "usage: switchover");
+    expect("switchover registri", WORLD_COMMAND_USAGE_ERROR, "the nearest name is registry");
+    expect("switchover registry to n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"");
+    expect("failover registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: failover VROUTER [to NODE] --force REASON");
-    expect("failover registry --force \"\"", WORLD_RESULT_USAGE_ERROR, "usage: failover");
+    expect("failover registry --force \"\"", WORLD_COMMAND_USAGE_ERROR, "usage: failover");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
@@ -78,47 +78,47 @@ static void rejects_ineligible_successor(void **unused)
 
     (void)unused;
     reset_fixture();
-    expect("switchover registry to n2", WORLD_RESULT_DONE,
+    expect("switchover registry to n2", WORLD_COMMAND_DONE,
            "n2 holds virtual router registry already");
-    expect("switchover registry to n3", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n3", WORLD_COMMAND_PRECONDITION_UNMET,
            "n3 cannot take virtual router "
            "registry over: it is not heard");
     n1->status_received_at.ns = 1;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
            "its last news are too old");
     n1->status_received_at = fixture->now;
     n1->status.operator_mode = OPERATOR_MODE_MAINTENANCE;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is in maintenance");
-    expect("failover registry to n1 --force x", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "it is in maintenance");
+    expect("failover registry to n1 --force x", WORLD_COMMAND_PRECONDITION_UNMET,
            "it is in maintenance");
     n1->status.operator_mode = OPERATOR_MODE_READY;
     n1->status.routers[vrid].flags = 0;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
            "it does not say that it is eligible");
     n1->status.routers[vrid].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
     n1->settings.is_witness = true;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is a witness");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "it is a witness");
     n1->settings.is_witness = false;
     n1->status.registry_count = 1;
     n1->status.registries[0].name_hash = peer_status_hash_name("registry");
     n1->status.routers[51].flags = 0;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
            "its registry failed there");
     n1->status.routers[51].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
     snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_PREFIX_BYTES, "another");
     snprintf(fixture->registries[0].status.local_config_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
            "with another configuration");
     fixture->registries[0].bundle.generation = 7; /* Both nodes would start with this generation. */
-    expect("switchover registry to n1 --dry-run", WORLD_RESULT_DONE, "registry would go to n1");
+    expect("switchover registry to n1 --dry-run", WORLD_COMMAND_DONE, "registry would go to n1");
     n1->status.registry_count = 0;
     fixture->routers[0].settings.params.preempt = true;
     fixture->routers[0].settings.params.priority = 200;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "preempt is set");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "preempt is set");
     fixture->routers[0].settings.params.preempt = false;
     world->overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "paused");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "paused");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
@@ -126,8 +126,8 @@ static void a_dry_run_changes_nothing(void **unused)
 {
     (void)unused;
     reset_fixture();
-    expect("switchover registry --dry-run", WORLD_RESULT_DONE, "registry would go to n1");
-    expect("switchover registry to n4 --dry-run", WORLD_RESULT_DONE, "registry would go to n4");
+    expect("switchover registry --dry-run", WORLD_COMMAND_DONE, "registry would go to n1");
+    expect("switchover registry to n4 --dry-run", WORLD_COMMAND_DONE, "registry would go to n4");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
@@ -152,7 +152,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     n4->status.registries[0].name_hash = peer_status_hash_name("registry");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     n4->status.registries[0].flags = PEER_STATUS_REGISTRY_READY;
-    expect(NULL, WORLD_RESULT_DONE, "virtual router registry is held by n4 after 0 s");
+    expect(NULL, WORLD_COMMAND_DONE, "virtual router registry is held by n4 after 0 s");
     assert_null(call.pending_state.poll_handler);
 }
 
@@ -166,16 +166,16 @@ static void reports_failed_or_timed_out_switchover(void **unused)
     handover->phase = HANDOVER_FAILED;
     snprintf(handover->failure_reason, sizeof(handover->failure_reason),
              "the successor did not take over");
-    expect(NULL, WORLD_RESULT_FAILED,
+    expect(NULL, WORLD_COMMAND_FAILED,
            "the hand-over to n4 was rolled back: the successor did not take over; virtual router "
            "registry is held by this node as before");
     expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->phase_started_at = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
-    expect(NULL, WORLD_RESULT_FAILED, "n4 does not say that it serves");
+    expect(NULL, WORLD_COMMAND_FAILED, "n4 does not say that it serves");
     expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     call.pending_state.deadline = fixture->now;
-    expect(NULL, WORLD_RESULT_TIMEOUT, "not done after 0 s: registry prepares");
+    expect(NULL, WORLD_COMMAND_TIMEOUT, "not done after 0 s: registry prepares");
 }
 
 static void forced_failover_skips_eligibility_check(void **unused)
@@ -200,13 +200,13 @@ static void switchover_is_forwarded_to_active_node(void **unused)
     assert_int_equal(core_fixture.last_request.uid, 1000);
     assert_string_equal(core_fixture.request_body, "switchover \"registry\" \"to\" \"n1\"");
     expect(NULL, COMMAND_RESULT_PENDING, "");
-    core_fixture_reply(WORLD_RESULT_PRECONDITION_UNMET, "said there");
-    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET, "said there\n");
+    core_fixture_reply(WORLD_COMMAND_PRECONDITION_UNMET, "said there");
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET, "said there\n");
     call.is_from_other_node = true;
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "not held here any more");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "not held here any more");
     call.is_from_other_node = false;
     fixture->routers[0].status.active_address = (struct address){0};
-    expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
            "no node is known to hold");
     assert_int_equal(core_fixture.requests_sent, 1);
 }
@@ -218,19 +218,19 @@ static void node_commands_are_forwarded(void **unused)
     expect("maint n4 --force", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.last_request.node, 3);
     assert_string_equal(core_fixture.request_body, "maint \"--force\"");
-    core_fixture_reply(WORLD_RESULT_DONE, "");
+    core_fixture_reply(WORLD_COMMAND_DONE, "");
     expect("pause n4 30m", COMMAND_RESULT_PENDING, "");
     assert_string_equal(core_fixture.request_body, "pause \"30m\"");
     command_cleanup(&call); /* The client has disconnected. */
-    core_fixture_reply(WORLD_RESULT_DONE, "");
+    core_fixture_reply(WORLD_COMMAND_DONE, "");
     expect("ready n2", COMMAND_RESULT_PENDING,
            ""); /* n2 is this node, so the command runs locally. */
     assert_int_equal(core_fixture.requests_sent, 2);
-    expect("drain n9", WORLD_RESULT_USAGE_ERROR, "");
+    expect("drain n9", WORLD_COMMAND_USAGE_ERROR, "");
     core_fixture.result = -ENOKEY;
-    expect("drain n4", WORLD_RESULT_PRECONDITION_UNMET, "there is no cluster key here");
+    expect("drain n4", WORLD_COMMAND_PRECONDITION_UNMET, "there is no cluster key here");
     call.permission_level = COMMAND_PERMISSION_USER;
-    expect("drain n4", WORLD_RESULT_DENIED, "permission denied");
+    expect("drain n4", WORLD_COMMAND_DENIED, "permission denied");
     assert_int_equal(core_fixture.requests_sent, 3);
 }
 
@@ -247,11 +247,11 @@ static void switchover_moves_whole_group(void **unused)
     snprintf(other->settings.params.group, sizeof(other->settings.params.group), "edge");
     world_sync_group_assign_leaders(world);
     other->status.state = VRRP_ACTIVE;
-    expect("switchover storage --dry-run", WORLD_RESULT_DONE,
+    expect("switchover storage --dry-run", WORLD_COMMAND_DONE,
            "virtual router storage, with its group edge, would go to n1");
     fixture->routers[0].settings.params.priority = 200;
     fixture->routers[0].settings.params.preempt = other->settings.params.preempt = true;
-    expect("switchover storage", WORLD_RESULT_PRECONDITION_UNMET, "would not keep it");
+    expect("switchover storage", WORLD_COMMAND_PRECONDITION_UNMET, "would not keep it");
     other->settings.params.preempt = false; /* Then the whole group does not preempt. */
     expect("switchover storage", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
@@ -262,7 +262,7 @@ static void switchover_moves_whole_group(void **unused)
     fixture->peers[0].vrrp_state = VRRP_ACTIVE;
     /* The successor's registries never report ready. */
     fixture->now = monotime_add(fixture->now, 6 * NS_PER_S);
-    expect(NULL, WORLD_RESULT_FAILED, "virtual router storage left this node");
+    expect(NULL, WORLD_COMMAND_FAILED, "virtual router storage left this node");
 }
 
 int main(void)

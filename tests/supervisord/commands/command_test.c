@@ -23,7 +23,7 @@ static int set_up(void **state)
     (void)state;
     core_fixture_init();
     memset(world->command_counts, 0, sizeof(world->command_counts));
-    memset(world->command_results, 0, sizeof(world->command_results));
+    memset(world->command_result_counts, 0, sizeof(world->command_result_counts));
     command_cleanup(&call); /* Needed if a test calls set_up() again. */
     call = (struct command_call){
         .context = &desk, .uid = 1000, .permission_level = COMMAND_PERMISSION_ADMIN};
@@ -66,15 +66,15 @@ static void expect(const char *line, int result, const char *text)
 
 static void expect_output_contains(const char *line, const char *text)
 {
-    assert_int_equal(run_command(line), WORLD_RESULT_DONE);
+    assert_int_equal(run_command(line), WORLD_COMMAND_DONE);
     assert_non_null(strstr(call.output_text, text));
 }
 
 static void expect_same_output(const char *short_line, const char *line)
 {
-    assert_int_equal(run_command(short_line), WORLD_RESULT_DONE);
+    assert_int_equal(run_command(short_line), WORLD_COMMAND_DONE);
     char *short_output = strdup(call.output_text);
-    assert_int_equal(run_command(line), WORLD_RESULT_DONE);
+    assert_int_equal(run_command(line), WORLD_COMMAND_DONE);
     assert_string_equal(short_output, call.output_text);
     free(short_output);
 }
@@ -82,37 +82,39 @@ static void expect_same_output(const char *short_line, const char *line)
 static void test_resolves_abbreviations_and_typos(void **state)
 {
     (void)state;
-    assert_int_equal(run_command("show g"), WORLD_RESULT_DONE);
+    assert_int_equal(run_command("show g"), WORLD_COMMAND_DONE);
     expect_same_output("show ro", "show routers");
     expect_same_output("sh rout", "show routers");
     expect_same_output("show reg", "show registries");
     expect_same_output("show probes minio-write", "\"show\" probes minio-write");
     expect_same_output("-j show routers", "show routers -j");
-    expect("show r", WORLD_RESULT_USAGE_ERROR,
+    expect("show r", WORLD_COMMAND_USAGE_ERROR,
            "ambiguous, may be: show routers, show registries\n");
-    expect("relo", WORLD_RESULT_USAGE_ERROR, "write it out, for it changes something: reload\n");
-    expect("regi registry restart", WORLD_RESULT_USAGE_ERROR,
+    expect("relo", WORLD_COMMAND_USAGE_ERROR, "write it out, for it changes something: reload\n");
+    expect("regi registry restart", WORLD_COMMAND_USAGE_ERROR,
            "write it out, for it changes something: registry\n");
     expect(
-        "show", WORLD_RESULT_USAGE_ERROR,
+        "show", WORLD_COMMAND_USAGE_ERROR,
         "incomplete; it goes on with: info, health, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
         "processes, history, events, errors, config, env, version\n");
-    expect("show rooters", WORLD_RESULT_USAGE_ERROR,
+    expect("show rooters", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"show rooters\", the nearest one is: show routers\n");
-    expect("shwo info", WORLD_RESULT_USAGE_ERROR,
+    expect("shwo info", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"shwo info\", the nearest one is: show info\n");
-    expect("relaod", WORLD_RESULT_USAGE_ERROR,
+    expect("relaod", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"relaod\", the nearest one is: reload\n");
-    expect("make coffee", WORLD_RESULT_USAGE_ERROR, "unknown command \"make coffee\"; try: help\n");
-    expect("\"\xff\"", WORLD_RESULT_USAGE_ERROR, "unknown command \"?\"; try: help\n");
-    expect("\"\"", WORLD_RESULT_USAGE_ERROR, "unknown command \"\"; try: help\n");
-    expect("show quorum", WORLD_RESULT_USAGE_ERROR, "unknown command \"show quorum\"; try: help\n");
-    expect("show info more", WORLD_RESULT_USAGE_ERROR, "usage: show info\n");
-    expect("registry registry", WORLD_RESULT_USAGE_ERROR,
+    expect("make coffee", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"make coffee\"; try: help\n");
+    expect("\"\xff\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"?\"; try: help\n");
+    expect("\"\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"\"; try: help\n");
+    expect("show quorum", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"show quorum\"; try: help\n");
+    expect("show info more", WORLD_COMMAND_USAGE_ERROR, "usage: show info\n");
+    expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: registry NAME start|stop|restart|readonly|readwrite\n");
-    expect("-j reload", WORLD_RESULT_USAGE_ERROR, "-j goes with show and gc only\n");
+    expect("-j reload", WORLD_COMMAND_USAGE_ERROR, "-j goes with show and gc only\n");
     assert_int_equal(core_fixture.reloads, 0);
-    expect("show probes minio-reed", WORLD_RESULT_USAGE_ERROR,
+    expect("show probes minio-reed", WORLD_COMMAND_USAGE_ERROR,
            "there is no probe \"minio-reed\", the nearest name is minio-read\n");
 }
 
@@ -120,44 +122,44 @@ static void test_resolves_abbreviations_and_typos(void **state)
 static void test_help_for_single_command(void **state)
 {
     (void)state;
-    expect("help switchover", WORLD_RESULT_DONE,
+    expect("help switchover", WORLD_COMMAND_DONE,
            "switchover VROUTER [to NODE] [--dry-run]  hand a virtual router over to a node that "
            "was made ready\n");
-    expect("help clear", WORLD_RESULT_DONE,
+    expect("help clear", WORLD_COMMAND_DONE,
            "clear counters            count errors from now on\n"
            "clear failures [NAME]     let registries that failed here be tried again\n");
-    expect("help show vips", WORLD_RESULT_DONE,
+    expect("help show vips", WORLD_COMMAND_DONE,
            "show vips                 virtual addresses in the kernel\n");
-    expect("help coffee", WORLD_RESULT_USAGE_ERROR, "no command begins so; try: help\n");
+    expect("help coffee", WORLD_COMMAND_USAGE_ERROR, "no command begins so; try: help\n");
 }
 
 static void test_rejects_unknown_node(void **state)
 {
     (void)state;
-    expect("drain n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
-    expect("maint n9 --force", WORLD_RESULT_USAGE_ERROR,
+    expect("drain n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("maint n9 --force", WORLD_COMMAND_USAGE_ERROR,
            "there is no node \"n9\"; see show nodes\n");
-    expect("ready n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
-    expect("pause n9 30m", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
-    expect("resume n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("ready n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("pause n9 30m", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("resume n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
 }
 
 static void test_denial_names_required_group(void **state)
 {
     (void)state;
     call.permission_level = COMMAND_PERMISSION_NONE;
-    expect("show info", WORLD_RESULT_DENIED,
+    expect("show info", WORLD_COMMAND_DENIED,
            "permission denied: \"show info\" is for members of group "
            "regha, uid 1000 is none of them\n");
     call.permission_level = COMMAND_PERMISSION_USER;
-    expect("show env", WORLD_RESULT_DENIED,
+    expect("show env", WORLD_COMMAND_DENIED,
            "permission denied: \"show env\" is for members of group "
            "regha-operator, uid 1000 is at level user\n");
-    expect("registry registry restart", WORLD_RESULT_DENIED,
+    expect("registry registry restart", WORLD_COMMAND_DENIED,
            "permission denied: \"registry\" is for members of group regha-operator, uid 1000 is "
            "at level user\n");
     call.permission_level = COMMAND_PERMISSION_OPERATOR;
-    expect("reload", WORLD_RESULT_DENIED,
+    expect("reload", WORLD_COMMAND_DENIED,
            "permission denied: \"reload\" is for root, uid 1000 is at level operator\n");
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
 }
@@ -175,7 +177,7 @@ static void test_every_command_enforces_its_level(void **state)
         if (entry.required_permission == COMMAND_PERMISSION_NONE)
             continue;
         call.permission_level = (enum command_permission_level)(entry.required_permission - 1);
-        assert_int_equal(run_command(entry.name), WORLD_RESULT_DENIED);
+        assert_int_equal(run_command(entry.name), WORLD_COMMAND_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
@@ -198,7 +200,7 @@ static void test_session_commands_set_flags(void **state)
     assert_true(call.prints_exit_status);
     expect("set exit-status off", COMMAND_RESULT_NO_REPLY, "");
     assert_false(call.prints_exit_status);
-    expect("set exit-status maybe", WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off\n");
+    expect("set exit-status maybe", WORLD_COMMAND_USAGE_ERROR, "usage: set exit-status on|off\n");
     expect("quit", COMMAND_RESULT_NO_REPLY, "");
     assert_true(call.should_quit);
 }
@@ -206,10 +208,10 @@ static void test_session_commands_set_flags(void **state)
 static void test_help_lists_only_permitted_commands(void **state)
 {
     (void)state;
-    assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
+    assert_int_equal(run_command("help"), WORLD_COMMAND_DONE);
     golden_check("help.txt", call.output_text);
     call.permission_level = COMMAND_PERMISSION_USER;
-    assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
+    assert_int_equal(run_command("help"), WORLD_COMMAND_DONE);
     assert_null(strstr(call.output_text, "reload"));
 }
 
@@ -218,12 +220,12 @@ static void test_reload_reports_success_or_errors(void **state)
     char errors[] = "regha.conf:3: metrics.prot: unknown, the nearest key is port\n";
 
     (void)state;
-    expect("reload", WORLD_RESULT_DONE, "the configuration has been read and applied\n");
+    expect("reload", WORLD_COMMAND_DONE, "the configuration has been read and applied\n");
     core_fixture.result = -EINVAL;
-    expect("reload", WORLD_RESULT_FAILED,
+    expect("reload", WORLD_COMMAND_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
-    world->reload.errors = errors;
-    expect("reload", WORLD_RESULT_FAILED,
+    world->reload_stats.errors = errors;
+    expect("reload", WORLD_COMMAND_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n"
            "refused; the former configuration runs on\n");
 }
@@ -231,9 +233,9 @@ static void test_reload_reports_success_or_errors(void **state)
 static void test_configcheck_reports_success_or_errors(void **state)
 {
     (void)state;
-    expect("configcheck", WORLD_RESULT_DONE, "the configuration file is right\n");
+    expect("configcheck", WORLD_COMMAND_DONE, "the configuration file is right\n");
     core_fixture.result = -EINVAL;
-    expect("configcheck", WORLD_RESULT_FAILED,
+    expect("configcheck", WORLD_COMMAND_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n");
 }
 
@@ -242,19 +244,19 @@ static void test_registry_command_checks_preconditions(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("registry registri restart", WORLD_RESULT_USAGE_ERROR,
+    expect("registry registri restart", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"registri\", the nearest name is registry\n");
-    expect("registry other restart", WORLD_RESULT_USAGE_ERROR,
+    expect("registry other restart", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"other\"; see show registries\n");
-    expect("registry registry freeze", WORLD_RESULT_USAGE_ERROR,
+    expect("registry registry freeze", WORLD_COMMAND_USAGE_ERROR,
            "\"freeze\" is none of start, stop, restart, readonly, readwrite\n");
     registry->should_run = false;
-    snprintf(registry->decision_reason, sizeof(registry->decision_reason),
+    snprintf(registry->run_decision_reason, sizeof(registry->run_decision_reason),
              "registry is Backup here");
-    expect("registry registry restart", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("registry registry restart", WORLD_COMMAND_PRECONDITION_UNMET,
            "registry registry is not to run on this node: registry is Backup here\n");
     world->processes[WORLD_PROCESS_LAUNCHER].is_connected = false;
-    expect("registry registry restart", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("registry registry restart", WORLD_COMMAND_PRECONDITION_UNMET,
            "regha-launcher is away; see journalctl -u regha-launcher\n");
     assert_int_equal(registry->restart_serial, 0);
 }
@@ -272,7 +274,7 @@ static void test_registry_restart_waits_until_ready(void **state)
     fixture->now = monotime_add(fixture->now, 44 * NS_PER_MS);
     expect(NULL, COMMAND_RESULT_PENDING, ""); /* The probe's last success predates the start. */
     fixture->probes.states[3].last_success_started_at = fixture->now;
-    expect(NULL, WORLD_RESULT_DONE,
+    expect(NULL, WORLD_COMMAND_DONE,
            "registry registry runs again as process 4300, ready after 44 ms\n");
 }
 
@@ -284,15 +286,15 @@ static void test_registry_restart_reports_failure(void **state)
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     registry->status.state = REGISTRY_FAILED;
     snprintf(registry->status.detail, sizeof(registry->status.detail), "exec: no such file");
-    expect(NULL, WORLD_RESULT_FAILED, "registry registry failed: exec: no such file\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "registry registry failed: exec: no such file\n");
     registry->status.state = REGISTRY_STOPPING;
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 45 * NS_PER_S);
-    expect(NULL, WORLD_RESULT_TIMEOUT,
+    expect(NULL, WORLD_COMMAND_TIMEOUT,
            "not done after 45 s: registry registry is stopping, not ready; see show history\n");
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     registry->should_run = false;
-    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "registry registry is no longer to run on this node\n");
 }
 
@@ -323,15 +325,15 @@ static void expect_event(const char *object, const char *to)
 static void test_clears_counters_and_failures(void **state)
 {
     (void)state;
-    expect("clear counters", WORLD_RESULT_DONE, "show errors counts from now on; metrics go on\n");
-    expect("show errors", WORLD_RESULT_DONE, "no errors\n");
-    expect("clear counters", WORLD_RESULT_DONE, "show errors counts from now on; metrics go on\n");
-    expect("clear failures", WORLD_RESULT_DONE, "what failed here is forgotten\n");
+    expect("clear counters", WORLD_COMMAND_DONE, "show errors counts from now on; metrics go on\n");
+    expect("show errors", WORLD_COMMAND_DONE, "no errors\n");
+    expect("clear counters", WORLD_COMMAND_DONE, "show errors counts from now on; metrics go on\n");
+    expect("clear failures", WORLD_COMMAND_DONE, "what failed here is forgotten\n");
     expect_event("", "failures cleared");
-    expect("clear failures registri", WORLD_RESULT_USAGE_ERROR,
+    expect("clear failures registri", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"registri\", the nearest name is registry\n");
     world->overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
-    expect("clear failures registry", WORLD_RESULT_DONE,
+    expect("clear failures registry", WORLD_COMMAND_DONE,
            "what failed here is forgotten; this node is judged anew after the pause\n");
     expect_event("registry", "failures cleared");
 }
@@ -349,7 +351,7 @@ static void test_bundle_commands_reread_files_first(void **state)
     /* A second read, because the configuration may now refer to other files. */
     expect(NULL, COMMAND_RESULT_PENDING, "");
     status->config_read_request_id = 2;
-    expect(NULL, WORLD_RESULT_DONE, "~ configuration: 7 bytes, were 5\n");
+    expect(NULL, WORLD_COMMAND_DONE, "~ configuration: 7 bytes, were 5\n");
     expect("bundle publish registry", COMMAND_RESULT_PENDING, "");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
@@ -360,11 +362,11 @@ static void test_bundle_commands_reread_files_first(void **state)
     assert_int_equal(core_fixture.published, 1);
     fixture->registries[0].bundle.publish_attempt.is_running = false;
     fixture->registries[0].bundle.publish_attempt.succeeded = true;
-    expect(NULL, WORLD_RESULT_DONE, "generation 7 is current\n");
+    expect(NULL, WORLD_COMMAND_DONE, "generation 7 is current\n");
     status->config_read_request_id = 9;
     expect("bundle publish", COMMAND_RESULT_PENDING, "");
     expect(NULL, COMMAND_RESULT_PENDING, "");
-    expect(NULL, WORLD_RESULT_DONE, "nothing to publish: generation 7 is current, and the same\n");
+    expect(NULL, WORLD_COMMAND_DONE, "nothing to publish: generation 7 is current, and the same\n");
 }
 
 static void test_bundle_publish_fails_if_files_unreadable(void **state)
@@ -375,17 +377,17 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
     expect("bundle publish", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(
-        NULL, WORLD_RESULT_TIMEOUT,
+        NULL, WORLD_COMMAND_TIMEOUT,
         "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
     expect("bundle publish", COMMAND_RESULT_PENDING, "");
     status->config_read_request_id = 9;
     snprintf(status->config_read_error, sizeof(status->config_read_error),
              "config.yml: no such file");
     expect(NULL, COMMAND_RESULT_PENDING, "");
-    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "the files of registry registry cannot be read: config.yml: no such file\n");
     core_fixture.result = -ENOTCONN;
-    expect("bundle publish", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("bundle publish", WORLD_COMMAND_PRECONDITION_UNMET,
            "regha-launcher, which reads the files, is away\n");
     assert_int_equal(core_fixture.published, 0);
 }
@@ -395,18 +397,18 @@ static void test_bundle_rollback_and_forget(void **state)
     struct world_bundle_publish_attempt *attempt = &fixture->registries[0].bundle.publish_attempt;
 
     (void)state;
-    expect("bundle rollback registry last", WORLD_RESULT_USAGE_ERROR,
+    expect("bundle rollback registry last", WORLD_COMMAND_USAGE_ERROR,
            "\"last\" is no generation; see bundle history\n");
     expect("bundle rollback registry 5", COMMAND_RESULT_PENDING, "");
     assert_int_equal(attempt->generation, 5);
     attempt->is_running = false;
     snprintf(attempt->message, sizeof(attempt->message), "no majority");
-    expect(NULL, WORLD_RESULT_FAILED, "generation 5 is not published: no majority\n");
-    expect("bundle forget", WORLD_RESULT_DONE, "this node votes again\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "generation 5 is not published: no majority\n");
+    expect("bundle forget", WORLD_COMMAND_DONE, "this node votes again\n");
     core_fixture.result = -EALREADY;
-    expect("bundle forget registry", WORLD_RESULT_DONE, "this node votes already\n");
+    expect("bundle forget registry", WORLD_COMMAND_DONE, "this node votes already\n");
     core_fixture.result = -EPERM;
-    expect("bundle forget registry", WORLD_RESULT_PRECONDITION_UNMET, "this node votes already\n");
+    expect("bundle forget registry", WORLD_COMMAND_PRECONDITION_UNMET, "this node votes already\n");
 }
 
 static void test_commands_are_counted_by_result(void **state)
@@ -416,17 +418,18 @@ static void test_commands_are_counted_by_result(void **state)
     (void)state;
     while (strcmp(command_table_entries[reload_index].name, "reload") != 0)
         reload_index++;
-    expect("reload", WORLD_RESULT_DONE, "the configuration has been read and applied\n");
-    assert_int_equal(world->command_results[reload_index][WORLD_RESULT_DONE], 1);
+    expect("reload", WORLD_COMMAND_DONE, "the configuration has been read and applied\n");
+    assert_int_equal(world->command_result_counts[reload_index][WORLD_COMMAND_DONE], 1);
     core_fixture.result = -EINVAL;
-    expect("reload", WORLD_RESULT_FAILED,
+    expect("reload", WORLD_COMMAND_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
-    assert_int_equal(world->command_results[reload_index][WORLD_RESULT_FAILED], 1);
+    assert_int_equal(world->command_result_counts[reload_index][WORLD_COMMAND_FAILED], 1);
     world->has_unsaved_overrides = true;
     expect("ready", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->command_counts[0], 1); /* A command is counted when it finishes. */
-    expect("what", WORLD_RESULT_USAGE_ERROR, "unknown command \"what\"; try: help\n");
-    assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR], 1);
+    expect("what", WORLD_COMMAND_USAGE_ERROR, "unknown command \"what\"; try: help\n");
+    assert_int_equal(
+        world->command_result_counts[WORLD_COMMANDS_MAX - 1][WORLD_COMMAND_USAGE_ERROR], 1);
     assert_int_equal(world->command_counts[0], 1);
     assert_int_equal(world->command_counts[1], 2);
 }
@@ -444,9 +447,9 @@ static void simulate_drained(void)
 static void test_drain_waits_for_handover_and_exit(void **state)
 {
     (void)state;
-    expect("drain --hard", WORLD_RESULT_USAGE_ERROR,
+    expect("drain --hard", WORLD_COMMAND_USAGE_ERROR,
            "\"--hard\" is no option; usage: drain [NODE] [--force] [--once]\n");
-    expect("drain", WORLD_RESULT_PRECONDITION_UNMET,
+    expect("drain", WORLD_COMMAND_PRECONDITION_UNMET,
            "no other node could take virtual router registry over; see show nodes, or --force\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     core_fixture_make_peers_eligible();
@@ -478,13 +481,13 @@ static void test_failed_drain_restores_previous_mode(void **state)
                                                      .phase_started_at = fixture->now,
                                                      .failure_reason = "it went away"};
     /* The node was force-drained before, so it returns to that mode. */
-    expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: drained\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "it went away; this node stays as it was: drained\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
     world->overrides.mode = OPERATOR_MODE_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
     expect("drain", COMMAND_RESULT_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
-    expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: ready\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "it went away; this node stays as it was: ready\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
     world->overrides.mode = OPERATOR_MODE_MAINTENANCE;
@@ -495,51 +498,51 @@ static void test_failed_drain_restores_previous_mode(void **state)
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     expect_output_contains(NULL, "maintenance after 0 s");
-    expect("drain --once", WORLD_RESULT_DONE, "this node is maintenance already\n");
+    expect("drain --once", WORLD_COMMAND_DONE, "this node is maintenance already\n");
 }
 
 static void test_maint_checks_minio_quorum_first(void **state)
 {
-    struct minio_maint_check *minio_reply = &world->minio_maint_check;
+    struct minio_maintenance_check *minio_reply = &world->minio_maintenance_check;
 
     core_fixture_make_peers_eligible();
     (void)state;
     expect("maint", COMMAND_RESULT_PENDING, "");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
-    *minio_reply = (struct minio_maint_check){MINIO_MAINT_WOULD_LOSE_QUORUM, "m: 412"};
-    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
+    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "m: 412"};
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
-    *minio_reply = (struct minio_maint_check){MINIO_MAINT_INCONCLUSIVE, "m: timeout"};
-    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
+    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_INCONCLUSIVE, "m: timeout"};
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
     call.pending_state.deadline = fixture->now;
-    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("maint", COMMAND_RESULT_PENDING, "");
-    *minio_reply = (struct minio_maint_check){MINIO_MAINT_ALLOWED, "m: 200"};
+    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_ALLOWED, "m: 200"};
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
-    *minio_reply = (struct minio_maint_check){MINIO_MAINT_NOT_CHECKED, ""};
+    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_NOT_CHECKED, ""};
     expect("maint --force", COMMAND_RESULT_PENDING, ""); /* With --force MinIO is not queried. */
-    assert_int_equal(minio_reply->kind, MINIO_MAINT_NOT_CHECKED);
+    assert_int_equal(minio_reply->kind, MINIO_MAINTENANCE_NOT_CHECKED);
 }
 
 /* Maintenance proceeds, but the output must not claim that MinIO agreed. */
 static void test_maint_proceeds_without_minio(void **state)
 {
     static const struct {
-        struct minio_maint_check answer;
+        struct minio_maintenance_check answer;
         const char *expected_output;
     } rows[] = {
-        {{MINIO_MAINT_NO_SERVER_CONFIGURED, ""},
+        {{MINIO_MAINTENANCE_NO_SERVER_CONFIGURED, ""},
          "MinIO was not asked: no probe of it is configured\n"},
-        {{MINIO_MAINT_NO_LOCAL_SERVER, "m: connection refused"},
+        {{MINIO_MAINTENANCE_NO_LOCAL_SERVER, "m: connection refused"},
          "MinIO was not asked: it is not on this node (m: connection refused)\n"},
     };
 
@@ -547,7 +550,7 @@ static void test_maint_proceeds_without_minio(void **state)
         assert_int_equal(set_up(state), 0);
         core_fixture_make_peers_eligible();
         expect("maint", COMMAND_RESULT_PENDING, "");
-        world->minio_maint_check = rows[i].answer;
+        world->minio_maintenance_check = rows[i].answer;
         expect(NULL, COMMAND_RESULT_PENDING, "");
         assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
         simulate_drained();
@@ -563,9 +566,9 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     world->has_unsaved_overrides = true;
     expect(NULL, COMMAND_RESULT_PENDING, ""); /* Not saved to disk yet. */
     world->has_unsaved_overrides = false;
-    expect(NULL, WORLD_RESULT_DONE, "this node takes part again\n");
+    expect(NULL, WORLD_COMMAND_DONE, "this node takes part again\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
-    expect("pause soon", WORLD_RESULT_USAGE_ERROR,
+    expect("pause soon", WORLD_COMMAND_USAGE_ERROR,
            "\"soon\" is neither a node nor a span; write a span as in 30m\n");
     expect("pause 30m", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
@@ -573,7 +576,7 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     assert_int_equal(world->overrides.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
     world->has_unsaved_overrides = true;
     call.pending_state.deadline = fixture->now;
-    expect(NULL, WORLD_RESULT_FAILED,
+    expect(NULL, WORLD_COMMAND_FAILED,
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
@@ -588,13 +591,13 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    snprintf(registry->decision_reason, sizeof(registry->decision_reason), "because");
+    snprintf(registry->run_decision_reason, sizeof(registry->run_decision_reason), "because");
     expect("registry registry stop", COMMAND_RESULT_PENDING, "");
     assert_true(operator_has_stopped_registry(&world->overrides, "registry"));
     registry->should_run = false;
     expect(NULL, COMMAND_RESULT_PENDING, "");
     registry->status.pid = 0;
-    expect(NULL, WORLD_RESULT_DONE, "registry registry is stopped after 0 s (because)\n");
+    expect(NULL, WORLD_COMMAND_DONE, "registry registry is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_RESULT_PENDING, "");
     assert_int_equal(operator_registry_override(&world->overrides, "registry")->write_override,
                      OPERATOR_WRITE_OVERRIDE_READONLY);
@@ -603,31 +606,31 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     expect(NULL, COMMAND_RESULT_PENDING, ""); /* Running, but not read-only yet. */
     registry->status.readonly = true;
     registry->status.started_ns = 1;
-    expect(NULL, WORLD_RESULT_DONE,
+    expect(NULL, WORLD_COMMAND_DONE,
            "registry registry is running, read-only after 0 s (because)\n");
     expect("registry registry readwrite", COMMAND_RESULT_PENDING, "");
     registry->should_be_readonly = false;
     call.pending_state.deadline = fixture->now;
-    expect(NULL, WORLD_RESULT_TIMEOUT,
+    expect(NULL, WORLD_COMMAND_TIMEOUT,
            "not done after 0 s: registry registry is running, not ready; see show history\n");
 }
 
 static void test_disables_and_enables_probe(void **state)
 {
     (void)state;
-    expect("disable probe minio-reed", WORLD_RESULT_USAGE_ERROR,
+    expect("disable probe minio-reed", WORLD_COMMAND_USAGE_ERROR,
            "there is no probe \"minio-reed\"; see show probes\n");
     expect("disable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
-    expect(NULL, WORLD_RESULT_DONE,
+    expect(NULL, WORLD_COMMAND_DONE,
            "probe minio-read is not asked and counts for nothing until it is enabled\n");
     expect_output_contains("show probes minio-read", "disabled");
     expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
     expect("enable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
-    expect(NULL, WORLD_RESULT_DONE,
+    expect(NULL, WORLD_COMMAND_DONE,
            "probe minio-read is asked again, and counts as soon as it has told\n");
-    expect("disable node n1", WORLD_RESULT_USAGE_ERROR,
+    expect("disable node n1", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"disable node n1\", the nearest one is: disable probe\n");
 }
 
@@ -636,46 +639,46 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("wait 30s active registry", WORLD_RESULT_DONE,
+    expect("wait 30s active registry", WORLD_COMMAND_DONE,
            "virtual router registry is active after 0 s\n");
     assert_null(call.pending_state.poll_handler);
-    expect("wait 0s backup storage", WORLD_RESULT_DONE,
+    expect("wait 0s backup storage", WORLD_COMMAND_DONE,
            "virtual router storage is backup after 0 s\n");
-    expect("wait 0s active storage", WORLD_RESULT_TIMEOUT,
+    expect("wait 0s active storage", WORLD_COMMAND_TIMEOUT,
            "not done after 0 s: virtual router storage is backup, not active; see show history\n");
     expect("wait 30s active storage", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 2 * NS_PER_S);
     expect(NULL, COMMAND_RESULT_PENDING, "");
     fixture->routers[1].status.state = VRRP_ACTIVE;
-    expect(NULL, WORLD_RESULT_DONE, "virtual router storage is active after 2.0 s\n");
+    expect(NULL, WORLD_COMMAND_DONE, "virtual router storage is active after 2.0 s\n");
     registry->status.started_ns = fixture->now.ns;
     /* The probe's last success predates the start. */
     expect("wait 10s ready registry", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
-    expect(NULL, WORLD_RESULT_TIMEOUT,
+    expect(NULL, WORLD_COMMAND_TIMEOUT,
            "not done after 10 s: registry registry is running, not ready; see show history\n");
     registry->status.started_ns = 1;
-    expect("wait 10s ready registry", WORLD_RESULT_DONE, "registry registry is ready after 0 s\n");
-    expect("wait 0s up minio-write", WORLD_RESULT_TIMEOUT,
+    expect("wait 10s ready registry", WORLD_COMMAND_DONE, "registry registry is ready after 0 s\n");
+    expect("wait 0s up minio-write", WORLD_COMMAND_TIMEOUT,
            "not done after 0 s: probe minio-write is down, not up; see show history\n");
-    expect("wait 0s heard n3", WORLD_RESULT_TIMEOUT,
+    expect("wait 0s heard n3", WORLD_COMMAND_TIMEOUT,
            "not done after 0 s: node n3 is silent, not heard; see show history\n");
-    expect("wait 0s heard n1", WORLD_RESULT_DONE, "node n1 is heard after 0 s\n");
+    expect("wait 0s heard n1", WORLD_COMMAND_DONE, "node n1 is heard after 0 s\n");
 }
 
 static void test_wait_rejects_invalid_arguments(void **state)
 {
     (void)state;
-    expect("wait 30 active registry", WORLD_RESULT_USAGE_ERROR,
+    expect("wait 30 active registry", WORLD_COMMAND_USAGE_ERROR,
            "\"30\" is no span up to 10m; write it as in 30s\n");
-    expect("wait 11m active registry", WORLD_RESULT_USAGE_ERROR,
+    expect("wait 11m active registry", WORLD_COMMAND_USAGE_ERROR,
            "\"11m\" is no span up to 10m; write it as in 30s\n");
-    expect("wait 30s great registry", WORLD_RESULT_USAGE_ERROR,
+    expect("wait 30s great registry", WORLD_COMMAND_USAGE_ERROR,
            "\"great\" is none of active, backup, ready, up, heard\n");
-    expect("wait 30s ready registri", WORLD_RESULT_USAGE_ERROR,
+    expect("wait 30s ready registri", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"registri\"; see show registries\n");
     assert_null(call.pending_state.poll_handler);
-    expect("wait 30s ready", WORLD_RESULT_USAGE_ERROR,
+    expect("wait 30s ready", WORLD_COMMAND_USAGE_ERROR,
            "usage: wait DELAY active|backup|ready|up|heard NAME\n");
 }
 
@@ -695,7 +698,7 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     expect(NULL, COMMAND_RESULT_PENDING, "");
     status->state = REGISTRY_RUNNING;
     status->pid = 4300;
-    expect(NULL, WORLD_RESULT_DONE,
+    expect(NULL, WORLD_COMMAND_DONE,
            "registry registry runs again as process 4300, ready after 0 s\n");
 }
 

@@ -183,11 +183,11 @@ static void command_runs_on_remote_node(void **unused)
 
     (void)unused;
     fixture->nodes[1].core.world.overrides.mode = OPERATOR_MODE_DRAINED;
-    expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again\n");
+    expect(fixture, "ready n2", WORLD_COMMAND_DONE, "this node takes part again\n");
     assert_int_equal(remote_overrides->mode, OPERATOR_MODE_READY);
     assert_int_equal(remote_overrides->mode_set_by_uid, 1000);
     assert_int_equal(fixture->nodes[0].core.world.event_count, 0);
-    expect(fixture, "drain n2 \"--hard\"", WORLD_RESULT_USAGE_ERROR, "\"--hard\" is no option");
+    expect(fixture, "drain n2 \"--hard\"", WORLD_COMMAND_USAGE_ERROR, "\"--hard\" is no option");
     fixture_free(fixture);
 }
 
@@ -197,7 +197,7 @@ static void waits_for_long_running_remote_command(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    expect(fixture, "drain n2", WORLD_RESULT_DONE, "drained after");
+    expect(fixture, "drain n2", WORLD_COMMAND_DONE, "drained after");
     assert_int_equal(fixture->nodes[1].core.world.overrides.mode, OPERATOR_MODE_DRAINED);
     fixture_free(fixture);
 }
@@ -227,7 +227,7 @@ static void expect_refusal(struct fixture *fixture, const char *line, const char
     assert_int_equal(request_transport_send(fixture->nodes[0].core.requests, &request), 0);
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_string_equal(fixture->reply, text);
-    assert_int_equal(fixture->result, WORLD_RESULT_USAGE_ERROR);
+    assert_int_equal(fixture->result, WORLD_COMMAND_USAGE_ERROR);
 }
 
 static void rejects_commands_not_allowed_remotely(void **unused)
@@ -253,10 +253,10 @@ static void reports_why_remote_command_failed(void **unused)
 
     (void)unused;
     fixture->nodes[1].core.request_handlers[REQUEST_TYPE_COMMAND].handle = NULL;
-    expect(fixture, "ready n2", WORLD_RESULT_FAILED, "n2 cannot do that");
+    expect(fixture, "ready n2", WORLD_COMMAND_FAILED, "n2 cannot do that");
     request_transport_apply_settings(fixture->nodes[1].core.requests, &fixture->nodes[1].settings,
                                      key, 0);
-    expect(fixture, "ready n2", WORLD_RESULT_PRECONDITION_UNMET,
+    expect(fixture, "ready n2", WORLD_COMMAND_PRECONDITION_UNMET,
            "n2 cannot be asked: Connection refused");
     fixture_free(fixture);
 }
@@ -270,12 +270,12 @@ static void pending_remote_commands_are_limited(void **unused)
     (void)unused;
     for (int i = 0; i < COMMAND_REMOTE_MAX_PENDING_COMMANDS; i++)
         assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_RESULT_PENDING);
-    assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_RESULT_PRECONDITION_UNMET);
+    assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_COMMAND_PRECONDITION_UNMET);
     assert_string_equal(call.output_text, "n2 cannot be asked: Device or resource busy\n");
     command_cleanup(&call);
     run(fixture);
     assert_int_equal(fixture->nodes[0].desk.forwarded_command_count, 0);
-    expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again");
+    expect(fixture, "ready n2", WORLD_COMMAND_DONE, "this node takes part again");
     fixture_free(fixture);
 }
 

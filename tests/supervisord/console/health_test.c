@@ -20,8 +20,8 @@ static void test_every_enum_value_has_a_name(void **state)
         assert_non_null(world_process_name((enum world_process_kind)i));
     for (int i = 0; i < WORLD_EVENT_KIND_COUNT; i++)
         assert_non_null(world_event_kind_name((enum world_event_kind)i));
-    for (int i = 0; i < WORLD_RESULT_COUNT; i++)
-        assert_non_null(world_result_name((enum world_result)i));
+    for (int i = 0; i < WORLD_COMMAND_RESULT_COUNT; i++)
+        assert_non_null(world_command_result_name((enum world_command_result)i));
 }
 
 static void test_event_ring_overwrites_oldest(void **state)
@@ -88,7 +88,7 @@ static void test_node_role_summarizes_router_states(void **state)
             fixture.routers[j].has_vrrp_status = rows[i].known[j];
             fixture.routers[j].status.state = (uint8_t)rows[i].states[j];
         }
-        assert_string_equal(world_overall_state_name(&fixture.world), rows[i].want);
+        assert_string_equal(world_overall_vrrp_state_name(&fixture.world), rows[i].want);
     }
 }
 
@@ -174,18 +174,18 @@ static void test_reports_failed_bundle_trial(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    bundle->verification = (struct bundle_config_trial){
+    bundle->config_trial = (struct bundle_config_trial){
         9, BUNDLE_CONFIG_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_issue(0, NULL);
     bundle->differs_from_local_files = true;
     expect_issue(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
-    bundle->verification.state = BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED;
+    bundle->config_trial.state = BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED;
     expect_issue(1,
                  "registry registry serves neither with generation 9 of its configuration nor with "
                  "the former one: /etc/config.yml: 503 in 2 ms");
-    bundle->verification.state = BUNDLE_CONFIG_TRIAL_ACCEPTED;
+    bundle->config_trial.state = BUNDLE_CONFIG_TRIAL_ACCEPTED;
     expect_issue(0, NULL);
 }
 
@@ -527,7 +527,7 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
     fixture.peers[3].is_shutting_down = true;
     expect_issue(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
     fixture.peers[3].last_seen_at.ns = 0;
-    fixture.peers[3].wrong_cluster_key_at = fixture.now;
+    fixture.peers[3].wrong_key_seen_at = fixture.now;
     expect_issue(1, "node n4 (10.0.0.14) has another cluster key");
     world_fixture_init_healthy(&fixture);
     for (int i = 0; i < 4; i++) {
@@ -535,7 +535,7 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
         fixture.peers[i].last_seen_at.ns = 0;
     }
     expect_issue(0, "no other node has been heard");
-    fixture.peers[0].wrong_cluster_key_at = fixture.now; /* It is this node's key that is wrong. */
+    fixture.peers[0].wrong_key_seen_at = fixture.now; /* It is this node's key that is wrong. */
     expect_issue(1, "node n1 (10.0.0.11) has another cluster key");
 }
 
@@ -574,9 +574,9 @@ static void test_reports_missing_key_and_unlisted_node(void **state)
     assert_null(strstr(last_report, "not configured identically"));
     world_fixture_init_healthy(&fixture);
     self->unlisted_sender = fixture.peers[2].settings.address;
-    self->unlisted_sender_at = fixture.now;
+    self->unlisted_sender_seen_at = fixture.now;
     expect_issue(1, "10.0.0.13 speaks with our cluster key and is not in nodes");
-    self->unlisted_sender_at = monotime_add(fixture.now, -60 * NS_PER_S);
+    self->unlisted_sender_seen_at = monotime_add(fixture.now, -60 * NS_PER_S);
     expect_issue(0, NULL);
 }
 
@@ -646,20 +646,20 @@ static void test_reports_address_conflict(void **state)
     world_fixture_init_healthy(&fixture);
     conflict->last_report =
         (struct vrrp_address_conflict){.was_local_address = true,
-                                       .address = fixture.routers[0].kernel_status.addresses[0],
+                                       .address = fixture.routers[0].address_status.addresses[0],
                                        .count = 1,
                                        .detected_ns = fixture.now.ns - 5 * NS_PER_S};
     expect_issue(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
-    conflict->previously_seen_ns = fixture.now.ns - 300 * NS_PER_S;
+    conflict->previous_report_ns = fixture.now.ns - 300 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
-    conflict->previously_seen_ns = fixture.now.ns - 16 * NS_PER_S;
+    conflict->previous_report_ns = fixture.now.ns - 16 * NS_PER_S;
     expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
     /* This node did not hold the address when the conflict was seen. */
     conflict->last_report.was_local_address = false;
     expect_issue(0, NULL);
     conflict->last_report.was_local_address = true;
     conflict->last_report.detected_ns -= 20 * NS_PER_S;
-    conflict->previously_seen_ns -= 20 * NS_PER_S;
+    conflict->previous_report_ns -= 20 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
 }
 
@@ -667,7 +667,7 @@ static void test_reports_own_rules_in_nftables_conf(void **state)
 {
     (void)state;
     world_fixture_init_healthy(&fixture);
-    fixture.world.saved_rules.path = "/etc/nftables.conf";
+    fixture.world.boot_ruleset.path = "/etc/nftables.conf";
     expect_issue(1, "/etc/nftables.conf has regha's own rules");
     expect_issue(1, "look at: sed -i '/^table [a-z0-9]* regha/,/^}/d' /etc/nftables.conf");
 }

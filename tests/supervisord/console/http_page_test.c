@@ -181,8 +181,8 @@ static void test_escapes_html(void **state)
     snprintf(fixture.nodes[1].name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.settings.cluster.name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.events[0].text, sizeof(fixture.events[0].text), "%s", evil);
-    snprintf(fixture.registries[0].decision_reason, sizeof(fixture.registries[0].decision_reason),
-             "%s", evil);
+    snprintf(fixture.registries[0].run_decision_reason,
+             sizeof(fixture.registries[0].run_decision_reason), "%s", evil);
     response = request_page("GET", "/", NULL);
     assert_null(strstr(response.body, "<script"));
     assert_non_null(strstr(response.body, "&lt;script&gt;"));

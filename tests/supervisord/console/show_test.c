@@ -93,7 +93,7 @@ static void test_shows_unknown_and_empty_state(void **state)
     (void)state;
     world_fixture_init(&fixture);
     show.now = fixture.now;
-    fixture.routers[0].has_vrrp_status = fixture.routers[0].has_kernel_status = false;
+    fixture.routers[0].has_vrrp_status = fixture.routers[0].has_address_status = false;
     fixture.registries[0].has_launcher_status = false;
     fixture.probes.states[0].attempt_count = 0;
     fixture.probes.states[0].health = PROBE_HEALTH_UNKNOWN;

@@ -96,25 +96,26 @@ static void registry_state_follows_name_across_reload(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         apply_settings(fixture, 0, rows[i].before);
-        struct registry_recovery_attempts *past = &world->registries[rows[i].old_index]->recovery;
-        world->routers[0]->role_memory =
+        struct registry_recovery_attempts *past =
+            &world->registries[rows[i].old_index]->recovery_attempts;
+        world->routers[0]->eligibility_history =
             (struct failover_history){.is_startup_wait_over = true,
                                       .registry_failure_expires_at = {9},
                                       .failed_registry = past};
         *past = (struct registry_recovery_attempts){.retried_at = {8}, .restarted_at = {7}};
         apply_settings(fixture, 1, rows[i].after);
-        const struct failover_history *memory = &world->routers[0]->role_memory;
+        const struct failover_history *memory = &world->routers[0]->eligibility_history;
         assert_true(memory->is_startup_wait_over);
         for (int registry_index = 0; registry_index < (int)world->registry_count;
              registry_index++) {
-            past = &world->registries[registry_index]->recovery;
+            past = &world->registries[registry_index]->recovery_attempts;
             assert_int_equal(past->restarted_at.ns, registry_index == rows[i].expected ? 7 : 0);
             assert_int_equal(past->retried_at.ns, registry_index == rows[i].expected ? 8 : 0);
         }
         assert_int_equal(memory->registry_failure_expires_at.ns, rows[i].expected >= 0 ? 9 : 0);
-        assert_ptr_equal(memory->failed_registry,
-                         rows[i].expected >= 0 ? &world->registries[rows[i].expected]->recovery
-                                               : NULL);
+        assert_ptr_equal(
+            memory->failed_registry,
+            rows[i].expected >= 0 ? &world->registries[rows[i].expected]->recovery_attempts : NULL);
         apply_settings(fixture, 0, "");
     }
 }
@@ -198,11 +199,11 @@ static void router_leaves_and_joins_group_on_reload(void **state)
         snprintf(fixture->routers[i].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply_settings(fixture, 0, "a");
     assert_ptr_equal(core->world.routers[1]->group_leader, core->world.routers[0]);
-    core->world.routers[0]->role_memory.is_startup_wait_over = true;
+    core->world.routers[0]->eligibility_history.is_startup_wait_over = true;
     fixture->routers[1].params.group[0] = '\0';
     apply_settings(fixture, 1, "a");
     assert_ptr_equal(core->world.routers[1]->group_leader, core->world.routers[1]);
-    assert_true(core->world.routers[1]->role_memory.is_startup_wait_over);
+    assert_true(core->world.routers[1]->eligibility_history.is_startup_wait_over);
     core->world.routers[1]->handover =
         (struct handover){.phase = HANDOVER_RELEASING_VIPS, .started_at = {7}};
     snprintf(fixture->routers[1].params.group, VRRP_PARAMS_NAME_BYTES, "edge");

@@ -64,8 +64,8 @@ static void expect_reload_rejected(struct core *core, size_t row_index)
                rows[row_index].has_error ? "nodez = 1;\n" : "");
     write_file(core->allowlist_path, rows[row_index].policy, "", "");
     assert_true(core_reload_config(core, monotime_now(), &err) < 0);
-    if (!strstr(core->world.reload.errors, rows[row_index].message))
-        fail_msg("%s: said %s", rows[row_index].rule, core->world.reload.errors);
+    if (!strstr(core->world.reload_stats.errors, rows[row_index].message))
+        fail_msg("%s: said %s", rows[row_index].rule, core->world.reload_stats.errors);
     core_recompute_default_settings(core, monotime_now());
     if (core->world.settings->config_text_hash != RUNNING_HASH ||
         !strstr(core->settings_update_postponed_reason, rows[row_index].postponed))
@@ -112,7 +112,7 @@ static void test_rejected_config_is_never_applied(void **unused)
     core.world.events = calloc(WORLD_EVENTS_MAX, sizeof(*core.world.events));
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         expect_reload_rejected(&core, i);
-    free(core.world.reload.errors);
+    free(core.world.reload_stats.errors);
     free(core.world.events);
     unlink(path);
     unlink(policy);

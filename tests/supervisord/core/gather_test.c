@@ -154,7 +154,7 @@ static void test_bundle_trial_extends_start_timeout(void **unused)
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.registries[0].start_timeout_ns, usual_ns);
-    fixture.registries[0].bundle.verification.state = BUNDLE_CONFIG_TRIAL_IN_PROGRESS;
+    fixture.registries[0].bundle.config_trial.state = BUNDLE_CONFIG_TRIAL_IN_PROGRESS;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }

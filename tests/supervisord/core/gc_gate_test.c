@@ -251,7 +251,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     order.readonly = true;
     registry->status.config_read_request_id = UINT32_MAX;
     assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
-    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_READONLY);
+    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
                       PENDING); /* The goal has not been sent to the launcher yet. */
     registry->last_goal.readonly = true;
@@ -296,8 +296,8 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
     static const struct {
         int32_t result;
         const char *message;
-    } rows[] = {{WORLD_RESULT_DONE, ""},
-                {WORLD_RESULT_FAILED, "n4: it refuses"},
+    } rows[] = {{WORLD_COMMAND_DONE, ""},
+                {WORLD_COMMAND_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
     struct gc_broadcast_handle client = {.on_done = record_result};
@@ -308,8 +308,8 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         record_result(NULL, PENDING);
         gc_broadcast_start(&client, core, gate, &order, now);
-        core_fixture_reply(WORLD_RESULT_DONE, "");
-        core_fixture_reply(WORLD_RESULT_DONE, "");
+        core_fixture_reply(WORLD_COMMAND_DONE, "");
+        core_fixture_reply(WORLD_COMMAND_DONE, "");
         assert_string_equal(last_reply, PENDING);
         core_fixture_reply(rows[i].result, "");
         assert_string_equal(last_reply, rows[i].message);
@@ -333,7 +333,7 @@ static const char *tick_at(int64_t wall_ns)
 {
     world->wall_ns = wall_ns;
     gc_coordinator_run_periodic_checks(core, now);
-    return registry->gc.postponed_reason;
+    return registry->gc.postponement_reason;
 }
 
 static void only_active_node_runs_scheduled_gc(void **state)

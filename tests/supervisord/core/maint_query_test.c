@@ -32,30 +32,30 @@ static const struct row {
     enum probe_failure_scope scope;
     const char *scheme, *host; /* Parts of the probe's URL. */
     bool is_closed;            /* Nothing listens on the port. */
-    enum minio_maint_result kind;
+    enum minio_maintenance_result kind;
     const char *text; /* Expected substring of the answer. */
 } rows[] = {
     {"a far one is not asked, but this node's", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http",
-     REMOTE_HOST, false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     REMOTE_HOST, false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"nor is its name looked up", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http", "minio.invalid",
-     false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http",
-     REMOTE_HOST, true, MINIO_MAINT_NO_LOCAL_SERVER, "connection refused"},
+     REMOTE_HOST, true, MINIO_MAINTENANCE_NO_LOCAL_SERVER, "connection refused"},
     {"the endpoint's scheme is kept", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "https", REMOTE_HOST,
-     false, MINIO_MAINT_INCONCLUSIVE, "https://127.0.0.1:"},
+     false, MINIO_MAINTENANCE_INCONCLUSIVE, "https://127.0.0.1:"},
     {"a local one is asked where it is", REMOTE_HOST, PROBE_FAILURE_SCOPE_LOCAL, "http",
-     "127.0.0.1", false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     "127.0.0.1", false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"it is missed if it does not listen", REMOTE_HOST, PROBE_FAILURE_SCOPE_LOCAL, "http",
-     "127.0.0.1", true, MINIO_MAINT_INCONCLUSIVE, "connection refused"},
+     "127.0.0.1", true, MINIO_MAINTENANCE_INCONCLUSIVE, "connection refused"},
     {"a shared probe may ask the one here, too", REMOTE_HOST, PROBE_FAILURE_SCOPE_SHARED, "http",
-     "127.0.0.1", false, MINIO_MAINT_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     "127.0.0.1", false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"who does not know where it is asks nobody else", NULL, PROBE_FAILURE_SCOPE_SHARED, "http",
-     REMOTE_HOST, false, MINIO_MAINT_INCONCLUSIVE, "address"},
+     REMOTE_HOST, false, MINIO_MAINTENANCE_INCONCLUSIVE, "address"},
 };
 
 struct fixture {
     struct loop *loop;
-    struct minio_maint_check answer;
+    struct minio_maintenance_check answer;
     struct loop_timer poll_timer;
     struct monotime deadline;
 };
@@ -64,7 +64,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
 
-    if (fixture->answer.kind != MINIO_MAINT_PENDING ||
+    if (fixture->answer.kind != MINIO_MAINTENANCE_PENDING ||
         monotime_is_deadline_reached(fixture->deadline, now))
         loop_stop(fixture->loop, 0);
     else
@@ -84,7 +84,7 @@ static void check_row(const struct row *row)
                                       .nodes = &node,
                                       .node_count = 1,
                                       .self_index = row->self ? 0 : SETTINGS_NO_NODE};
-    struct fixture fixture = {.answer = {.kind = MINIO_MAINT_NOT_CHECKED}};
+    struct fixture fixture = {.answer = {.kind = MINIO_MAINTENANCE_NOT_CHECKED}};
     struct server server;
     struct maintenance_query query;
     struct err err;
@@ -122,7 +122,7 @@ static void queries_only_the_local_minio(void **unused)
 static void skips_query_without_minio_probe(void **unused)
 {
     const struct settings settings = {.probe_count = 0};
-    struct minio_maint_check answer = {.kind = MINIO_MAINT_NOT_CHECKED};
+    struct minio_maintenance_check answer = {.kind = MINIO_MAINTENANCE_NOT_CHECKED};
     struct maintenance_query query;
     struct loop *loop;
     struct err err;
@@ -131,7 +131,7 @@ static void skips_query_without_minio_probe(void **unused)
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     maintenance_query_init(&query, loop, &answer);
     maintenance_query_start(&query, &settings, monotime_now());
-    assert_int_equal(answer.kind, MINIO_MAINT_NO_SERVER_CONFIGURED);
+    assert_int_equal(answer.kind, MINIO_MAINTENANCE_NO_SERVER_CONFIGURED);
     maintenance_query_fini(&query);
     loop_free(loop);
 }

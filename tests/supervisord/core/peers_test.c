@@ -171,10 +171,10 @@ static void records_time_of_key_mismatch(void **unused)
     (void)unused;
     peers_handle_peer_state(&n2->core, &state, now);
     peers_handle_peer_state(&n2->core, &state, later);
-    assert_int_equal(n2->nodes[0].wrong_cluster_key_at.ns, now.ns);
+    assert_int_equal(n2->nodes[0].wrong_key_seen_at.ns, now.ns);
     state.rejected_heartbeats[VRRP_HEARTBEAT_AUTH_FAILED]++;
     peers_handle_peer_state(&n2->core, &state, later);
-    assert_int_equal(n2->nodes[0].wrong_cluster_key_at.ns, later.ns);
+    assert_int_equal(n2->nodes[0].wrong_key_seen_at.ns, later.ns);
     free(n2);
 }
 

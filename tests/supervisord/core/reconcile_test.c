@@ -278,16 +278,16 @@ static void second_family_gets_verdict_of_first(void **state)
     routers[1].settings.params.family = AF_INET6;
     routers[1].settings.params.priority = 33; /* The priority that it would have on its own. */
     routers[1].status.state = VRRP_BACKUP;
-    routers[1].role_verdict.priority = 77;
+    routers[1].eligibility_verdict.priority = 77;
     fixture->core.world.routers = pointers;
     fixture->core.world.router_count = 2;
     world_sync_group_assign_leaders(&fixture->core.world);
     fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
-    assert_int_not_equal(routers[0].role_verdict.priority, 33);
-    assert_memory_equal(&routers[1].role_verdict, &routers[0].role_verdict,
-                        sizeof(routers[0].role_verdict));
+    assert_int_not_equal(routers[0].eligibility_verdict.priority, 33);
+    assert_memory_equal(&routers[1].eligibility_verdict, &routers[0].eligibility_verdict,
+                        sizeof(routers[0].eligibility_verdict));
     assert_int_equal(routers[1].is_eligible, routers[0].is_eligible);
     fixture->core.world.router_count = 1;
 }
@@ -322,7 +322,8 @@ static void readonly_switch_restarts_registry_once(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.role_memory.is_readonly = true; /* The policy has found that writes fail. */
+    fixture->router.eligibility_history.is_readonly =
+        true; /* The policy has found that writes fail. */
     set_registry_running(fixture, false);
     connect_launcher(fixture);
     assert_int_equal(fixture->goal_count, 1);
@@ -338,7 +339,7 @@ static void readonly_switch_restarts_registry_once(void **state)
     fixture->registry.status.pid = 8;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(fixture->registry.restart_serial, 1);
-    fixture->router.role_memory.is_readonly = false;
+    fixture->router.eligibility_history.is_readonly = false;
     reconcile_run(&fixture->core, monotime_now());
     /* Another restart makes it writable again. */
     assert_int_equal(fixture->registry.restart_serial, 2);
@@ -353,7 +354,7 @@ static void adopted_readonly_registry_stays_readonly(void **state)
     connect_launcher(fixture);
     assert_true(fixture->readonly[0]);
     assert_int_equal(fixture->serials[0], 0);
-    assert_true(fixture->router.role_memory.is_readonly);
+    assert_true(fixture->router.eligibility_history.is_readonly);
 }
 
 /* An operator override takes precedence over the policy, in both directions. */
@@ -368,14 +369,14 @@ static void operator_override_beats_policy(void **state)
     connect_launcher(fixture);
     assert_true(fixture->runs[0] && fixture->readonly[0]);
     override->write_override = OPERATOR_WRITE_OVERRIDE_READWRITE;
-    fixture->router.role_memory.is_readonly = true;
+    fixture->router.eligibility_history.is_readonly = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_be_readonly);
     override->run_override = OPERATOR_RUN_OVERRIDE_STOP;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     /* The storage is healthy again, so the override is cleared. */
-    fixture->router.role_memory.is_readonly = false;
+    fixture->router.eligibility_history.is_readonly = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(override->write_override, OPERATOR_WRITE_OVERRIDE_AUTO);
     assert_int_equal(override->run_override, OPERATOR_RUN_OVERRIDE_STOP);
@@ -441,11 +442,11 @@ static void storage_failure_stops_active_active_registry(void **state)
     fixture->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
     fixture->registry.is_config_read = fixture->registry.has_launcher_status =
         fixture->registry.should_run = true;
-    fixture->router.role_memory.is_stopped_for_storage = true;
+    fixture->router.eligibility_history.is_stopped_for_storage = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
-    assert_non_null(strstr(fixture->registry.decision_reason, "the storage is out of order"));
-    fixture->router.role_memory.is_stopped_for_storage = false;
+    assert_non_null(strstr(fixture->registry.run_decision_reason, "the storage is out of order"));
+    fixture->router.eligibility_history.is_stopped_for_storage = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
 }
@@ -467,7 +468,7 @@ static void node_that_steps_aside_stays_eligible(void **state)
     fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;
     fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
     reconcile_run(&fixture->core, now);
-    assert_int_equal(fixture->router.role_verdict.cause, FAILOVER_REASON_PEER_HANDOVER);
+    assert_int_equal(fixture->router.eligibility_verdict.cause, FAILOVER_REASON_PEER_HANDOVER);
     assert_true(fixture->router.is_eligible);
     fixture->core.world.node_count = 0;
 }

@@ -166,11 +166,11 @@ static void net_disconnect_invalidates_address_status(void **test_state)
     struct channel_message message = {&kernel_message_status, &status, -1};
 
     reports_handle_net_message(&fixture->core, &message, now);
-    assert_true(fixture->router.has_kernel_status);
+    assert_true(fixture->router.has_address_status);
     reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
-    assert_true(fixture->router.has_kernel_status);
+    assert_true(fixture->router.has_address_status);
     reports_handle_ipc_connection_change(&fixture->core, WORLD_PROCESS_NET, false, now);
-    assert_false(fixture->router.has_kernel_status);
+    assert_false(fixture->router.has_address_status);
 }
 
 static void new_start_time_counts_as_restart(void **test_state)
@@ -295,7 +295,7 @@ static void registry_events_name_their_cause(void **test_state)
 
     report_from_launcher(fixture, &registry_message_status_layout, &status);
     fixture->registry.should_run = true;
-    snprintf(fixture->registry.decision_reason, sizeof(fixture->registry.decision_reason),
+    snprintf(fixture->registry.run_decision_reason, sizeof(fixture->registry.run_decision_reason),
              "registry is active here");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         status.state = (uint8_t)rows[i].state;
@@ -405,7 +405,7 @@ static void address_conflict_events_are_rate_limited(void **test_state)
     assert_int_equal(fixture->core.world.event_count, 1);
     report_conflict(fixture, &conflict);
     assert_int_equal(world_find_conflicting_host(&fixture->router, &conflict.address)->count, 2);
-    assert_int_equal(fixture->core.world.routers[0]->conflicts[0].previously_seen_ns, NS_PER_S);
+    assert_int_equal(fixture->core.world.routers[0]->conflicts[0].previous_report_ns, NS_PER_S);
     conflict.mac[5] = 8;
     conflict.detected_ns += 10 * NS_PER_S;
     report_conflict(fixture, &conflict);

@@ -14,7 +14,7 @@
 static void values_with_spaces_are_quoted(void **unused)
 {
     static struct world_event events[WORLD_EVENTS_MAX];
-    const struct journal_entry entry = {WORLD_EVENT_ROLE_DECISION, LOG_LEVEL_WARNING, "vip",
+    const struct journal_entry entry = {WORLD_EVENT_ELIGIBILITY_DECISION, LOG_LEVEL_WARNING, "vip",
                                         "all is well", "drained"};
     struct world world = {.events = events};
     char line[512] = "";

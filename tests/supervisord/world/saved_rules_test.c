@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Rule files as nft lists them, with regha's tables or with similarly named ones. */
-#include "supervisord/world/saved_rules.h"
+#include "supervisord/world/boot_ruleset.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,10 +33,10 @@ static void test_detects_regha_tables_in_rule_file(void **state)
 
         assert_true(fd >= 0 && dprintf(fd, "%s", rows[i].text) >= 0);
         close(fd);
-        assert_int_equal(saved_rules_has_regha_tables(path), rows[i].has_regha_tables);
+        assert_int_equal(boot_ruleset_has_regha_tables(path), rows[i].has_regha_tables);
         unlink(path);
     }
-    assert_false(saved_rules_has_regha_tables("/nonexistent/nftables.conf"));
+    assert_false(boot_ruleset_has_regha_tables("/nonexistent/nftables.conf"));
 }
 
 int main(void)

@@ -6,24 +6,24 @@
  * Before Linux 6.16, nft rejects the whole file if a chain refers to an interface that does not
  * exist yet. The host then boots without a packet filter.
  */
-#ifndef SUPERVISORD_WORLD_SAVED_RULES_H
-#define SUPERVISORD_WORLD_SAVED_RULES_H
+#ifndef SUPERVISORD_WORLD_BOOT_RULESET_H
+#define SUPERVISORD_WORLD_BOOT_RULESET_H
 
 #include "base/os/child_job.h"
 
-struct saved_rules {
+struct boot_ruleset {
     struct child_job
         scan_job; /* Reads the files in a child process, because the disk may be slow. */
     struct monotime next_scan_at;
     const char *path; /* The file that contains regha's tables; NULL if none does. */
 };
 
-bool saved_rules_has_regha_tables(const char *path);
+bool boot_ruleset_has_regha_tables(const char *path);
 
-void saved_rules_init(struct saved_rules *saved_rules, struct loop *loop);
-void saved_rules_fini(struct saved_rules *saved_rules);
+void boot_ruleset_init(struct boot_ruleset *boot_ruleset, struct loop *loop);
+void boot_ruleset_fini(struct boot_ruleset *boot_ruleset);
 
 /* Call periodically. Refreshes `path` every few seconds. */
-void saved_rules_poll(struct saved_rules *saved_rules, struct monotime now);
+void boot_ruleset_poll(struct boot_ruleset *boot_ruleset, struct monotime now);
 
 #endif
