@@ -6,7 +6,7 @@ regha_pure(vrrp protocol/conditions protocol/conflict protocol/election filter p
 target_link_libraries(vrrp_pure PUBLIC supervisord_base_pure)
 add_library(vrrp_message STATIC message.c)
 target_link_libraries(vrrp_message PUBLIC supervisord_base_pure strict)
-add_library(vrrp STATIC conflict/conflicts.c dispatch.c goals.c group.c conflict/arp_socket.c
+add_library(vrrp STATIC conflict/conflicts.c dispatch.c goal_server.c group.c conflict/arp_socket.c
   net_client.c outbox.c peers/peers.c realtime.c lb/forwarding_ring.c router.c routers.c
   protocol/crypto.c sender.c socket.c state_file.c protocol/net_cache.c)
 target_link_libraries(vrrp PUBLIC vrrp_pure vrrp_message kernel_message base strict

@@ -19,7 +19,7 @@
 #define DISCARD_LOG_INTERVAL_NS (30 * NS_PER_S)
 #define VRID_OFFSET             1
 
-static bool is_slot_free(const struct vrrp_discard_log_slot *slot, struct monotime now)
+static bool is_log_slot_free(const struct vrrp_discard_log_slot *slot, struct monotime now)
 {
     return slot->drop_reason == VRRP_ACCEPTED ||
            monotime_is_deadline_reached(slot->log_limit.next_allowed_at, now);
@@ -40,7 +40,7 @@ static struct vrrp_discard_log_slot *find_log_slot(struct vrrp_discard_log *disc
         struct vrrp_discard_log_slot *slot = &discard_log->slots[i];
         if (slot->drop_reason == drop_reason && address_is_same(&slot->source, source))
             return slot;
-        if (is_slot_free(slot, now) && (!free_slot || slot->drop_reason == VRRP_ACCEPTED))
+        if (is_log_slot_free(slot, now) && (!free_slot || slot->drop_reason == VRRP_ACCEPTED))
             free_slot = slot;
     }
     if (free_slot)
@@ -91,9 +91,9 @@ static void log_discarded_packet(struct vrrp_discard_log *discard_log, const cha
 /* Dispatch of received adverts. */
 
 /* Used only for prefetching, so a different actual cache line size is harmless. */
-#define CACHE_LINE_BYTES 64
-#define LOG_INTERVAL_NS  (60 * NS_PER_S)
-#define POLL_INTERVAL_NS (1 * NS_PER_MS)
+#define CACHE_LINE_BYTES        64
+#define FAILURE_LOG_INTERVAL_NS (60 * NS_PER_S)
+#define POLL_INTERVAL_NS        (1 * NS_PER_MS)
 /*
  * Limit on receive batches per read. It exceeds what the socket can queue, so the socket is
  * normally empty afterwards. During a flood, the limit keeps the timers from starving.
@@ -102,26 +102,27 @@ static void log_discarded_packet(struct vrrp_discard_log *discard_log, const cha
 
 static void handle_poll_timer(struct loop_timer *timer, struct monotime now);
 
-static struct vrrp_receiver *get_family_receiver(struct vrrp_dispatch *dispatch, uint8_t family)
+static struct vrrp_advert_receiver *get_family_receiver(struct vrrp_dispatcher *dispatch,
+                                                        uint8_t family)
 {
     return &dispatch->receivers[family == AF_INET6];
 }
 
-struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_process_context *shared,
-                                        struct vrrp_socket_batch *batch, const char *interface)
+struct vrrp_dispatcher *vrrp_dispatch_new(struct vrrp_process_context *context,
+                                          struct vrrp_socket_batch *batch, const char *interface)
 {
-    struct vrrp_dispatch *dispatch = calloc(1, sizeof(*dispatch));
+    struct vrrp_dispatcher *dispatch = calloc(1, sizeof(*dispatch));
 
     if (!dispatch)
         return NULL;
-    dispatch->shared = shared;
-    dispatch->batch = batch;
+    dispatch->context = context;
+    dispatch->receive_buffers = batch;
     memcpy(dispatch->interface, interface, strnlen(interface, IFNAMSIZ - 1));
     memcpy(dispatch->unmatched_counters.interface, dispatch->interface, IFNAMSIZ);
     get_family_receiver(dispatch, AF_INET)->family = AF_INET;
     get_family_receiver(dispatch, AF_INET6)->family = AF_INET6;
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++) {
-        struct vrrp_receiver *rx = &dispatch->receivers[i];
+        struct vrrp_advert_receiver *rx = &dispatch->receivers[i];
 
         rx->dispatch = dispatch;
         rx->io.fd = -1;
@@ -130,19 +131,19 @@ struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_process_context *shared,
     return dispatch;
 }
 
-static void close_socket(struct vrrp_receiver *rx)
+static void close_socket(struct vrrp_advert_receiver *rx)
 {
     if (rx->io.fd < 0)
         return;
-    loop_timer_cancel(rx->dispatch->shared->loop, &rx->poll_timer);
-    loop_io_stop(rx->dispatch->shared->loop, &rx->io);
+    loop_timer_cancel(rx->dispatch->context->loop, &rx->poll_timer);
+    loop_io_stop(rx->dispatch->context->loop, &rx->io);
     close(rx->io.fd);
     rx->io.fd = -1;
     rx->ifindex = 0;
-    rx->vrids = (struct vrrp_filter_vrids){{0}};
+    rx->accepted_vrids = (struct vrrp_filter_vrid_set){{0}};
 }
 
-void vrrp_dispatch_free(struct vrrp_dispatch *dispatch)
+void vrrp_dispatch_free(struct vrrp_dispatcher *dispatch)
 {
     if (!dispatch)
         return;
@@ -151,17 +152,17 @@ void vrrp_dispatch_free(struct vrrp_dispatch *dispatch)
     free(dispatch);
 }
 
-bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
+bool vrrp_dispatch_can_receive(const struct vrrp_dispatcher *dispatch,
                                const struct vrrp_params *params)
 {
-    return vrrp_filter_has_vrid(&dispatch->receivers[params->family == AF_INET6].vrids,
+    return vrrp_filter_has_vrid(&dispatch->receivers[params->family == AF_INET6].accepted_vrids,
                                 params->vrid);
 }
 
-void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
-                              struct vrrp_router *router)
+void vrrp_dispatch_register_router(struct vrrp_dispatcher *dispatch,
+                                   const struct vrrp_params *params, struct vrrp_router *router)
 {
-    struct vrrp_receiver *rx = get_family_receiver(dispatch, params->family);
+    struct vrrp_advert_receiver *rx = get_family_receiver(dispatch, params->family);
     struct vrrp_router **slot = &rx->routers[params->vrid];
 
     rx->router_count += (router != NULL);
@@ -169,7 +170,7 @@ void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_
     *slot = router;
 }
 
-bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch)
+bool vrrp_dispatch_has_no_routers(const struct vrrp_dispatcher *dispatch)
 {
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++)
         if (dispatch->receivers[i].router_count > 0)
@@ -177,9 +178,9 @@ bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch)
     return true;
 }
 
-static struct vrrp_filter_vrids collect_configured_vrids(const struct vrrp_receiver *rx)
+static struct vrrp_filter_vrid_set collect_configured_vrids(const struct vrrp_advert_receiver *rx)
 {
-    struct vrrp_filter_vrids vrids = {{0}};
+    struct vrrp_filter_vrid_set vrids = {{0}};
 
     for (unsigned vrid = 0; vrid < VRRP_DISPATCH_VRID_COUNT; vrid++)
         if (rx->routers[vrid])
@@ -187,46 +188,47 @@ static struct vrrp_filter_vrids collect_configured_vrids(const struct vrrp_recei
     return vrids;
 }
 
-enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
+enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatcher *dispatch,
                                            const struct vrrp_datagram *datagram,
                                            struct monotime now)
 {
-    const struct vrrp_process_context *shared = dispatch->shared;
+    const struct vrrp_process_context *context = dispatch->context;
     struct vrrp_router *router = NULL;
     struct vrrp_advert advert;
     uint8_t vrid = 0;
-    enum vrrp_drop_reason drop =
+    enum vrrp_drop_reason drop_reason =
         datagram->bytes ? vrrp_packet_check_header(datagram, &vrid) : VRRP_DROP_BAD_IP_HEADER;
 
-    if (drop == VRRP_ACCEPTED) {
+    if (drop_reason == VRRP_ACCEPTED) {
         router = get_family_receiver(dispatch, datagram->source.family)->routers[vrid];
-        drop =
-            router ? vrrp_router_receive(router, datagram, &advert, now) : VRRP_DROP_UNKNOWN_VRID;
+        drop_reason = router ? vrrp_router_receive_packet(router, datagram, &advert, now)
+                             : VRRP_DROP_UNKNOWN_VRID;
     }
-    if (drop == VRRP_ACCEPTED) {
+    if (drop_reason == VRRP_ACCEPTED) {
         /*
          * An Active router reads pending heartbeats before it handles the advert. They may show
          * that the sender took over while this process was stalled.
          */
-        if (shared->read_heartbeats && vrrp_router_state(router) == VRRP_ACTIVE)
-            shared->read_heartbeats(shared->peers, now);
-        if (shared->on_advert)
-            shared->on_advert(shared->peers, &advert, now);
+        if (context->read_heartbeats && vrrp_router_state(router) == VRRP_ACTIVE)
+            context->read_heartbeats(context->peers, now);
+        if (context->on_advert)
+            context->on_advert(context->peers, &advert, now);
         vrrp_group_handle_advert(router, &advert, now);
-        return drop;
+        return drop_reason;
     }
     if (!router)
-        dispatch->unmatched_counters.discarded[drop]++;
-    log_discarded_packet(&dispatch->discard_log, dispatch->interface, drop, datagram, now);
-    return drop;
+        dispatch->unmatched_counters.discarded[drop_reason]++;
+    log_discarded_packet(&dispatch->discard_log, dispatch->interface, drop_reason, datagram, now);
+    return drop_reason;
 }
 
 /*
  * Converts a packet's kernel timestamp to monotonic time. The timestamp uses the wall clock, which
  * may jump. The result is therefore never earlier than the last time the socket was empty.
  */
-static struct monotime compute_arrival_time(const struct vrrp_receiver *rx, int64_t timestamp_ns,
-                                            int64_t wall_ns, struct monotime now)
+static struct monotime compute_arrival_time(const struct vrrp_advert_receiver *rx,
+                                            int64_t timestamp_ns, int64_t wall_ns,
+                                            struct monotime now)
 {
     const int64_t max_age_ns = monotime_since(rx->last_drained_at, now);
     int64_t age_ns = timestamp_ns > 0 ? wall_ns - timestamp_ns : 0;
@@ -249,8 +251,8 @@ static void prefetch_memory(const void *memory, size_t length_bytes)
  * Prefetches the router structs for a batch of adverts, so that their cache misses overlap.
  * Hundreds of virtual routers do not fit in the CPU cache.
  */
-static void prefetch_routers(const struct vrrp_receiver *rx, const struct vrrp_datagram *datagrams,
-                             int count)
+static void prefetch_routers(const struct vrrp_advert_receiver *rx,
+                             const struct vrrp_datagram *datagrams, int count)
 {
     const struct vrrp_router *routers[VRRP_SOCKET_BATCH_SIZE];
     int router_count = 0;
@@ -272,9 +274,9 @@ static void prefetch_routers(const struct vrrp_receiver *rx, const struct vrrp_d
         prefetch_memory(routers[i]->group, sizeof(struct vrrp_group));
 }
 
-static int receive_batch(struct vrrp_receiver *rx, struct monotime now)
+static int receive_batch(struct vrrp_advert_receiver *rx, struct monotime now)
 {
-    struct vrrp_socket_batch *batch = rx->dispatch->batch;
+    struct vrrp_socket_batch *batch = rx->dispatch->receive_buffers;
     struct vrrp_datagram datagrams[VRRP_SOCKET_BATCH_SIZE];
     const int count = vrrp_socket_receive(rx->io.fd, batch);
     const int64_t wall_ns = wall_clock_ns();
@@ -296,7 +298,7 @@ static int receive_batch(struct vrrp_receiver *rx, struct monotime now)
  * Reads and dispatches the queued packets. Returns whether any packet was read. A read error from a
  * removed device is ignored, because the link event closes the socket.
  */
-static bool read_queued_packets(struct vrrp_receiver *rx, struct monotime now)
+static bool read_queued_packets(struct vrrp_advert_receiver *rx, struct monotime now)
 {
     int count = receive_batch(rx, now);
     const bool got_packets = count > 0;
@@ -314,54 +316,55 @@ static bool read_queued_packets(struct vrrp_receiver *rx, struct monotime now)
  */
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct vrrp_receiver *rx = io->owner;
+    struct vrrp_advert_receiver *rx = io->owner;
     const bool is_burst = monotime_since(rx->last_wakeup_at, now) < POLL_INTERVAL_NS;
 
     (void)events;
     rx->last_wakeup_at = now;
     if (read_queued_packets(rx, now) && is_burst &&
-        loop_timer_set(rx->dispatch->shared->loop, &rx->poll_timer,
+        loop_timer_set(rx->dispatch->context->loop, &rx->poll_timer,
                        monotime_add(now, POLL_INTERVAL_NS)) == 0)
-        (void)loop_io_start(rx->dispatch->shared->loop, io, 0);
+        (void)loop_io_start(rx->dispatch->context->loop, io, 0);
 }
 
 static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct vrrp_receiver *rx = timer->owner;
-    struct loop *loop = rx->dispatch->shared->loop;
+    struct vrrp_advert_receiver *rx = timer->owner;
+    struct loop *loop = rx->dispatch->context->loop;
 
     if (!read_queued_packets(rx, now) ||
         loop_timer_set(loop, timer, monotime_add(now, POLL_INTERVAL_NS)) < 0)
         (void)loop_io_start(loop, &rx->io, LOOP_READ);
 }
 
-void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadline,
-                         struct monotime now)
+void vrrp_dispatch_drain_sockets(struct vrrp_dispatcher *dispatch, struct monotime deadline,
+                                 struct monotime now)
 {
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++) {
-        struct vrrp_receiver *rx = &dispatch->receivers[i];
+        struct vrrp_advert_receiver *rx = &dispatch->receivers[i];
 
         if (rx->io.fd >= 0 && !monotime_is_deadline_reached(deadline, rx->last_drained_at))
             (void)read_queued_packets(rx, now);
     }
 }
 
-static void log_listen_failure(struct vrrp_receiver *rx, const struct err *err, struct monotime now)
+static void log_listen_failure(struct vrrp_advert_receiver *rx, const struct err *err,
+                               struct monotime now)
 {
     uint64_t suppressed_count;
 
-    if (log_limit_allows(&rx->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
+    if (log_limit_allows(&rx->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now, &suppressed_count))
         log_warning("cannot listen for adverts", "interface=%s reason=\"%s\"",
                     rx->dispatch->interface, err->text);
 }
 
-static bool open_socket(struct vrrp_receiver *rx, unsigned ifindex, struct monotime now)
+static bool open_socket(struct vrrp_advert_receiver *rx, unsigned ifindex, struct monotime now)
 {
     const struct vrrp_socket_iface iface = {
         .interface = rx->dispatch->interface, .ifindex = ifindex, .family = rx->family};
-    const struct vrrp_filter_vrids vrids = collect_configured_vrids(rx);
+    const struct vrrp_filter_vrid_set vrids = collect_configured_vrids(rx);
     struct err err;
-    const int fd = vrrp_socket_open_receive(&iface, &vrids, &err);
+    const int fd = vrrp_socket_open_for_receiving(&iface, &vrids, &err);
 
     if (fd < 0) {
         log_listen_failure(rx, &err, now);
@@ -370,29 +373,30 @@ static bool open_socket(struct vrrp_receiver *rx, unsigned ifindex, struct monot
     rx->io = (struct loop_io){.name = "adverts", .fd = fd, .handler = handle_readable, .owner = rx};
     rx->ifindex = ifindex;
     rx->last_drained_at = now;
-    rx->vrids = vrids;
-    if (loop_io_start(rx->dispatch->shared->loop, &rx->io, LOOP_READ) == 0)
+    rx->accepted_vrids = vrids;
+    if (loop_io_start(rx->dispatch->context->loop, &rx->io, LOOP_READ) == 0)
         return true;
     close_socket(rx);
     return false;
 }
 
-static bool update_filter(struct vrrp_receiver *rx, struct monotime now)
+static bool update_filter(struct vrrp_advert_receiver *rx, struct monotime now)
 {
-    const struct vrrp_filter_vrids vrids = collect_configured_vrids(rx);
+    const struct vrrp_filter_vrid_set vrids = collect_configured_vrids(rx);
     struct err err;
 
-    if (memcmp(&vrids, &rx->vrids, sizeof(vrids)) == 0)
+    if (memcmp(&vrids, &rx->accepted_vrids, sizeof(vrids)) == 0)
         return true;
     if (vrrp_socket_set_filter(rx->io.fd, rx->family, &vrids, &err) < 0) {
         log_listen_failure(rx, &err, now);
         return false;
     }
-    rx->vrids = vrids;
+    rx->accepted_vrids = vrids;
     return true;
 }
 
-static bool reconcile_receiver(struct vrrp_receiver *rx, unsigned ifindex, struct monotime now)
+static bool update_receive_socket(struct vrrp_advert_receiver *rx, unsigned ifindex,
+                                  struct monotime now)
 {
     if (rx->router_count == 0)
         ifindex = 0;
@@ -402,14 +406,14 @@ static bool reconcile_receiver(struct vrrp_receiver *rx, unsigned ifindex, struc
     return ifindex == 0 || open_socket(rx, ifindex, now);
 }
 
-bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now)
+bool vrrp_dispatch_update_sockets(struct vrrp_dispatcher *dispatch, struct monotime now)
 {
     const struct kernel_link *link =
-        vrrp_net_cache_find_link(&dispatch->shared->view, dispatch->interface);
+        vrrp_net_cache_find_link(&dispatch->context->net_cache, dispatch->interface);
     bool are_sockets_ready = true;
 
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILY_COUNT; i++)
         are_sockets_ready &=
-            reconcile_receiver(&dispatch->receivers[i], link ? link->ifindex : 0, now);
+            update_receive_socket(&dispatch->receivers[i], link ? link->ifindex : 0, now);
     return are_sockets_ready;
 }

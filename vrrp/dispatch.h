@@ -53,15 +53,15 @@ struct vrrp_discard_log {
 #define VRRP_DISPATCH_FAMILY_COUNT 2 /* IPv4, IPv6 */
 
 /* The advert receive socket for one address family. */
-struct vrrp_receiver {
-    struct vrrp_dispatch *dispatch;
+struct vrrp_advert_receiver {
+    struct vrrp_dispatcher *dispatch;
     uint8_t family;
     unsigned ifindex;  /* Interface that the socket is bound to. */
     struct loop_io io; /* The socket; io.fd is -1 while it is closed. */
     struct vrrp_router *routers[VRRP_DISPATCH_VRID_COUNT]; /* Indexed by VRID; not owned. */
     size_t router_count;
     /* VRIDs that the kernel filter accepts; empty while the socket is closed. */
-    struct vrrp_filter_vrids vrids;
+    struct vrrp_filter_vrid_set accepted_vrids;
     struct log_limit failure_log_limit;
     /*
      * While this timer is armed, the socket is polled periodically instead of being watched by the
@@ -72,53 +72,53 @@ struct vrrp_receiver {
     struct monotime last_drained_at; /* When the socket was last found empty. */
 };
 
-struct vrrp_dispatch {
-    struct vrrp_process_context *shared;
+struct vrrp_dispatcher {
+    struct vrrp_process_context *context;
     /*
      * Receive buffers. All dispatchers use the same buffers, because only one socket is read at a
      * time.
      */
-    struct vrrp_socket_batch *batch;
+    struct vrrp_socket_batch *receive_buffers;
     char interface[IFNAMSIZ];
-    struct vrrp_receiver receivers[VRRP_DISPATCH_FAMILY_COUNT];
+    struct vrrp_advert_receiver receivers[VRRP_DISPATCH_FAMILY_COUNT];
     struct vrrp_unmatched_counters unmatched_counters;
     struct vrrp_discard_log discard_log;
-    struct vrrp_dispatch *next;
+    struct vrrp_dispatcher *next;
 };
 
 /* Returns NULL if out of memory. */
-struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_process_context *shared,
-                                        struct vrrp_socket_batch *batch, const char *interface);
-void vrrp_dispatch_free(struct vrrp_dispatch *dispatch);
+struct vrrp_dispatcher *vrrp_dispatch_new(struct vrrp_process_context *context,
+                                          struct vrrp_socket_batch *batch, const char *interface);
+void vrrp_dispatch_free(struct vrrp_dispatcher *dispatch);
 
 /*
  * Registers `router` to receive the adverts with the family and VRID of `params`. A NULL `router`
  * removes the registration.
  */
-void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
-                              struct vrrp_router *router);
+void vrrp_dispatch_register_router(struct vrrp_dispatcher *dispatch,
+                                   const struct vrrp_params *params, struct vrrp_router *router);
 
 /* Whether the kernel filter accepts adverts for the virtual router of `params`. */
-bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
+bool vrrp_dispatch_can_receive(const struct vrrp_dispatcher *dispatch,
                                const struct vrrp_params *params);
 
-bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch);
+bool vrrp_dispatch_has_no_routers(const struct vrrp_dispatcher *dispatch);
 
 /*
  * Opens, reopens or closes the receive sockets to match the interface's current state. Returns
  * false if a needed socket could not be opened; the caller retries.
  */
-bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now);
+bool vrrp_dispatch_update_sockets(struct vrrp_dispatcher *dispatch, struct monotime now);
 
 /* Reads the packets that arrived before `deadline`, without waiting for the event loop. */
-void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadline,
-                         struct monotime now);
+void vrrp_dispatch_drain_sockets(struct vrrp_dispatcher *dispatch, struct monotime deadline,
+                                 struct monotime now);
 
 /*
  * Validates, counts, logs and delivers one packet. `datagram->bytes` is NULL if its IP header is
  * unreadable.
  */
-enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
+enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatcher *dispatch,
                                            const struct vrrp_datagram *datagram,
                                            struct monotime now);
 

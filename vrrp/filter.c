@@ -17,12 +17,12 @@ struct bpf_writer {
     unsigned short count;
 };
 
-void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid)
+void vrrp_filter_add_vrid(struct vrrp_filter_vrid_set *vrids, uint8_t vrid)
 {
     vrids->bitmap[vrid / VRRP_FILTER_WORD_BITS] |= UINT32_C(1) << vrid % VRRP_FILTER_WORD_BITS;
 }
 
-bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid)
+bool vrrp_filter_has_vrid(const struct vrrp_filter_vrid_set *vrids, uint8_t vrid)
 {
     return vrids->bitmap[vrid / VRRP_FILTER_WORD_BITS] >> vrid % VRRP_FILTER_WORD_BITS & 1;
 }
@@ -46,15 +46,15 @@ struct search_branch {
  * instruction `miss_index`.
  */
 static void emit_range_test(struct bpf_writer *bpf_writer, const struct vrrp_filter_range *range,
-                            size_t miss_index)
+                            size_t no_match_index)
 {
     emit_instruction(bpf_writer,
                      (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
     emit_instruction(bpf_writer,
                      (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
     emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA,
-                                                  (uint32_t)(miss_index - bpf_writer->count - 1)));
+                     (struct sock_filter)BPF_STMT(
+                         BPF_JMP | BPF_JA, (uint32_t)(no_match_index - bpf_writer->count - 1)));
     emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
 }
 
@@ -65,15 +65,15 @@ static void emit_range_test(struct bpf_writer *bpf_writer, const struct vrrp_fil
 static void emit_binary_search(struct bpf_writer *bpf_writer,
                                const struct vrrp_filter_range *ranges, size_t count)
 {
-    const size_t miss_index = bpf_writer->count +
-                              count * (INSTRUCTIONS_PER_RANGE + INSTRUCTIONS_PER_BRANCH) -
-                              INSTRUCTIONS_PER_BRANCH;
+    const size_t no_match_index = bpf_writer->count +
+                                  count * (INSTRUCTIONS_PER_RANGE + INSTRUCTIONS_PER_BRANCH) -
+                                  INSTRUCTIONS_PER_BRANCH;
     struct search_branch pending_branches[SEARCH_DEPTH_MAX] = {{0, count, 0}};
-    size_t depth = count > 0;
+    size_t stack_depth = count > 0;
 
     assert(count <= VRRP_FILTER_RANGES_MAX);
-    while (depth > 0) {
-        struct search_branch search_branch = pending_branches[--depth];
+    while (stack_depth > 0) {
+        struct search_branch search_branch = pending_branches[--stack_depth];
 
         /*
          * BPF conditional jumps reach only 255 instructions, so the upper half of the ranges is
@@ -88,12 +88,12 @@ static void emit_binary_search(struct bpf_writer *bpf_writer,
 
             emit_instruction(bpf_writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
                                                                       ranges[middle].first, 0, 1));
-            pending_branches[depth++] =
+            pending_branches[stack_depth++] =
                 (struct search_branch){middle, search_branch.end, bpf_writer->count};
             emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
             search_branch.end = middle;
         }
-        emit_range_test(bpf_writer, &ranges[search_branch.first], miss_index);
+        emit_range_test(bpf_writer, &ranges[search_branch.first], no_match_index);
     }
 }
 
@@ -127,13 +127,14 @@ static void emit_random_sampling(struct bpf_writer *bpf_writer)
     emit_instruction(bpf_writer,
                      (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
                                                   (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
-                                                              VRRP_FILTER_SAMPLE_ONE_IN - 1, 1, 0));
+    emit_instruction(bpf_writer,
+                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
+                                                  VRRP_FILTER_OTHER_VRID_SAMPLE_ONE_IN - 1, 1, 0));
     emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
     emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
 }
 
-unsigned short vrrp_filter_build_for_vrids(const struct vrrp_filter_vrids *vrids, uint8_t family,
+unsigned short vrrp_filter_build_for_vrids(const struct vrrp_filter_vrid_set *vrids, uint8_t family,
                                            struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX])
 {
     struct vrrp_filter_range ranges[VRRP_FILTER_RANGES_MAX] = {{0, 0}};

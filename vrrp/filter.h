@@ -38,22 +38,22 @@ struct vrrp_filter_range {
 #define VRRP_FILTER_BITMAP_WORDS (VRRP_FILTER_VRID_COUNT / VRRP_FILTER_WORD_BITS)
 
 /* On average, one in this many adverts with an unconfigured VRID passes the filter. */
-#define VRRP_FILTER_SAMPLE_ONE_IN 16
+#define VRRP_FILTER_OTHER_VRID_SAMPLE_ONE_IN 16
 
 /* A set of VRIDs. */
-struct vrrp_filter_vrids {
+struct vrrp_filter_vrid_set {
     uint32_t bitmap[VRRP_FILTER_BITMAP_WORDS];
 };
 
-void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid);
-bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
+void vrrp_filter_add_vrid(struct vrrp_filter_vrid_set *vrids, uint8_t vrid);
+bool vrrp_filter_has_vrid(const struct vrrp_filter_vrid_set *vrids, uint8_t vrid);
 
 /*
  * Builds the BPF filter for adverts with the given VRIDs. Returns the instruction count, at most
  * VRRP_FILTER_INSTRUCTIONS_MAX.
  */
 unsigned short
-vrrp_filter_build_for_vrids(const struct vrrp_filter_vrids *vrids, uint8_t family,
+vrrp_filter_build_for_vrids(const struct vrrp_filter_vrid_set *vrids, uint8_t family,
                             struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX]);
 
 /*

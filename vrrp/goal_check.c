@@ -16,7 +16,7 @@ static const char *find_version_error(const struct vrrp_params *params)
     return NULL;
 }
 
-const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
+const char *vrrp_goal_check_router_config(const struct vrrp_goal *goal)
 {
     const struct vrrp_params *params = &goal->params;
 
@@ -41,7 +41,7 @@ const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
     return NULL;
 }
 
-const char *vrrp_goal_check_cluster(const struct vrrp_cluster_goal *goal)
+const char *vrrp_goal_check_heartbeat_config(const struct vrrp_cluster_goal *goal)
 {
     if (goal->self_index >= goal->node_count)
         return "this node is none of the nodes";

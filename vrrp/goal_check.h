@@ -15,7 +15,7 @@
  * Validate the desired state of a virtual router and the heartbeat configuration. Both functions
  * return an error message, or NULL if the input is valid.
  */
-const char *vrrp_goal_check_router(const struct vrrp_goal *goal);
-const char *vrrp_goal_check_cluster(const struct vrrp_cluster_goal *goal);
+const char *vrrp_goal_check_router_config(const struct vrrp_goal *goal);
+const char *vrrp_goal_check_heartbeat_config(const struct vrrp_cluster_goal *goal);
 
 #endif

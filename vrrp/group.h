@@ -31,7 +31,7 @@
 #include "vrrp/router.h"
 
 struct vrrp_group {
-    struct vrrp_process_context *shared;
+    struct vrrp_process_context *context;
     /* The `owner` of each election member is a struct vrrp_router. */
     struct vrrp_election election;
     struct loop_timer timer;
@@ -39,23 +39,23 @@ struct vrrp_group {
      * It is known whether to keep or remove the addresses after startup, so their desired state may
      * be sent to regha-net.
      */
-    bool kernel_goals_enabled;
+    bool may_send_address_goals;
     /*
      * After a restart: resume as Active once the link states are known, unless it is too late by
      * then.
      */
-    bool should_resume;
+    bool should_resume_active;
     /* When to check next whether one router of the group receives no adverts. */
-    struct monotime next_missing_adverts_check;
+    struct monotime next_advert_check_at;
     /* Tracks how long the group has been Active without any of its virtual addresses. */
-    struct vrrp_address_failure missing_addresses;
+    struct vrrp_address_failure_state address_failure;
     bool
-        is_running_partially; /* The group runs without some routers that cannot run on this node. */
+        runs_without_some_routers; /* The group runs without some routers that cannot run on this node. */
     struct vrrp_group *next;
 };
 
 /* Returns a group without routers, or NULL if out of memory. */
-struct vrrp_group *vrrp_group_new(struct vrrp_process_context *shared, struct monotime now);
+struct vrrp_group *vrrp_group_new(struct vrrp_process_context *context, struct monotime now);
 void vrrp_group_free(struct vrrp_group *group);
 
 /*

@@ -20,7 +20,7 @@ bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *p
     goal->family = params->family;
     goal->address_count = params->address_count;
     goal->announce_repeat_count = params->announce_repeat_count;
-    goal->announce_refresh_ns = params->announce_refresh_ns;
+    goal->announce_refresh_ns = params->announce_interval_ns;
     goal->guard_ns = guard_ns;
     goal->virtual_mac = params->virtual_mac;
     return addresses_changed;

@@ -33,7 +33,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
-#include "vrrp/goals.h"
+#include "vrrp/goal_server.h"
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
 
@@ -50,13 +50,13 @@
 
 struct program {
     struct loop *loop;
-    struct systemd_notifier service;
+    struct systemd_notifier systemd_notifier;
     struct vrrp_routers routers;
     struct vrrp_peers peers;
     struct vrrp_goal_server goal_server;
     struct vrrp_net_client net_client;
     /* At shutdown, limits the wait for regha-net to remove the addresses. */
-    struct loop_timer stop_timer;
+    struct loop_timer shutdown_timer;
     /* The shortest advert interval, as last passed to vrrp_realtime_configure(). */
     int64_t min_advert_interval_ns;
     bool is_stopping;
@@ -72,13 +72,14 @@ static void notify_systemd_status(struct program *program)
 {
     unsigned state_counts[VRRP_STATE_COUNT] = {0};
 
-    for (const struct vrrp_router *router = program->routers.first; router; router = router->next)
+    for (const struct vrrp_router *router = program->routers.first_router; router;
+         router = router->next)
         state_counts[vrrp_router_state(router)]++;
-    systemd_notify_status(&program->service, "active %u, backup %u, initialize %u%s%s",
+    systemd_notify_status(&program->systemd_notifier, "active %u, backup %u, initialize %u%s%s",
                           state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP],
                           state_counts[VRRP_INITIALIZE],
-                          program->routers.shared.is_reghad_lost ? ", orphaned" : "",
-                          program->routers.shared.is_regha_net_ready ? "" : ", without regha-net");
+                          program->routers.context.is_reghad_lost ? ", orphaned" : "",
+                          program->routers.context.is_regha_net_ready ? "" : ", without regha-net");
 }
 
 /*
@@ -91,13 +92,13 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
 
     vrrp_routers_flush_adverts(&program->routers);
     vrrp_peers_send_pending_resignations(&program->peers, now);
-    if (!program->routers.shared.flush_pending)
+    if (!program->routers.context.has_pending_messages)
         return;
-    program->routers.shared.flush_pending = false;
+    program->routers.context.has_pending_messages = false;
     vrrp_net_client_flush(&program->net_client);
-    vrrp_goals_report_changes(&program->goal_server);
+    vrrp_goal_server_report_changes(&program->goal_server);
     notify_systemd_status(program);
-    if (program->is_stopping && (!program->routers.shared.is_regha_net_ready ||
+    if (program->is_stopping && (!program->routers.context.is_regha_net_ready ||
                                  vrrp_routers_are_addresses_released(&program->routers)))
         loop_stop(program->loop, EXIT_SUCCESS);
 }
@@ -132,12 +133,13 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     if (program->is_stopping)
         return;
     program->is_stopping = program->goal_server.is_stopping = true;
-    systemd_notify_stopping(&program->service);
+    systemd_notify_stopping(&program->systemd_notifier);
     log_info("stopping: resigns everywhere", "");
     vrrp_routers_stop(&program->routers, now);
     vrrp_peers_announce_shutdown(&program->peers, now);
-    program->routers.shared.flush_pending = true;
-    (void)loop_timer_set(program->loop, &program->stop_timer, monotime_add(now, STOP_TIMEOUT_NS));
+    program->routers.context.has_pending_messages = true;
+    (void)loop_timer_set(program->loop, &program->shutdown_timer,
+                         monotime_add(now, STOP_TIMEOUT_NS));
 }
 
 /* Users are looked up before privileges are dropped; no system file is read afterwards. */
@@ -178,7 +180,7 @@ static int open_ipc_channels(struct program *program, const struct ipc_users *ip
         .allowed_uid = ipc_users->reghad_uid,
         .group = ipc_users->group,
     };
-    const int r = vrrp_goals_open(&program->goal_server, &socket_params, err);
+    const int r = vrrp_goal_server_open(&program->goal_server, &socket_params, err);
 
     return r < 0 ? r
                  : vrrp_net_client_open(&program->net_client, &program->routers,
@@ -204,9 +206,9 @@ static int start_program(struct program *program, struct err *err)
         return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
     /* No real-time scheduling until a short advert interval is configured. */
     vrrp_realtime_configure(INT64_MAX);
-    systemd_notify_init(&program->service, program->loop);
+    systemd_notify_init(&program->systemd_notifier, program->loop);
     loop_set_iteration_end_callback(program->loop, handle_loop_iteration_end, program);
-    loop_timer_init(&program->stop_timer, "stop", handle_stop_timeout, program);
+    loop_timer_init(&program->shutdown_timer, "stop", handle_stop_timeout, program);
     vrrp_routers_init(&program->routers, program->loop, STATE_DIR);
     r = vrrp_peers_init(&program->peers, &program->routers, err);
     if (r < 0)
@@ -214,7 +216,7 @@ static int start_program(struct program *program, struct err *err)
     program->goal_server = (struct vrrp_goal_server){
         .routers = &program->routers,
         .peers = &program->peers,
-        .on_applied = handle_goals_applied,
+        .on_goals_applied = handle_goals_applied,
         .owner = program,
     };
     return open_ipc_channels(program, &ipc_users, err);
@@ -223,7 +225,7 @@ static int start_program(struct program *program, struct err *err)
 static void clean_up_program(struct program *program)
 {
     vrrp_net_client_close(&program->net_client);
-    vrrp_goals_close(&program->goal_server);
+    vrrp_goal_server_close(&program->goal_server);
     vrrp_peers_fini(&program->peers);
     vrrp_routers_fini(&program->routers);
     loop_free(program->loop);
@@ -243,7 +245,7 @@ int main(int argc, char **argv)
         log_err("regha-vrrp cannot start", "reason=\"%s\"", err.text);
         return EXIT_FAILURE;
     }
-    systemd_notify_ready(&program.service);
+    systemd_notify_ready(&program.systemd_notifier);
     log_info("regha-vrrp is ready", "version=%s", REGHA_VERSION);
     status = loop_run(program.loop);
     clean_up_program(&program);

@@ -25,19 +25,19 @@
  * Wire fields for four consecutive elements of an integer array. A fixed-size array is encoded
  * element by element.
  */
-#define FOUR_ARRAY_INT_FIELDS(struct_tag, array, first)                                            \
+#define FOUR_INT_ELEMENT_FIELDS(struct_tag, array, first)                                          \
     WIRE_INT_FIELD(struct_tag, array[first]), WIRE_INT_FIELD(struct_tag, array[first + 1]),        \
         WIRE_INT_FIELD(struct_tag, array[first + 2]), WIRE_INT_FIELD(struct_tag, array[first + 3])
 #define DISCARD_COUNTER_FIELDS(struct_tag)                                                         \
-    FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 0),                                               \
-        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 4),                                           \
-        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 8),                                           \
-        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 12),                                          \
-        FOUR_ARRAY_INT_FIELDS(struct_tag, discarded, 16),                                          \
+    FOUR_INT_ELEMENT_FIELDS(struct_tag, discarded, 0),                                             \
+        FOUR_INT_ELEMENT_FIELDS(struct_tag, discarded, 4),                                         \
+        FOUR_INT_ELEMENT_FIELDS(struct_tag, discarded, 8),                                         \
+        FOUR_INT_ELEMENT_FIELDS(struct_tag, discarded, 12),                                        \
+        FOUR_INT_ELEMENT_FIELDS(struct_tag, discarded, 16),                                        \
         WIRE_INT_FIELD(struct_tag, discarded[20])
 static_assert(VRRP_DROP_REASON_COUNT == 21, "DISCARDED() lists each reason");
 
-static const struct wire_field goal_fields[] = {
+static const struct wire_field desired_state_fields[] = {
     WIRE_TEXT_FIELD(vrrp_goal, params.name),
     WIRE_TEXT_FIELD(vrrp_goal, params.group),
     WIRE_TEXT_FIELD(vrrp_goal, params.interface),
@@ -61,17 +61,17 @@ static const struct wire_field goal_fields[] = {
                            VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
     WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
     WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.link_up_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.guard_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.fencing_timeout_ns, INT64_MAX),
     WIRE_INT_FIELD(vrrp_goal, params.announce_repeat_count),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.announce_refresh_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.announce_interval_ns, INT64_MAX),
     WIRE_INT_FIELD(vrrp_goal, priority),
     WIRE_BOOL_FIELD(vrrp_goal, may_be_active),
     WIRE_BOOL_FIELD(vrrp_goal, is_handing_over),
     WIRE_BOOL_FIELD(vrrp_goal, is_handover_target),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, orphan_grace_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_goal, reghad_loss_grace_ns, INT64_MAX),
     WIRE_END_OF_FIELDS,
 };
-DEFINE_LAYOUT(goal, VRRP_MESSAGE_GOAL, 5, goal_fields);
+DEFINE_LAYOUT(goal, VRRP_MESSAGE_DESIRED_STATE, 5, desired_state_fields);
 
 static const struct wire_field status_fields[] = {
     WIRE_TEXT_FIELD(vrrp_status, name),
@@ -90,7 +90,7 @@ static const struct wire_field status_fields[] = {
     WIRE_INT_FIELD(vrrp_status, active_down_interval_ns),
     WIRE_BOOL_FIELD(vrrp_status, is_missing_adverts),
     ADDRESS_FIELDS(vrrp_status, source),
-    WIRE_INT_FIELD(vrrp_status, last_stall_ns),
+    WIRE_INT_FIELD(vrrp_status, last_stall_at_ns),
     WIRE_END_OF_FIELDS,
 };
 DEFINE_LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
@@ -102,7 +102,7 @@ static const struct wire_field transition_fields[] = {
     WIRE_BOUNDED_INT_FIELD(vrrp_transition, from_state, VRRP_STATE_COUNT - 1),
     WIRE_BOUNDED_INT_FIELD(vrrp_transition, to_state, VRRP_STATE_COUNT - 1),
     WIRE_BOUNDED_INT_FIELD(vrrp_transition, reason, VRRP_REASON_COUNT - 1),
-    WIRE_INT_FIELD(vrrp_transition, at_ns),
+    WIRE_INT_FIELD(vrrp_transition, occurred_at_ns),
     WIRE_INT_FIELD(vrrp_transition, last_advert_ns),
     WIRE_END_OF_FIELDS,
 };
@@ -135,12 +135,12 @@ static const struct wire_field unmatched_counters_fields[] = {
 };
 DEFINE_LAYOUT(unmatched_counters, VRRP_MESSAGE_UNMATCHED_COUNTERS, 2, unmatched_counters_fields);
 
-static const struct wire_field key_fields[] = {
+static const struct wire_field cluster_key_fields[] = {
     WIRE_BYTES_FIELD(vrrp_cluster_key, bytes),
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field node_fields[] = {
+static const struct wire_field cluster_node_fields[] = {
     WIRE_TEXT_FIELD(vrrp_cluster_node, name),
     ADDRESS_FIELDS(vrrp_cluster_node, address),
     ADDRESS_FIELDS(vrrp_cluster_node, link_local),
@@ -151,14 +151,15 @@ static const struct wire_field cluster_fields[] = {
     WIRE_BOUNDED_INT_FIELD(vrrp_cluster_goal, self_index, VRRP_CLUSTER_NODES_MAX - 1),
     WIRE_INT_FIELD(vrrp_cluster_goal, port),
     WIRE_BOUNDED_INT_FIELD(vrrp_cluster_goal, heartbeat_interval_ns, INT64_MAX),
-    WIRE_ARRAY_FIELD(vrrp_cluster_goal, keys, key_count, key_fields),
-    WIRE_ARRAY_FIELD(vrrp_cluster_goal, nodes, node_count, node_fields),
+    WIRE_ARRAY_FIELD(vrrp_cluster_goal, keys, key_count, cluster_key_fields),
+    WIRE_ARRAY_FIELD(vrrp_cluster_goal, nodes, node_count, cluster_node_fields),
     WIRE_VARIABLE_BYTES_FIELD(vrrp_cluster_goal, status_blob, status_blob_bytes),
     WIRE_END_OF_FIELDS,
 };
-DEFINE_LAYOUT_FOR_STRUCT(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER, 2, cluster_fields);
+DEFINE_LAYOUT_FOR_STRUCT(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER_CONFIG, 2,
+                         cluster_fields);
 
-static const struct wire_field router_fields[] = {
+static const struct wire_field peer_router_fields[] = {
     WIRE_INT_FIELD(vrrp_peer_router, vrid),
     WIRE_BOUNDED_INT_FIELD(vrrp_peer_router, family, AF_INET6),
     WIRE_BOUNDED_INT_FIELD(vrrp_peer_router, state, VRRP_STATE_COUNT - 1),
@@ -172,22 +173,22 @@ static const struct wire_field peer_fields[] = {
     WIRE_BOOL_FIELD(vrrp_peer_state, is_reachable),
     WIRE_BOOL_FIELD(vrrp_peer_state, is_shutting_down),
     WIRE_INT_FIELD(vrrp_peer_state, last_heartbeat_ns),
-    WIRE_INT_FIELD(vrrp_peer_state, reachable_changed_ns),
+    WIRE_INT_FIELD(vrrp_peer_state, reachability_changed_ns),
     WIRE_INT_FIELD(vrrp_peer_state, overdue_since_ns),
     WIRE_BOOL_FIELD(vrrp_peer_state, is_presumed_down),
     WIRE_INT_FIELD(vrrp_peer_state, process_instance_id),
     WIRE_INT_FIELD(vrrp_peer_state, accepted_heartbeats),
-    FOUR_ARRAY_INT_FIELDS(vrrp_peer_state, rejected_heartbeats, 0),
-    FOUR_ARRAY_INT_FIELDS(vrrp_peer_state, rejected_heartbeats, 4),
+    FOUR_INT_ELEMENT_FIELDS(vrrp_peer_state, rejected_heartbeats, 0),
+    FOUR_INT_ELEMENT_FIELDS(vrrp_peer_state, rejected_heartbeats, 4),
     WIRE_INT_FIELD(vrrp_peer_state, rejected_heartbeats[8]),
     ADDRESS_FIELDS(vrrp_peer_state, unlisted_node),
     WIRE_INT_FIELD(vrrp_peer_state, unlisted_node_seen_ns),
-    WIRE_ARRAY_FIELD(vrrp_peer_state, routers, router_count, router_fields),
+    WIRE_ARRAY_FIELD(vrrp_peer_state, routers, router_count, peer_router_fields),
     WIRE_VARIABLE_BYTES_FIELD(vrrp_peer_state, status_blob, status_blob_bytes),
     WIRE_END_OF_FIELDS,
 };
-static_assert(VRRP_HEARTBEAT_DROP_COUNT == 9, "peer_fields lists each reason");
-DEFINE_LAYOUT_FOR_STRUCT(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
+static_assert(VRRP_HEARTBEAT_DROP_REASON_COUNT == 9, "peer_fields lists each reason");
+DEFINE_LAYOUT_FOR_STRUCT(peer, vrrp_peer_state, VRRP_MESSAGE_PEER_STATE, 3, peer_fields);
 
 static const struct wire_field conflict_fields[] = {
     WIRE_TEXT_FIELD(vrrp_address_conflict, name),
@@ -201,7 +202,7 @@ static const struct wire_field conflict_fields[] = {
     WIRE_BOUNDED_INT_FIELD(vrrp_address_conflict, detected_ns, INT64_MAX),
     WIRE_END_OF_FIELDS,
 };
-DEFINE_LAYOUT(address_conflict, VRRP_MESSAGE_CONFLICT, 1, conflict_fields);
+DEFINE_LAYOUT(address_conflict, VRRP_MESSAGE_ADDRESS_CONFLICT, 1, conflict_fields);
 
 static const struct wire_field lb_node_path_fields[] = {
     WIRE_INT_FIELD(vrrp_lb_node_path, id),
@@ -211,7 +212,7 @@ static const struct wire_field lb_node_path_fields[] = {
 
 static const struct wire_field lb_state_fields[] = {
     WIRE_INT_FIELD(vrrp_lb_state, id),
-    WIRE_INT_FIELD(vrrp_lb_state, orphan_reset_count),
+    WIRE_INT_FIELD(vrrp_lb_state, reset_connection_count),
     WIRE_ARRAY_FIELD(vrrp_lb_state, nodes, node_count, lb_node_path_fields),
     WIRE_END_OF_FIELDS,
 };
@@ -233,7 +234,7 @@ const char *vrrp_message_reason_name(enum vrrp_transition_reason reason)
 {
     static const char *const names[] = {
         [VRRP_REASON_STARTUP] = "startup",
-        [VRRP_REASON_RESUMED] = "resumed",
+        [VRRP_REASON_RESUMED_AFTER_RESTART] = "resumed",
         [VRRP_REASON_ACTIVE_TIMED_OUT] = "timeout",
         [VRRP_REASON_PEER_RESIGNED] = "peer-resigned",
         [VRRP_REASON_PEER_DEGRADED] = "peer-degraded",
@@ -245,14 +246,14 @@ const char *vrrp_message_reason_name(enum vrrp_transition_reason reason)
         [VRRP_REASON_PROCESS_STALLED] = "overslept",
         [VRRP_REASON_ROUTER_REMOVED] = "removed",
         [VRRP_REASON_SHUTDOWN] = "shutdown",
-        [VRRP_REASON_HANDED_OVER] = "handed-over",
+        [VRRP_REASON_PLANNED_HANDOVER] = "handed-over",
     };
     static_assert(ARRAY_SIZE(names) == VRRP_REASON_COUNT, "a name each");
 
     return reason < VRRP_REASON_COUNT ? names[reason] : "unknown";
 }
 
-const char *vrrp_message_drop_name(enum vrrp_drop_reason drop)
+const char *vrrp_message_drop_name(enum vrrp_drop_reason drop_reason)
 {
     static const char *const names[] = {
         [VRRP_ACCEPTED] = "accepted",
@@ -279,10 +280,10 @@ const char *vrrp_message_drop_name(enum vrrp_drop_reason drop)
     };
     static_assert(ARRAY_SIZE(names) == VRRP_DROP_REASON_COUNT, "a name each");
 
-    return drop < VRRP_DROP_REASON_COUNT ? names[drop] : "unknown";
+    return drop_reason < VRRP_DROP_REASON_COUNT ? names[drop_reason] : "unknown";
 }
 
-const char *vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop)
+const char *vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop_reason)
 {
     static const char *const names[] = {
         [VRRP_HEARTBEAT_ACCEPTED] = "accepted",
@@ -295,7 +296,7 @@ const char *vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop)
         [VRRP_HEARTBEAT_UNVERIFIED_SENDER] = "incarnation",
         [VRRP_HEARTBEAT_REPLAYED] = "replay",
     };
-    static_assert(ARRAY_SIZE(names) == VRRP_HEARTBEAT_DROP_COUNT, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_HEARTBEAT_DROP_REASON_COUNT, "a name each");
 
-    return drop < VRRP_HEARTBEAT_DROP_COUNT ? names[drop] : "unknown";
+    return drop_reason < VRRP_HEARTBEAT_DROP_REASON_COUNT ? names[drop_reason] : "unknown";
 }

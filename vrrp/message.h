@@ -45,7 +45,7 @@ struct vrrp_lb_state {
      * Connections that regha-vrrp has reset since it started, because no node had a socket for
      * them.
      */
-    uint32_t orphan_reset_count;
+    uint32_t reset_connection_count;
     uint8_t node_count;
     struct vrrp_lb_node_path nodes[KERNEL_LB_NODES_MAX];
 };
@@ -65,10 +65,10 @@ enum vrrp_state {
  * regha_vrrp_transitions_total.
  */
 enum vrrp_transition_reason {
-    VRRP_REASON_STARTUP,          /* The router was started and listens as Backup. */
-    VRRP_REASON_RESUMED,          /* A restarted regha-vrrp continues as Active. */
-    VRRP_REASON_ACTIVE_TIMED_OUT, /* The Active_Down_Timer expired. */
-    VRRP_REASON_PEER_RESIGNED,    /* An advert with priority 0 was received. */
+    VRRP_REASON_STARTUP,               /* The router was started and listens as Backup. */
+    VRRP_REASON_RESUMED_AFTER_RESTART, /* A restarted regha-vrrp continues as Active. */
+    VRRP_REASON_ACTIVE_TIMED_OUT,      /* The Active_Down_Timer expired. */
+    VRRP_REASON_PEER_RESIGNED,         /* An advert with priority 0 was received. */
     /* The Active router advertised a priority of 1 to 8, which signals that it is unhealthy. */
     VRRP_REASON_PEER_DEGRADED,
     /* An advert with a higher priority arrived, or with equal priority from a greater address. */
@@ -80,7 +80,7 @@ enum vrrp_transition_reason {
     VRRP_REASON_PROCESS_STALLED, /* The process was stalled for so long that a peer may have taken over. */
     VRRP_REASON_ROUTER_REMOVED, /* The router was removed from the configuration. */
     VRRP_REASON_SHUTDOWN,
-    VRRP_REASON_HANDED_OVER, /* The Active router resigned in a planned handover to this node. */
+    VRRP_REASON_PLANNED_HANDOVER, /* The Active router resigned in a planned handover to this node. */
     VRRP_REASON_COUNT,
 };
 
@@ -141,8 +141,8 @@ struct vrrp_status {
     int64_t active_down_interval_ns;
     /* This router receives no adverts, although another virtual router of its group does. */
     bool is_missing_adverts;
-    struct address source; /* Source address of our adverts; family 0 if there is none. */
-    int64_t last_stall_ns; /* When this node last detected that it had stalled; 0 means never. */
+    struct address source;    /* Source address of our adverts; family 0 if there is none. */
+    int64_t last_stall_at_ns; /* When this node last detected that it had stalled; 0 means never. */
 };
 
 struct vrrp_transition {
@@ -152,7 +152,7 @@ struct vrrp_transition {
     uint8_t from_state;
     uint8_t to_state;
     uint8_t reason;
-    int64_t at_ns; /* CLOCK_MONOTONIC time of the transition. */
+    int64_t occurred_at_ns; /* CLOCK_MONOTONIC time of the transition. */
     /* When the last advert from the previous Active router arrived; 0 means never. */
     int64_t last_advert_ns;
 };
@@ -218,7 +218,7 @@ enum vrrp_heartbeat_drop {
      */
     VRRP_HEARTBEAT_UNVERIFIED_SENDER,
     VRRP_HEARTBEAT_REPLAYED, /* Not newer than the last accepted heartbeat. */
-    VRRP_HEARTBEAT_DROP_COUNT,
+    VRRP_HEARTBEAT_DROP_REASON_COUNT,
 };
 
 struct vrrp_peer_state {
@@ -232,7 +232,7 @@ struct vrrp_peer_state {
     bool is_shutting_down; /* The node announced its shutdown, so its silence is not a failure. */
     /* CLOCK_MONOTONIC time of the node's last accepted heartbeat; 0 means never. */
     int64_t last_heartbeat_ns;
-    int64_t reachable_changed_ns; /* When `is_reachable` last changed. */
+    int64_t reachability_changed_ns; /* When `is_reachable` last changed. */
     /* When the first missing heartbeat or advert was due; 0 if none is missing. */
     int64_t overdue_since_ns;
     /*
@@ -242,7 +242,7 @@ struct vrrp_peer_state {
     bool is_presumed_down;
     uint64_t process_instance_id; /* Random ID of the node's regha-vrrp process; 0 if unknown. */
     uint64_t accepted_heartbeats; /* Number of accepted heartbeats. */
-    uint64_t rejected_heartbeats[VRRP_HEARTBEAT_DROP_COUNT];
+    uint64_t rejected_heartbeats[VRRP_HEARTBEAT_DROP_REASON_COUNT];
     /*
      * The last sender that has the cluster key but is not a configured node; family 0 if none. Set
      * only in the local node's entry.
@@ -257,14 +257,14 @@ struct vrrp_peer_state {
 };
 
 enum vrrp_message_type {
-    VRRP_MESSAGE_GOAL = 32,
+    VRRP_MESSAGE_DESIRED_STATE = 32,
     VRRP_MESSAGE_STATUS,
     VRRP_MESSAGE_TRANSITION,
     VRRP_MESSAGE_COUNTERS,
     VRRP_MESSAGE_UNMATCHED_COUNTERS,
-    VRRP_MESSAGE_CLUSTER,
-    VRRP_MESSAGE_PEER,
-    VRRP_MESSAGE_CONFLICT,
+    VRRP_MESSAGE_CLUSTER_CONFIG,
+    VRRP_MESSAGE_PEER_STATE,
+    VRRP_MESSAGE_ADDRESS_CONFLICT,
     VRRP_MESSAGE_LB_STATE,
 };
 
@@ -280,9 +280,10 @@ extern const struct wire_layout vrrp_message_address_conflict, vrrp_message_lb_s
 /* Returns "initialize", "backup" or "active". */
 const char *vrrp_message_state_name(enum vrrp_state state);
 const char *
-vrrp_message_reason_name(enum vrrp_transition_reason reason);   /* For example "peer-resigned". */
-const char *vrrp_message_drop_name(enum vrrp_drop_reason drop); /* For example "foreign-source". */
+vrrp_message_reason_name(enum vrrp_transition_reason reason); /* For example "peer-resigned". */
 const char *
-vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop); /* For example "replay". */
+vrrp_message_drop_name(enum vrrp_drop_reason drop_reason); /* For example "foreign-source". */
+const char *
+vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop_reason); /* For example "replay". */
 
 #endif

@@ -6,32 +6,33 @@
 #define KEEPALIVE_INTERVAL_NS          NS_PER_S
 #define KEEPALIVE_DELAY_AFTER_STALL_NS (10 * NS_PER_MS)
 
-static void handle_net_message(void *owner, struct channel_message *message, struct monotime now)
+static void handle_regha_net_message(void *owner, struct channel_message *message,
+                                     struct monotime now)
 {
     struct vrrp_net_client *client = owner;
     struct vrrp_routers *routers = client->routers;
-    struct vrrp_net_cache *view = &routers->shared.view;
+    struct vrrp_net_cache *net_cache = &routers->context.net_cache;
     int r = 0;
 
     if (message->layout == &kernel_message_status)
-        r = vrrp_net_cache_store_status(view, message->value);
+        r = vrrp_net_cache_store_address_status(net_cache, message->value);
     if (message->layout == &kernel_message_link)
-        r = vrrp_net_cache_store_link(view, message->value);
+        r = vrrp_net_cache_store_link(net_cache, message->value);
     if (message->layout == &kernel_message_macs)
         memcpy(&client->conflicts.local_macs, message->value, sizeof(client->conflicts.local_macs));
     if (r < 0)
         log_err("no memory for a state of regha-net" LOG_ID("no memory for what regha-net says"),
                 "message=%s", message->layout->name);
     /* Work that depends on regha-net's report is done at the end of the event loop iteration. */
-    routers->shared.flush_pending = true;
+    routers->context.has_pending_messages = true;
     /*
      * `is_regha_net_ready` is false while regha-net sends its initial state after connecting. That
      * state is evaluated only once it is complete.
      */
-    if (routers->shared.is_regha_net_ready && message->layout == &kernel_message_link)
+    if (routers->context.is_regha_net_ready && message->layout == &kernel_message_link)
         vrrp_routers_reconcile(routers, now);
-    else if (routers->shared.is_regha_net_ready && message->layout == &kernel_message_status)
-        vrrp_routers_handle_kernel_status(routers, message->value, now);
+    else if (routers->context.is_regha_net_ready && message->layout == &kernel_message_status)
+        vrrp_routers_handle_address_status(routers, message->value, now);
 }
 
 static void handle_connected(void *owner, struct monotime now)
@@ -39,8 +40,9 @@ static void handle_connected(void *owner, struct monotime now)
     struct vrrp_net_client *client = owner;
 
     log_info("regha-net is there", "");
-    client->routers->shared.is_regha_net_ready = true;
-    client->routers->needs_full_kernel_update = client->routers->shared.flush_pending = true;
+    client->routers->context.is_regha_net_ready = true;
+    client->routers->needs_full_address_update = client->routers->context.has_pending_messages =
+        true;
     vrrp_routers_reconcile(client->routers, now);
 }
 
@@ -49,8 +51,8 @@ static void handle_disconnected(void *owner, struct monotime now)
     struct vrrp_net_client *client = owner;
 
     log_warning("regha-net is gone: what is active resigns unless it is back soon", "");
-    client->routers->shared.is_regha_net_ready = false;
-    vrrp_net_cache_clear_statuses(&client->routers->shared.view);
+    client->routers->context.is_regha_net_ready = false;
+    vrrp_net_cache_clear_address_statuses(&client->routers->context.net_cache);
     vrrp_routers_reconcile(client->routers, now);
 }
 
@@ -61,7 +63,7 @@ static void handle_disconnected(void *owner, struct monotime now)
  * - this process has just stalled, so another node may have taken over and the expired timers must
  *   run first.
  */
-static void handle_keepalive(struct loop_timer *timer, struct monotime now)
+static void handle_keepalive_timer(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_net_client *client = timer->owner;
 
@@ -81,7 +83,7 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
      * update as a keepalive.
      */
     (void)loop_timer_set(
-        client->routers->shared.loop, timer,
+        client->routers->context.loop, timer,
         monotime_add(now, has_stalled ? KEEPALIVE_DELAY_AFTER_STALL_NS : KEEPALIVE_INTERVAL_NS));
 }
 
@@ -96,25 +98,25 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
         .server_uid = server_uid,
         .actual_state_layouts = message_layouts,
         .owner = client,
-        .on_actual_state_received = handle_net_message,
+        .on_actual_state_received = handle_regha_net_message,
         .on_ready = handle_connected,
         .on_disconnected = handle_disconnected,
     };
 
     client->routers = routers;
-    loop_timer_init(&client->keepalive_timer, "sign of life to regha-net", handle_keepalive,
+    loop_timer_init(&client->keepalive_timer, "sign of life to regha-net", handle_keepalive_timer,
                     client);
     int r = vrrp_conflicts_open(&client->conflicts, routers, err);
     if (r == 0)
-        r = channel_client_open(routers->shared.loop, &params, &client->channel, err);
+        r = channel_client_open(routers->context.loop, &params, &client->channel, err);
     if (r == 0)
-        handle_keepalive(&client->keepalive_timer, monotime_now());
+        handle_keepalive_timer(&client->keepalive_timer, monotime_now());
     return r;
 }
 
 void vrrp_net_client_close(struct vrrp_net_client *client)
 {
-    loop_timer_cancel(client->routers->shared.loop, &client->keepalive_timer);
+    loop_timer_cancel(client->routers->context.loop, &client->keepalive_timer);
     channel_client_close(client->channel);
     vrrp_conflicts_close(&client->conflicts);
 }
@@ -122,7 +124,7 @@ void vrrp_net_client_close(struct vrrp_net_client *client)
 void vrrp_net_client_flush(struct vrrp_net_client *client)
 {
     struct vrrp_routers *routers = client->routers;
-    const bool send_all = routers->needs_full_kernel_update;
+    const bool is_full_update = routers->needs_full_address_update;
     size_t count = 0;
 
     /*
@@ -131,18 +133,18 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
      */
     if (!routers->has_received_goals || !channel_client_is_ready(client->channel))
         return;
-    for (struct vrrp_router *router = routers->first; router; router = router->next) {
-        if (!router->kernel_goal_enabled || !(send_all || router->is_kernel_goal_dirty))
+    for (struct vrrp_router *router = routers->first_router; router; router = router->next) {
+        if (!router->may_send_address_goal || !(is_full_update || router->is_address_goal_dirty))
             continue;
         /* The connection failed; the complete desired state is sent again after reconnecting. */
-        if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
+        if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->address_goal) <
             0)
             return;
-        router->is_kernel_goal_dirty = false;
+        router->is_address_goal_dirty = false;
         count++;
     }
-    if (count == 0 && !send_all)
+    if (count == 0 && !is_full_update)
         return;
-    if (channel_client_commit_goals(client->channel, !send_all) == 0)
-        routers->needs_full_kernel_update = false;
+    if (channel_client_commit_goals(client->channel, !is_full_update) == 0)
+        routers->needs_full_address_update = false;
 }

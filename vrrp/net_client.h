@@ -14,7 +14,7 @@
 
 struct vrrp_net_client {
     struct vrrp_routers *routers;
-    struct vrrp_conflicts conflicts;
+    struct vrrp_conflict_monitor conflicts;
     struct channel_client *channel;
     struct loop_timer keepalive_timer;
     struct monotime last_keepalive_at; /* When the keepalive timer last ran. */

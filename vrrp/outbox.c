@@ -11,7 +11,7 @@ struct vrrp_outbox_packet *vrrp_outbox_add_packet(struct vrrp_outbox *outbox)
     return &outbox->packets[outbox->count++];
 }
 
-static void write_mark_cmsg(uint8_t control[VRRP_OUTBOX_CMSG_BYTES], uint32_t mark)
+static void write_mark_cmsg(uint8_t cmsg_buffer[VRRP_OUTBOX_CMSG_BYTES], uint32_t mark)
 {
     const struct cmsghdr header = {
         .cmsg_level = SOL_SOCKET,
@@ -19,9 +19,9 @@ static void write_mark_cmsg(uint8_t control[VRRP_OUTBOX_CMSG_BYTES], uint32_t ma
         .cmsg_len = CMSG_LEN(sizeof(mark)),
     };
 
-    memset(control, 0, VRRP_OUTBOX_CMSG_BYTES);
-    memcpy(control, &header, sizeof(header));
-    memcpy(control + CMSG_LEN(0), &mark, sizeof(mark));
+    memset(cmsg_buffer, 0, VRRP_OUTBOX_CMSG_BYTES);
+    memcpy(cmsg_buffer, &header, sizeof(header));
+    memcpy(cmsg_buffer + CMSG_LEN(0), &mark, sizeof(mark));
 }
 
 static void fill_message_header(struct vrrp_outbox *outbox, size_t slot)

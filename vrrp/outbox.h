@@ -22,7 +22,7 @@ struct vrrp_outbox_packet {
     void (*on_error)(void *owner, int error);
     void *owner;
     size_t length_bytes;
-    uint8_t bytes[VRRP_PACKET_BYTES];
+    uint8_t bytes[VRRP_PACKET_BYTES_MAX];
 };
 
 struct vrrp_outbox {

@@ -34,9 +34,9 @@
  */
 #define VRRP_PRIORITY_WITHOUT_REGHAD 1
 #define VRRP_PRIORITY_DEGRADED_MAX   8
-#define VRRP_PRIORITY_MIN            9
+#define VRRP_PRIORITY_HEALTHY_MIN    9
 #define VRRP_PRIORITY_MAX            254
-#define VRRP_PRIORITY_OWNER          255 /* The address owner, RFC 9568 section 6.4.1. */
+#define VRRP_PRIORITY_ADDRESS_OWNER  255 /* The address owner, RFC 9568 section 6.4.1. */
 
 enum vrrp_transport {
     VRRP_TRANSPORT_MULTICAST,
@@ -102,16 +102,17 @@ struct vrrp_params {
      * Self-fencing timeout: the kernel blocks the virtual addresses if this node sends no advert
      * for this long; 0 means never.
      */
-    int64_t guard_ns;
+    int64_t fencing_timeout_ns;
     uint8_t announce_repeat_count;
-    int64_t announce_refresh_ns;
+    int64_t announce_interval_ns;
 };
 
 /*
  * Returns the virtual address that clients use: the first one that is not link-local, or the first
  * one if all are link-local.
  */
-static inline const struct address *vrrp_params_client_address(const struct vrrp_params *params)
+static inline const struct address *
+vrrp_params_client_facing_address(const struct vrrp_params *params)
 {
     for (size_t i = 0; i < params->address_count; i++)
         if (!address_is_link_local(&params->addresses[i]))
@@ -145,7 +146,7 @@ struct vrrp_goal {
     bool is_handing_over;
     /* This node is the handover target and becomes Active as soon as the Active router resigns. */
     bool is_handover_target;
-    int64_t orphan_grace_ns;
+    int64_t reghad_loss_grace_ns;
 };
 
 #define VRRP_CLUSTER_NODES_MAX 32

@@ -32,22 +32,23 @@ static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0
  * CAP_IPC_LOCK must stay effective while memory is locked, because later allocations would fail
  * without it.
  */
-static uint32_t set_realtime_capabilities(bool is_needed)
+static uint32_t set_realtime_capabilities(bool should_enable)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    struct __user_cap_data_struct capability_sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
 
-    if (syscall(SYS_capget, &header, data) < 0)
+    if (syscall(SYS_capget, &header, capability_sets) < 0)
         return 0;
-    const uint32_t previous_effective = data[0].effective;
-    data[0].effective = (previous_effective & ~REALTIME_CAPS_MASK) |
-                        (is_needed ? data[0].permitted & REALTIME_CAPS_MASK : 0);
-    if (syscall(SYS_capset, &header, data) == 0)
-        return data[0].effective;
+    const uint32_t previous_effective_caps = capability_sets[0].effective;
+    capability_sets[0].effective =
+        (previous_effective_caps & ~REALTIME_CAPS_MASK) |
+        (should_enable ? capability_sets[0].permitted & REALTIME_CAPS_MASK : 0);
+    if (syscall(SYS_capset, &header, capability_sets) == 0)
+        return capability_sets[0].effective;
     log_warning("cannot set the capabilities for real-time scheduling" LOG_ID(
                     "capabilities for real time are not as they should be"),
                 "error=\"%s\"", strerror(errno));
-    return previous_effective;
+    return previous_effective_caps;
 }
 
 static void lock_memory(bool has_ipc_lock)
@@ -108,7 +109,7 @@ static void disable_realtime(void)
 
 void vrrp_realtime_configure(int64_t interval_ns)
 {
-    if (interval_ns >= VRRP_REALTIME_BELOW_INTERVAL_NS)
+    if (interval_ns >= VRRP_REALTIME_INTERVAL_THRESHOLD_NS)
         disable_realtime();
     else if (!has_sched_policy(SCHED_FIFO))
         enable_realtime(interval_ns);

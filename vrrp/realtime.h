@@ -13,7 +13,7 @@
  * Advert intervals below this value need real-time scheduling. With the normal scheduler, an advert
  * could be late by a third of the time after which a Backup takes over.
  */
-#define VRRP_REALTIME_BELOW_INTERVAL_NS (100 * INT64_C(1000000))
+#define VRRP_REALTIME_INTERVAL_THRESHOLD_NS (100 * INT64_C(1000000))
 
 /*
  * Configures the process for the advert interval `interval_ns`.

@@ -7,9 +7,9 @@
 #include "base/macro.h"
 #include "vrrp/kernel_goal.h"
 
-static void mark_kernel_goal_dirty(struct vrrp_router *router)
+static void mark_address_goal_dirty(struct vrrp_router *router)
 {
-    router->is_kernel_goal_dirty = router->shared->flush_pending = true;
+    router->is_address_goal_dirty = router->context->has_pending_messages = true;
 }
 
 bool vrrp_router_is_backup_without_active(const struct vrrp_router *router)
@@ -20,7 +20,7 @@ bool vrrp_router_is_backup_without_active(const struct vrrp_router *router)
 
 void vrrp_router_mark_status_dirty(struct vrrp_router *router)
 {
-    router->is_status_dirty = router->shared->flush_pending = true;
+    router->is_status_dirty = router->context->has_pending_messages = true;
 }
 
 struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrrp_router *router)
@@ -32,18 +32,18 @@ struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrr
         .preempt_delay_ns = params->preempt_delay_ns,
         .link_up_delay_ns = params->link_up_delay_ns,
         .priority =
-            router->shared->is_reghad_lost ? VRRP_PRIORITY_WITHOUT_REGHAD : router->goal.priority,
+            router->context->is_reghad_lost ? VRRP_PRIORITY_WITHOUT_REGHAD : router->goal.priority,
         .version = params->version,
         .preempt_mode = params->preempt,
-        .is_candidate = router->goal.may_be_active,
-        .is_graceful_handover = router->goal.is_handing_over,
+        .is_allowed_to_be_active = router->goal.may_be_active,
+        .should_hand_over_gracefully = router->goal.is_handing_over,
         .is_handover_target = router->goal.is_handover_target,
-        .is_regha_net_ready = router->shared->is_regha_net_ready,
-        .is_reghad_unavailable = router->shared->was_reghad_recently_absent,
+        .is_regha_net_ready = router->context->is_regha_net_ready,
+        .is_reghad_unavailable = router->context->was_reghad_recently_absent,
     };
 }
 
-bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b)
+bool vrrp_router_has_same_identity(const struct vrrp_goal *a, const struct vrrp_goal *b)
 {
     return a->params.vrid == b->params.vrid && a->params.family == b->params.family &&
            strcmp(a->params.interface, b->params.interface) == 0;
@@ -51,7 +51,7 @@ bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b)
 
 enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
 {
-    return router->member.has_joined ? router->fsm->state : VRRP_INITIALIZE;
+    return router->election_member.has_joined_election ? router->fsm->state : VRRP_INITIALIZE;
 }
 
 /* Sending adverts. */
@@ -63,9 +63,9 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
 static bool is_self_fencing_active(const struct vrrp_router *router)
 {
     const struct kernel_status *status =
-        vrrp_net_cache_find_status(&router->shared->view, &router->params);
+        vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
 
-    return router->kernel_goal.guard_ns > 0 && (!status || status->has_self_fencing);
+    return router->address_goal.guard_ns > 0 && (!status || status->has_self_fencing);
 }
 
 static void handle_send_error(void *owner, int error)
@@ -75,7 +75,7 @@ static void handle_send_error(void *owner, int error)
     uint64_t suppressed_count;
 
     router->counters.send_errors++;
-    router->shared->send_failed = true;
+    router->context->send_failed = true;
     if (log_limit_allows(&router->log_limits.send_error, VRRP_ROUTER_LOG_INTERVAL_NS,
                          monotime_now(), &suppressed_count))
         log_warning("an advert could not be sent",
@@ -89,8 +89,8 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
     const struct vrrp_params *params = &router->params;
     const struct vrrp_advert advert = {
         .priority = priority,
-        .checksum = vrrp_packet_choose_checksum(&router->peer_quirks,
-                                                (enum vrrp_checksum_mode)params->checksum_mode),
+        .checksum_form = vrrp_packet_choose_checksum(
+            &router->peer_quirks, (enum vrrp_checksum_mode)params->checksum_mode),
         .omits_link_local_address = router->peer_quirks.omits_link_local_address,
     };
     /*
@@ -120,26 +120,26 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
 /* Adverts are sent before addresses are changed, in the order of RFC 9568 section 6.4.2. */
 void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, struct monotime now)
 {
-    if (!router->member.has_joined)
+    if (!router->election_member.has_joined_election)
         return;
     if (actions & VRRP_SEND_ADVERT)
         send_advert(router, router->fsm->conditions.priority, now);
     if (actions & VRRP_SEND_RESIGNATION)
         send_advert(router, 0, now);
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES))
-        router->kernel_goal.should_own = (actions & VRRP_ADD_ADDRESSES) != 0;
+        router->address_goal.should_own = (actions & VRRP_ADD_ADDRESSES) != 0;
     if (actions & VRRP_ANNOUNCE_ADDRESSES)
-        router->kernel_goal.announce_serial++;
+        router->address_goal.announce_serial++;
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES))
-        mark_kernel_goal_dirty(router);
+        mark_address_goal_dirty(router);
 }
 
-void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
+void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from_state,
                                    enum vrrp_transition_reason reason, struct monotime now)
 {
-    const enum vrrp_state to = vrrp_router_state(router);
+    const enum vrrp_state to_state = vrrp_router_state(router);
     struct vrrp_transition *transition =
-        &router->transitions[router->transition_count++ % VRRP_ROUTER_TRANSITION_HISTORY];
+        &router->transitions[router->transition_count++ % VRRP_ROUTER_TRANSITIONS_MAX];
     const bool is_abnormal = reason == VRRP_REASON_INTERFACE_DOWN ||
                              reason == VRRP_REASON_PROCESS_STALLED ||
                              reason == VRRP_REASON_CANNOT_ADD_ADDRESSES;
@@ -147,24 +147,24 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
     *transition = (struct vrrp_transition){
         .vrid = router->params.vrid,
         .family = router->params.family,
-        .from_state = (uint8_t)from,
-        .to_state = (uint8_t)to,
+        .from_state = (uint8_t)from_state,
+        .to_state = (uint8_t)to_state,
         .reason = (uint8_t)reason,
-        .at_ns = now.ns,
-        .last_advert_ns = router->fsm->last_received_at.ns,
+        .occurred_at_ns = now.ns,
+        .last_advert_ns = router->fsm->last_advert_received_at.ns,
     };
     memcpy(transition->name, router->params.name, sizeof(transition->name));
-    if (from == VRRP_ACTIVE)
+    if (from_state == VRRP_ACTIVE)
         vrrp_state_file_record_inactive(&router->state_file);
     if (reason == VRRP_REASON_PROCESS_STALLED)
-        router->shared->last_stall_at = now;
-    router->has_resigned = from == VRRP_ACTIVE && to == VRRP_INITIALIZE;
-    router->shared->has_pending_resignation |= router->has_resigned;
+        router->context->last_stall_at = now;
+    router->has_resigned = from_state == VRRP_ACTIVE && to_state == VRRP_INITIALIZE;
+    router->context->has_pending_resignation |= router->has_resigned;
     vrrp_router_mark_status_dirty(router);
     log_write(is_abnormal ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "virtual router changed its state",
               "vrouter=%s vrid=%u interface=%s from=%s to=%s reason=%s priority=%u",
               router->params.name, router->params.vrid, router->params.interface,
-              vrrp_message_state_name(from), vrrp_message_state_name(to),
+              vrrp_message_state_name(from_state), vrrp_message_state_name(to_state),
               vrrp_message_reason_name(reason), router->fsm->conditions.priority);
 }
 
@@ -194,7 +194,7 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
          "another router advertises no link-local address: this one leaves it out, too" LOG_ID(
              "another router advertises no link-local address: so do we, for it drops what has "
              "one")},
-        {advert->checksum == VRRP_CHECKSUM_RFC9568, &counters->rfc9568_checksum_count,
+        {advert->checksum_form == VRRP_CHECKSUM_RFC9568, &counters->rfc9568_checksum_count,
          &log_limits->checksum_variant, "another router uses the checksum without pseudo-header"},
     };
     char text[ADDRESS_TEXT_BYTES];
@@ -213,21 +213,23 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
     }
 }
 
-enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
-                                          const struct vrrp_datagram *datagram,
-                                          struct vrrp_advert *ret_advert, struct monotime now)
+enum vrrp_drop_reason vrrp_router_receive_packet(struct vrrp_router *router,
+                                                 const struct vrrp_datagram *datagram,
+                                                 struct vrrp_advert *ret_advert,
+                                                 struct monotime now)
 {
-    const enum vrrp_drop_reason drop = vrrp_packet_decode(datagram, &router->params, ret_advert);
+    const enum vrrp_drop_reason drop_reason =
+        vrrp_packet_decode(datagram, &router->params, ret_advert);
 
-    if (drop != VRRP_ACCEPTED) {
-        router->counters.discarded[drop]++;
-        return drop;
+    if (drop_reason != VRRP_ACCEPTED) {
+        router->counters.discarded[drop_reason]++;
+        return drop_reason;
     }
     router->counters.adverts_received++;
     router->counters.resignations_received += ret_advert->priority == 0;
     log_advert_differences(router, ret_advert, now);
-    vrrp_packet_update_quirks(&router->peer_quirks, ret_advert);
-    vrrp_state_file_record_quirks(&router->state_file, &router->peer_quirks);
+    vrrp_packet_update_peer_quirks(&router->peer_quirks, ret_advert);
+    vrrp_state_file_record_peer_quirks(&router->state_file, &router->peer_quirks);
     return VRRP_ACCEPTED;
 }
 
@@ -240,22 +242,22 @@ enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
  * socket cannot set marks. Before a socket is open, marks are assumed to work, so that a restart
  * keeps the existing rules.
  */
-static void update_kernel_goal(struct vrrp_router *router)
+static void update_address_goal(struct vrrp_router *router)
 {
-    const bool can_mark = !router->sender.is_open || router->sender.can_set_mark;
+    const bool can_mark_packets = !router->sender.is_open || router->sender.can_set_mark;
 
     /* If the addresses changed, restart the address conflict detection with the new ones. */
-    if (vrrp_kernel_goal_fill(&router->kernel_goal, &router->params,
-                              can_mark ? router->params.guard_ns : 0))
-        router->conflicts.location.is_detection_enabled = false;
-    mark_kernel_goal_dirty(router);
+    if (vrrp_kernel_goal_fill(&router->address_goal, &router->params,
+                              can_mark_packets ? router->params.fencing_timeout_ns : 0))
+        router->conflict_detector.ownership.is_detection_enabled = false;
+    mark_address_goal_dirty(router);
 }
 
 /*
  * Stores a new desired state. The current advert source address is kept while the send socket is
  * open, or if the desired state names none.
  */
-static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
+static void apply_desired_state(struct vrrp_router *router, const struct vrrp_goal *goal)
 {
     /* Copy the padding too, because the structs are compared with memcmp(). */
     memcpy(&router->goal, goal, sizeof(*goal));
@@ -265,11 +267,11 @@ static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
     memcpy(router->counters.name, goal->params.name, sizeof(router->counters.name));
     router->counters.vrid = goal->params.vrid;
     router->counters.family = goal->params.family;
-    update_kernel_goal(router);
+    update_address_goal(router);
     vrrp_router_mark_status_dirty(router);
 }
 
-struct vrrp_router *vrrp_router_new(struct vrrp_process_context *shared,
+struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
                                     const struct vrrp_goal *goal)
 {
     struct vrrp_router *router = calloc(1, sizeof(*router));
@@ -277,21 +279,21 @@ struct vrrp_router *vrrp_router_new(struct vrrp_process_context *shared,
 
     if (!router)
         return NULL;
-    router->shared = shared;
-    vrrp_sender_init(&router->sender, shared->transmitter);
-    apply_goal(router, goal);
-    router->member = (struct vrrp_election_member){
+    router->context = context;
+    vrrp_sender_init(&router->sender, context->transmitter);
+    apply_desired_state(router, goal);
+    router->election_member = (struct vrrp_election_member){
         .vrid = goal->params.vrid,
         .family = goal->params.family,
         .name = router->counters.name,
         .owner = router,
     };
-    if (vrrp_state_file_open(&router->state_file, shared->state_dir, &goal->params, &err) < 0)
+    if (vrrp_state_file_open(&router->state_file, context->state_dir, &goal->params, &err) < 0)
         log_warning("without a state file a restart of regha-vrrp will not resume this virtual "
                     "router" LOG_ID("a restart of regha-vrrp will not resume this virtual router"),
                     "vrouter=%s reason=\"%s\"", goal->params.name, err.text);
     router->is_waiting_to_join = vrrp_state_file_is_waiting_to_join(&router->state_file);
-    router->peer_quirks = vrrp_state_file_read_quirks(&router->state_file);
+    router->peer_quirks = vrrp_state_file_read_peer_quirks(&router->state_file);
     return router;
 }
 
@@ -299,10 +301,10 @@ void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state)
 {
     if (!router)
         return;
-    while (router->conflicts.first_conflict) {
-        struct vrrp_conflict *conflict = router->conflicts.first_conflict;
+    while (router->conflict_detector.first_conflict) {
+        struct vrrp_conflict *conflict = router->conflict_detector.first_conflict;
 
-        router->conflicts.first_conflict = conflict->next;
+        router->conflict_detector.first_conflict = conflict->next;
         free(conflict);
     }
     vrrp_sender_close(&router->sender);
@@ -313,7 +315,7 @@ void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state)
 void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
 {
     if (memcmp(goal, &router->goal, sizeof(*goal)) != 0)
-        apply_goal(router, goal);
+        apply_desired_state(router, goal);
 }
 
 /*
@@ -321,15 +323,15 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
  * accept no other. Otherwise the interface's first address is used. IPv6 multicast needs a
  * link-local source (RFC 9568 section 5.1.2.1).
  */
-static const struct address *choose_source(const struct vrrp_router *router,
-                                           const struct kernel_link *link)
+static const struct address *choose_source_address(const struct vrrp_router *router,
+                                                   const struct kernel_link *link)
 {
     const struct vrrp_params *params = &router->goal.params;
-    const bool is_usable = params->family != AF_INET6 ||
-                           params->transport == VRRP_TRANSPORT_UNICAST ||
-                           address_is_link_local(&params->source);
+    const bool is_source_usable = params->family != AF_INET6 ||
+                                  params->transport == VRRP_TRANSPORT_UNICAST ||
+                                  address_is_link_local(&params->source);
 
-    if (params->source.family != 0 && is_usable)
+    if (params->source.family != 0 && is_source_usable)
         return &params->source;
     return params->family == AF_INET6 ? &link->ipv6 : &link->ipv4;
 }
@@ -347,7 +349,8 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
                                                       struct vrrp_socket_iface *iface)
 {
     const struct vrrp_params *params = &router->params;
-    const struct kernel_status *status = vrrp_net_cache_find_status(&router->shared->view, params);
+    const struct kernel_status *status =
+        vrrp_net_cache_find_address_status(&router->context->net_cache, params);
 
     *iface = (struct vrrp_socket_iface){
         .interface = link->interface, .ifindex = link->ifindex, .family = params->family};
@@ -358,7 +361,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
         return VRRP_ROUTER_LINK_UNKNOWN;
     iface->interface = status->device;
     iface->ifindex = status->device_index;
-    iface->nonlocal_source = true;
+    iface->is_source_on_other_iface = true;
     return iface->ifindex == 0 ? VRRP_ROUTER_NO_SOCKET : VRRP_ROUTER_READY;
 }
 
@@ -375,8 +378,8 @@ static bool is_source_address_present(const struct vrrp_router *router,
                                         now);
 }
 
-static int fail_missing_source(struct vrrp_router *router, const struct address *source,
-                               struct err *err)
+static int fail_missing_source_address(struct vrrp_router *router, const struct address *source,
+                                       struct err *err)
 {
     char text[ADDRESS_TEXT_BYTES];
 
@@ -392,7 +395,7 @@ static int fail_missing_source(struct vrrp_router *router, const struct address 
 static bool open_send_sockets(struct vrrp_router *router, const struct kernel_link *link,
                               const struct vrrp_socket_iface *iface, struct monotime now)
 {
-    const struct address *desired_source = choose_source(router, link);
+    const struct address *desired_source = choose_source_address(router, link);
     uint64_t suppressed_count;
     struct err err;
 
@@ -403,7 +406,7 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
     const int r =
         is_source_address_present(router, link, desired_source, now)
             ? vrrp_sender_configure(&router->sender, &router->params, iface, desired_source, &err)
-            : fail_missing_source(router, desired_source, &err);
+            : fail_missing_source_address(router, desired_source, &err);
     if (r < 0) {
         if (log_limit_allows(&router->log_limits.socket_error, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                              &suppressed_count))
@@ -414,10 +417,10 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
     router->params.source = *desired_source;
     if (r == 0)
         return true;
-    if (!router->sender.can_set_mark && router->params.guard_ns > 0)
+    if (!router->sender.can_set_mark && router->params.fencing_timeout_ns > 0)
         log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
                     router->params.name, router->params.vrid);
-    update_kernel_goal(router);
+    update_address_goal(router);
     /*
      * Report the new source address, because the other nodes accept adverts only from reported
      * sources.
@@ -433,17 +436,17 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
  */
 static bool is_unable_to_receive(const struct vrrp_router *router)
 {
-    const struct vrrp_process_context *shared = router->shared;
+    const struct vrrp_process_context *context = router->context;
 
-    return vrrp_router_state(router) != VRRP_ACTIVE && shared->can_receive &&
-           !shared->can_receive(shared->receive_owner, &router->params);
+    return vrrp_router_state(router) != VRRP_ACTIVE && context->can_receive &&
+           !context->can_receive(context->receive_callback_owner, &router->params);
 }
 
 enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *router,
                                                        struct monotime now)
 {
     const struct kernel_link *link =
-        vrrp_net_cache_find_link(&router->shared->view, router->params.interface);
+        vrrp_net_cache_find_link(&router->context->net_cache, router->params.interface);
     struct vrrp_socket_iface iface;
 
     if (!link)
@@ -458,13 +461,13 @@ enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *route
                : VRRP_ROUTER_NO_SOCKET;
 }
 
-void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addresses)
+void vrrp_router_start_sending_address_goal(struct vrrp_router *router, bool keep_addresses)
 {
-    if (router->kernel_goal_enabled)
+    if (router->may_send_address_goal)
         return;
-    router->kernel_goal_enabled = true;
-    router->kernel_goal.should_own = keep_addresses;
-    mark_kernel_goal_dirty(router);
+    router->may_send_address_goal = true;
+    router->address_goal.should_own = keep_addresses;
+    mark_address_goal_dirty(router);
 }
 
 /*
@@ -476,31 +479,33 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addres
  * A missing status counts as present, because a restarted regha-net keeps existing addresses until
  * it receives the desired state.
  */
-bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now)
+bool vrrp_router_may_resume_as_active(const struct vrrp_router *router, struct monotime now)
 {
     const struct kernel_status *status =
-        vrrp_net_cache_find_status(&router->shared->view, &router->params);
+        vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
     int64_t max_advert_age_ns = vrrp_params_min_active_down_ns(router->params.advert_interval_ns);
 
-    if ((!status || status->has_self_fencing) && router->params.guard_ns > 0 &&
-        router->params.guard_ns < max_advert_age_ns)
-        max_advert_age_ns = router->params.guard_ns;
-    return (!status || vrrp_net_cache_has_all_addresses(&router->shared->view, &router->params)) &&
+    if ((!status || status->has_self_fencing) && router->params.fencing_timeout_ns > 0 &&
+        router->params.fencing_timeout_ns < max_advert_age_ns)
+        max_advert_age_ns = router->params.fencing_timeout_ns;
+    return (!status ||
+            vrrp_net_cache_has_all_addresses(&router->context->net_cache, &router->params)) &&
            vrrp_state_file_has_recent_advert(&router->state_file, max_advert_age_ns, now);
 }
 
 void vrrp_router_release_addresses(struct vrrp_router *router)
 {
-    router->kernel_goal.should_own = false;
-    mark_kernel_goal_dirty(router);
+    router->address_goal.should_own = false;
+    mark_address_goal_dirty(router);
 }
 
 bool vrrp_router_are_addresses_released(const struct vrrp_router *router)
 {
-    const struct vrrp_net_cache *view = &router->shared->view;
+    const struct vrrp_net_cache *net_cache = &router->context->net_cache;
 
-    return !router->is_kernel_goal_dirty && vrrp_net_cache_find_status(view, &router->params) &&
-           vrrp_net_cache_are_addresses_removed(view, &router->params);
+    return !router->is_address_goal_dirty &&
+           vrrp_net_cache_find_address_status(net_cache, &router->params) &&
+           vrrp_net_cache_are_addresses_removed(net_cache, &router->params);
 }
 
 void vrrp_router_get_status(const struct vrrp_router *router, struct vrrp_status *ret_status)
@@ -514,19 +519,20 @@ void vrrp_router_get_status(const struct vrrp_router *router, struct vrrp_status
         .family = router->params.family,
         .state = (uint8_t)state,
         .priority = fsm->conditions.priority,
-        .may_be_active = fsm->conditions.is_candidate,
-        .is_reghad_lost = router->shared->is_reghad_lost,
-        .is_regha_net_connected = router->shared->is_regha_net_ready,
+        .may_be_active = fsm->conditions.is_allowed_to_be_active,
+        .is_reghad_lost = router->context->is_reghad_lost,
+        .is_regha_net_connected = router->context->is_regha_net_ready,
         .state_changed_ns = fsm->changed_at.ns,
-        .active_address = is_active ? router->params.source : router->member.active_router_address,
-        .active_priority = is_active ? fsm->conditions.priority : fsm->active_priority,
+        .active_address =
+            is_active ? router->params.source : router->election_member.active_router_address,
+        .active_priority = is_active ? fsm->conditions.priority : fsm->active_router_priority,
         .advert_interval_ns =
             is_active ? router->params.advert_interval_ns : fsm->active_advert_interval_ns,
         .active_down_interval_ns = vrrp_fsm_active_down_interval_ns(fsm),
         .is_missing_adverts = router->is_missing_adverts && state == VRRP_BACKUP &&
                               fsm->active_router_address.family != 0,
         .source = router->params.source,
-        .last_stall_ns = router->shared->last_stall_at.ns,
+        .last_stall_at_ns = router->context->last_stall_at.ns,
     };
     memcpy(ret_status->name, router->params.name, sizeof(ret_status->name));
     memcpy(ret_status->interface, router->params.interface, sizeof(ret_status->interface));

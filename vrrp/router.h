@@ -25,13 +25,13 @@
 #include "vrrp/sender.h"
 #include "vrrp/state_file.h"
 
-#define VRRP_ROUTER_TRANSITION_HISTORY 8
+#define VRRP_ROUTER_TRANSITIONS_MAX 8
 
 /* State shared by all virtual routers of the process. Higher modules provide the callbacks. */
 struct vrrp_process_context {
     struct loop *loop;
     const char *state_dir; /* Directory of the state files. */
-    struct vrrp_net_cache view;
+    struct vrrp_net_cache net_cache;
     struct vrrp_transmitter *transmitter;
     bool is_regha_net_ready; /* regha-net is connected and has sent its initial state. */
     /* Reghad has been disconnected for longer than its grace period (orphan_grace). */
@@ -46,12 +46,12 @@ struct vrrp_process_context {
     bool send_failed; /* Sending an advert failed within the last second. */
     bool is_stopping; /* Shutting down; no router may start. */
     /* Messages are waiting to be sent at the end of the event loop iteration. */
-    bool flush_pending;
+    bool has_pending_messages;
     /* Reads every advert that arrived before `deadline`. NULL if there are no receive sockets. */
     void (*drain_adverts)(void *rx, struct monotime deadline, struct monotime now);
     /* Whether the virtual router of `params` can receive adverts. NULL means that it always can. */
     bool (*can_receive)(void *rx, const struct vrrp_params *params);
-    void *receive_owner;
+    void *receive_callback_owner;
     /* Called for each accepted advert. NULL if peers are not tracked. */
     void (*on_advert)(void *peers, const struct vrrp_advert *advert, struct monotime now);
     /* Reads the queued heartbeats of other nodes. NULL if peers are not tracked. */
@@ -77,35 +77,35 @@ enum vrrp_router_readiness {
 #define VRRP_ROUTER_LOG_INTERVAL_NS (60 * NS_PER_S)
 struct vrrp_router_log_limits {
     struct log_limit interval_mismatch, address_mismatch, missing_link_local, checksum_variant,
-        other_active_router, send_error, socket_error, not_ready, missing_adverts;
+        other_active_router, send_error, socket_error, router_not_ready, missing_adverts;
 };
 
 struct vrrp_router {
-    struct vrrp_process_context *shared;
+    struct vrrp_process_context *context;
     /* The routers that fail over with this one; NULL until the router is added to a group. */
     struct vrrp_group *group;
     const struct vrrp_fsm *fsm; /* State machine of the group's election. */
     /* Compatibility quirks of other routers, learned from their adverts. */
     struct vrrp_peer_quirks peer_quirks;
-    struct vrrp_election_member member; /* This router's entry in the group's election. */
+    struct vrrp_election_member election_member; /* This router's entry in the group's election. */
     struct vrrp_params params; /* Effective parameters, with the source address actually used. */
     struct vrrp_sender sender;
     struct vrrp_state_file state_file;
     struct vrrp_counters counters;
     struct vrrp_router_log_limits log_limits;
     struct vrrp_goal goal; /* The desired state, exactly as reghad sent it. */
-    struct kernel_goal kernel_goal;
+    struct kernel_goal address_goal;
     /* Other hosts that use this router's virtual addresses. */
-    struct vrrp_conflict_detector conflicts;
+    struct vrrp_conflict_detector conflict_detector;
     /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITION_HISTORY. */
-    struct vrrp_transition transitions[VRRP_ROUTER_TRANSITION_HISTORY];
+    struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS_MAX];
     uint64_t transition_count;
     uint64_t reported_transition_count;
     /*
      * It is known whether to keep the addresses after startup, so `kernel_goal` may be sent to
      * regha-net.
      */
-    bool kernel_goal_enabled;
+    bool may_send_address_goal;
     /*
      * The router was added to a running group and has not joined its election yet. Until it joins,
      * its link being down does not stop the group.
@@ -116,16 +116,16 @@ struct vrrp_router {
     enum vrrp_router_readiness readiness;
     /* The router was Active until its link went down, and has not started again since. */
     bool has_resigned;
-    bool is_kernel_goal_dirty;
+    bool is_address_goal_dirty;
     bool is_status_dirty;
     struct vrrp_router *next;
 };
 
 /* Whether two desired states are for the same virtual router: same interface, VRID and family. */
-bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b);
+bool vrrp_router_has_same_identity(const struct vrrp_goal *a, const struct vrrp_goal *b);
 
 /* Returns NULL if out of memory. */
-struct vrrp_router *vrrp_router_new(struct vrrp_process_context *shared,
+struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
                                     const struct vrrp_goal *goal);
 
 /*
@@ -144,9 +144,10 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
  * Validates and counts a received packet that has the router's VRID and has passed
  * vrrp_packet_check_header(). Returns VRRP_ACCEPTED and fills in `ret_advert`, or returns the drop reason.
  */
-enum vrrp_drop_reason vrrp_router_receive(struct vrrp_router *router,
-                                          const struct vrrp_datagram *datagram,
-                                          struct vrrp_advert *ret_advert, struct monotime now);
+enum vrrp_drop_reason vrrp_router_receive_packet(struct vrrp_router *router,
+                                                 const struct vrrp_datagram *datagram,
+                                                 struct vrrp_advert *ret_advert,
+                                                 struct monotime now);
 
 /* Whether this router is Backup and has seen no Active router. */
 bool vrrp_router_is_backup_without_active(const struct vrrp_router *router);
@@ -171,7 +172,7 @@ struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrr
 void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, struct monotime now);
 
 /* Records, logs and reports a transition from state `from` to the current state. */
-void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
+void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from_state,
                                    enum vrrp_transition_reason reason, struct monotime now);
 void vrrp_router_mark_status_dirty(struct vrrp_router *router);
 
@@ -183,8 +184,8 @@ enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *route
  * Starts sending the router's desired address state to regha-net. If `keep_addresses` is set,
  * regha-net initially keeps the addresses.
  */
-void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addresses);
-bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now);
+void vrrp_router_start_sending_address_goal(struct vrrp_router *router, bool keep_addresses);
+bool vrrp_router_may_resume_as_active(const struct vrrp_router *router, struct monotime now);
 void vrrp_router_release_addresses(struct vrrp_router *router);
 
 /* Whether regha-net has removed the addresses since their removal was requested. */

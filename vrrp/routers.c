@@ -5,7 +5,7 @@
 
 #include "vrrp/goal_check.h"
 
-#define RETRY_INTERVAL_NS (1 * NS_PER_S)
+#define SOCKET_RETRY_INTERVAL_NS (1 * NS_PER_S)
 
 static void handle_socket_retry_timer(struct loop_timer *timer, struct monotime now)
 {
@@ -18,8 +18,8 @@ static void handle_reghad_lost_timer(struct loop_timer *timer, struct monotime n
 
     log_warning("no connection to reghad: advertising degraded priority" LOG_ID(
                     "nobody tells us what to do: degraded until somebody does"),
-                "routers=%s", routers->first ? "kept" : "none");
-    routers->shared.is_reghad_lost = true;
+                "routers=%s", routers->first_router ? "kept" : "none");
+    routers->context.is_reghad_lost = true;
     vrrp_routers_reconcile(routers, now);
 }
 
@@ -32,19 +32,19 @@ static void handle_reghad_recovery_timer(struct loop_timer *timer, struct monoti
 {
     struct vrrp_routers *routers = timer->owner;
 
-    if (routers->shared.is_reghad_lost || is_timer_armed(&routers->reghad_lost_timer))
+    if (routers->context.is_reghad_lost || is_timer_armed(&routers->reghad_lost_timer))
         return;
-    routers->shared.was_reghad_recently_absent = false;
+    routers->context.was_reghad_recently_absent = false;
     vrrp_routers_reconcile(routers, now);
 }
 
-static int64_t min_orphan_grace_ns(const struct vrrp_routers *routers)
+static int64_t min_reghad_loss_grace_ns(const struct vrrp_routers *routers)
 {
     int64_t min_ns = INT64_MAX;
 
-    for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        if (router->goal.orphan_grace_ns < min_ns)
-            min_ns = router->goal.orphan_grace_ns;
+    for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
+        if (router->goal.reghad_loss_grace_ns < min_ns)
+            min_ns = router->goal.reghad_loss_grace_ns;
     return min_ns;
 }
 
@@ -55,29 +55,30 @@ static int64_t min_orphan_grace_ns(const struct vrrp_routers *routers)
  * it preempts a degraded Active router. That node may have lost its reghad for the same reason and
  * may be about to recover too.
  */
-static void handle_reghad_return(struct vrrp_routers *routers, struct monotime now)
+static void handle_reghad_reconnect(struct vrrp_routers *routers, struct monotime now)
 {
-    loop_timer_cancel(routers->shared.loop, &routers->reghad_lost_timer);
-    if (routers->shared.is_reghad_lost && routers->first)
-        (void)loop_timer_set(routers->shared.loop, &routers->reghad_recovery_timer,
-                             monotime_add(now, min_orphan_grace_ns(routers)));
+    loop_timer_cancel(routers->context.loop, &routers->reghad_lost_timer);
+    if (routers->context.is_reghad_lost && routers->first_router)
+        (void)loop_timer_set(routers->context.loop, &routers->reghad_recovery_timer,
+                             monotime_add(now, min_reghad_loss_grace_ns(routers)));
     else if (!is_timer_armed(&routers->reghad_recovery_timer))
-        routers->shared.was_reghad_recently_absent = false;
-    routers->shared.is_reghad_lost = false;
+        routers->context.was_reghad_recently_absent = false;
+    routers->context.is_reghad_lost = false;
 }
 
 static void drain_sockets(void *owner, struct monotime deadline, struct monotime now)
 {
     struct vrrp_routers *routers = owner;
 
-    for (struct vrrp_dispatch *dispatch = routers->dispatchers; dispatch; dispatch = dispatch->next)
-        vrrp_dispatch_drain(dispatch, deadline, now);
+    for (struct vrrp_dispatcher *dispatch = routers->dispatchers; dispatch;
+         dispatch = dispatch->next)
+        vrrp_dispatch_drain_sockets(dispatch, deadline, now);
 }
 
-static struct vrrp_dispatch *find_dispatcher(const struct vrrp_routers *routers,
-                                             const char *interface)
+static struct vrrp_dispatcher *find_dispatcher(const struct vrrp_routers *routers,
+                                               const char *interface)
 {
-    struct vrrp_dispatch *dispatch = routers->dispatchers;
+    struct vrrp_dispatcher *dispatch = routers->dispatchers;
 
     while (dispatch && strcmp(dispatch->interface, interface) != 0)
         dispatch = dispatch->next;
@@ -86,21 +87,21 @@ static struct vrrp_dispatch *find_dispatcher(const struct vrrp_routers *routers,
 
 static bool can_receive(void *owner, const struct vrrp_params *params)
 {
-    const struct vrrp_dispatch *dispatch = find_dispatcher(owner, params->interface);
+    const struct vrrp_dispatcher *dispatch = find_dispatcher(owner, params->interface);
 
     return dispatch && vrrp_dispatch_can_receive(dispatch, params);
 }
 
-void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir)
+void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *state_dir)
 {
     memset(routers, 0, sizeof(*routers));
-    routers->shared = (struct vrrp_process_context){
+    routers->context = (struct vrrp_process_context){
         .loop = loop,
-        .state_dir = dir,
+        .state_dir = state_dir,
         .transmitter = &routers->transmitter,
         .drain_adverts = drain_sockets,
         .can_receive = can_receive,
-        .receive_owner = routers,
+        .receive_callback_owner = routers,
     };
     loop_timer_init(&routers->socket_retry_timer, "open sockets", handle_socket_retry_timer,
                     routers);
@@ -109,14 +110,14 @@ void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const ch
                     routers);
 }
 
-static struct vrrp_dispatch *find_or_create_dispatcher(struct vrrp_routers *routers,
-                                                       const char *interface)
+static struct vrrp_dispatcher *find_or_create_dispatcher(struct vrrp_routers *routers,
+                                                         const char *interface)
 {
-    struct vrrp_dispatch *dispatch = find_dispatcher(routers, interface);
+    struct vrrp_dispatcher *dispatch = find_dispatcher(routers, interface);
 
     if (dispatch)
         return dispatch;
-    dispatch = vrrp_dispatch_new(&routers->shared, &routers->batch, interface);
+    dispatch = vrrp_dispatch_new(&routers->context, &routers->receive_buffers, interface);
     if (!dispatch)
         return NULL;
     dispatch->next = routers->dispatchers;
@@ -124,9 +125,9 @@ static struct vrrp_dispatch *find_or_create_dispatcher(struct vrrp_routers *rout
     return dispatch;
 }
 
-static void remove_dispatcher(struct vrrp_routers *routers, struct vrrp_dispatch *dispatch)
+static void remove_dispatcher(struct vrrp_routers *routers, struct vrrp_dispatcher *dispatch)
 {
-    struct vrrp_dispatch **link = &routers->dispatchers;
+    struct vrrp_dispatcher **link = &routers->dispatchers;
 
     while (*link != dispatch)
         link = &(*link)->next;
@@ -174,7 +175,7 @@ static struct vrrp_group *find_or_create_group(struct vrrp_routers *routers,
         if (router && is_same_group(&router->goal, goal))
             return group;
     }
-    struct vrrp_group *group = vrrp_group_new(&routers->shared, now);
+    struct vrrp_group *group = vrrp_group_new(&routers->context, now);
     if (!group)
         return NULL;
     group->next = routers->groups;
@@ -187,34 +188,34 @@ static void remove_router(struct vrrp_routers *routers, struct vrrp_router **lin
                           bool erase_saved_state)
 {
     struct vrrp_router *router = *link;
-    struct vrrp_dispatch *dispatch = find_dispatcher(routers, router->params.interface);
+    struct vrrp_dispatcher *dispatch = find_dispatcher(routers, router->params.interface);
 
     assert(dispatch); /* A dispatcher is created with its first router and freed with its last. */
     *link = router->next;
-    vrrp_dispatch_set_router(dispatch, &router->params, NULL);
-    if (vrrp_dispatch_is_empty(dispatch))
+    vrrp_dispatch_register_router(dispatch, &router->params, NULL);
+    if (vrrp_dispatch_has_no_routers(dispatch))
         remove_dispatcher(routers, dispatch);
-    vrrp_election_remove(&router->group->election, &router->member);
+    vrrp_election_remove_member(&router->group->election, &router->election_member);
     remove_empty_groups(routers);
     vrrp_router_free(router, erase_saved_state);
 }
 
 void vrrp_routers_fini(struct vrrp_routers *routers)
 {
-    while (routers->first)
-        remove_router(routers, &routers->first, false);
-    loop_timer_cancel(routers->shared.loop, &routers->socket_retry_timer);
-    loop_timer_cancel(routers->shared.loop, &routers->reghad_lost_timer);
-    loop_timer_cancel(routers->shared.loop, &routers->reghad_recovery_timer);
-    vrrp_net_cache_fini(&routers->shared.view);
+    while (routers->first_router)
+        remove_router(routers, &routers->first_router, false);
+    loop_timer_cancel(routers->context.loop, &routers->socket_retry_timer);
+    loop_timer_cancel(routers->context.loop, &routers->reghad_lost_timer);
+    loop_timer_cancel(routers->context.loop, &routers->reghad_recovery_timer);
+    vrrp_net_cache_fini(&routers->context.net_cache);
 }
 
 static struct vrrp_router *find_router(const struct vrrp_routers *routers,
                                        const struct vrrp_goal *goal)
 {
-    struct vrrp_router *router = routers->first;
+    struct vrrp_router *router = routers->first_router;
 
-    while (router && !vrrp_router_is_same(&router->goal, goal))
+    while (router && !vrrp_router_has_same_identity(&router->goal, goal))
         router = router->next;
     return router;
 }
@@ -222,30 +223,31 @@ static struct vrrp_router *find_router(const struct vrrp_routers *routers,
 static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goal,
                        struct monotime now)
 {
-    struct vrrp_dispatch *dispatch = find_or_create_dispatcher(routers, goal->params.interface);
+    struct vrrp_dispatcher *dispatch = find_or_create_dispatcher(routers, goal->params.interface);
     struct vrrp_group *group = find_or_create_group(routers, goal, now);
-    struct vrrp_router *router = dispatch && group ? vrrp_router_new(&routers->shared, goal) : NULL;
+    struct vrrp_router *router =
+        dispatch && group ? vrrp_router_new(&routers->context, goal) : NULL;
 
     if (!router) {
         log_err("no memory for another virtual router", "vrouter=%s", goal->params.name);
-        if (dispatch && vrrp_dispatch_is_empty(dispatch))
+        if (dispatch && vrrp_dispatch_has_no_routers(dispatch))
             remove_dispatcher(routers, dispatch);
         remove_empty_groups(routers);
         return;
     }
-    struct vrrp_router **tail_link = &routers->first;
+    struct vrrp_router **tail_link = &routers->first_router;
     while (*tail_link)
         tail_link = &(*tail_link)->next;
     *tail_link = router;
     vrrp_group_add_router(group, router, now);
-    vrrp_dispatch_set_router(dispatch, &goal->params, router);
-    routers->needs_full_kernel_update = true;
+    vrrp_dispatch_register_router(dispatch, &goal->params, router);
+    routers->needs_full_address_update = true;
 }
 
 /*
  * Applies a new desired state to an existing router, and moves the router if its group has changed.
  */
-static void change_router(struct vrrp_routers *routers, struct vrrp_router *router,
+static void update_router(struct vrrp_routers *routers, struct vrrp_router *router,
                           const struct vrrp_goal *goal, struct monotime now)
 {
     struct vrrp_group *group = is_same_group(&router->goal, goal)
@@ -256,7 +258,7 @@ static void change_router(struct vrrp_routers *routers, struct vrrp_router *rout
      * regha-net identifies routers by name. After a rename, only a complete update removes the
      * entry with the old name.
      */
-    routers->needs_full_kernel_update |= strcmp(router->goal.params.name, goal->params.name) != 0;
+    routers->needs_full_address_update |= strcmp(router->goal.params.name, goal->params.name) != 0;
     vrrp_router_set_goal(router, goal);
     if (!group)
         log_err("no memory for another group", "vrouter=%s", goal->params.name);
@@ -269,7 +271,7 @@ static bool is_router_desired(const struct vrrp_router *router,
                               const struct vrrp_goal *const *goals, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (vrrp_router_is_same(&router->goal, goals[i]))
+        if (vrrp_router_has_same_identity(&router->goal, goals[i]))
             return true;
     return false;
 }
@@ -284,7 +286,8 @@ static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_election_member *member = group->election.first_member;
 
-        while (member && !(member->has_joined && is_router_desired(member->owner, goals, count)))
+        while (member &&
+               !(member->has_joined_election && is_router_desired(member->owner, goals, count)))
             member = member->next;
         if (!member)
             vrrp_group_stop(group, VRRP_REASON_ROUTER_REMOVED, now);
@@ -296,35 +299,35 @@ static void remove_undesired_routers(struct vrrp_routers *routers,
                                      struct monotime now)
 {
     stop_removed_groups(routers, goals, count, now);
-    for (struct vrrp_router **link = &routers->first; *link;) {
+    for (struct vrrp_router **link = &routers->first_router; *link;) {
         if (is_router_desired(*link, goals, count)) {
             link = &(*link)->next;
             continue;
         }
         vrrp_group_stop_router(*link, VRRP_REASON_ROUTER_REMOVED, now);
         remove_router(routers, link, true);
-        routers->needs_full_kernel_update = routers->shared.flush_pending = true;
+        routers->needs_full_address_update = routers->context.has_pending_messages = true;
     }
 }
 
 void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
                             size_t count, bool is_partial_update, struct monotime now)
 {
-    handle_reghad_return(routers, now);
+    handle_reghad_reconnect(routers, now);
     if (!routers->has_received_goals)
-        routers->has_received_goals = routers->needs_full_kernel_update =
-            routers->shared.flush_pending = true;
+        routers->has_received_goals = routers->needs_full_address_update =
+            routers->context.has_pending_messages = true;
     if (!is_partial_update)
         remove_undesired_routers(routers, goals, count, now);
     for (size_t i = 0; i < count; i++) {
-        const char *error = vrrp_goal_check_router(goals[i]);
+        const char *error = vrrp_goal_check_router_config(goals[i]);
         struct vrrp_router *router = find_router(routers, goals[i]);
 
         if (error)
             log_err("a virtual router is refused", "vrouter=%s vrid=%u reason=\"%s\"",
                     goals[i]->params.name, goals[i]->params.vrid, error);
         else if (router)
-            change_router(routers, router, goals[i], now);
+            update_router(routers, router, goals[i], now);
         else
             add_router(routers, goals[i], now);
     }
@@ -333,11 +336,11 @@ void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal
 
 void vrrp_routers_handle_reghad_disconnect(struct vrrp_routers *routers, struct monotime now)
 {
-    if (!routers->first)
+    if (!routers->first_router)
         return;
-    routers->shared.was_reghad_recently_absent = true;
-    (void)loop_timer_set(routers->shared.loop, &routers->reghad_lost_timer,
-                         monotime_add(now, min_orphan_grace_ns(routers)));
+    routers->context.was_reghad_recently_absent = true;
+    (void)loop_timer_set(routers->context.loop, &routers->reghad_lost_timer,
+                         monotime_add(now, min_reghad_loss_grace_ns(routers)));
     vrrp_routers_reconcile(routers, now);
 }
 
@@ -349,13 +352,14 @@ void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now)
      * Open the receive sockets first, because a router needs one before it starts waiting for
      * adverts.
      */
-    for (struct vrrp_dispatch *dispatch = routers->dispatchers; dispatch; dispatch = dispatch->next)
-        are_sockets_ready &= vrrp_dispatch_reconcile(dispatch, now);
+    for (struct vrrp_dispatcher *dispatch = routers->dispatchers; dispatch;
+         dispatch = dispatch->next)
+        are_sockets_ready &= vrrp_dispatch_update_sockets(dispatch, now);
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
         are_sockets_ready &= vrrp_group_reconcile(group, now);
     if (!are_sockets_ready)
-        (void)loop_timer_set(routers->shared.loop, &routers->socket_retry_timer,
-                             monotime_add(now, RETRY_INTERVAL_NS));
+        (void)loop_timer_set(routers->context.loop, &routers->socket_retry_timer,
+                             monotime_add(now, SOCKET_RETRY_INTERVAL_NS));
 }
 
 void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime now)
@@ -366,16 +370,16 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
      * A send error may mean that the advert source address was removed. Check the sockets now,
      * because regha-net reports changes only for the interface's first address.
      */
-    if (routers->shared.send_failed)
+    if (routers->context.send_failed)
         vrrp_routers_reconcile(routers, now);
-    routers->shared.send_failed = false;
+    routers->context.send_failed = false;
 }
 
-void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
-                                       const struct kernel_status *status, struct monotime now)
+void vrrp_routers_handle_address_status(struct vrrp_routers *routers,
+                                        const struct kernel_status *status, struct monotime now)
 {
     /* The result is ignored, because the retry timer is already armed if a socket is missing. */
-    for (struct vrrp_router *router = routers->first; router; router = router->next)
+    for (struct vrrp_router *router = routers->first_router; router; router = router->next)
         if (router->params.vrid == status->vrid && router->params.family == status->family &&
             strcmp(router->params.interface, status->interface) == 0)
             (void)vrrp_group_reconcile(router->group, now);
@@ -388,15 +392,15 @@ void vrrp_routers_flush_adverts(struct vrrp_routers *routers)
 
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now)
 {
-    routers->shared.is_stopping = true;
+    routers->context.is_stopping = true;
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
         vrrp_group_stop(group, VRRP_REASON_SHUTDOWN, now);
 }
 
 bool vrrp_routers_are_addresses_released(const struct vrrp_routers *routers)
 {
-    for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        if (!vrrp_net_cache_are_addresses_removed(&routers->shared.view, &router->params))
+    for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
+        if (!vrrp_net_cache_are_addresses_removed(&routers->context.net_cache, &router->params))
             return false;
     return true;
 }
@@ -405,17 +409,17 @@ int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers)
 {
     int64_t interval_ns = INT64_MAX;
 
-    for (const struct vrrp_router *router = routers->first; router; router = router->next)
+    for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
         if (router->params.advert_interval_ns < interval_ns)
             interval_ns = router->params.advert_interval_ns;
     return interval_ns;
 }
 
-struct vrrp_advert_schedule vrrp_routers_advert_schedule(const struct vrrp_routers *routers)
+struct vrrp_advert_schedule vrrp_routers_get_advert_schedule(const struct vrrp_routers *routers)
 {
     struct vrrp_advert_schedule schedule = {0};
 
-    for (const struct vrrp_router *router = routers->first; router; router = router->next) {
+    for (const struct vrrp_router *router = routers->first_router; router; router = router->next) {
         const struct vrrp_fsm *fsm = &router->group->election.fsm;
         const int64_t interval_ns = fsm->conditions.advert_interval_ns;
         if (vrrp_router_state(router) == VRRP_ACTIVE &&

@@ -12,11 +12,11 @@
 #include "vrrp/protocol/timers.h"
 
 struct vrrp_routers {
-    struct vrrp_process_context shared;
-    struct vrrp_router *first;
+    struct vrrp_process_context context;
+    struct vrrp_router *first_router;
     struct vrrp_group *groups; /* Each router belongs to exactly one group. */
-    struct vrrp_dispatch *dispatchers;
-    struct vrrp_socket_batch batch;
+    struct vrrp_dispatcher *dispatchers;
+    struct vrrp_socket_batch receive_buffers;
     struct vrrp_transmitter transmitter;
     struct loop_timer socket_retry_timer; /* Retries sockets that could not be opened. */
     /*
@@ -32,10 +32,10 @@ struct vrrp_routers {
     /* Reghad has sent the desired state at least once since this process started. */
     bool has_received_goals;
     /* The next update to regha-net must contain the complete desired state. */
-    bool needs_full_kernel_update;
+    bool needs_full_address_update;
 };
 
-void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir);
+void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *state_dir);
 void vrrp_routers_fini(struct vrrp_routers *routers);
 
 /*
@@ -58,8 +58,8 @@ void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now);
 void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime now);
 
 /* Handles a new status from regha-net for one virtual router; only its group is reconciled. */
-void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
-                                       const struct kernel_status *status, struct monotime now);
+void vrrp_routers_handle_address_status(struct vrrp_routers *routers,
+                                        const struct kernel_status *status, struct monotime now);
 
 /* Sends the adverts queued during this event loop iteration. */
 void vrrp_routers_flush_adverts(struct vrrp_routers *routers);
@@ -77,6 +77,6 @@ int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers);
  * Returns the advert interval and next advert time of this node's Active router with the shortest
  * interval.
  */
-struct vrrp_advert_schedule vrrp_routers_advert_schedule(const struct vrrp_routers *routers);
+struct vrrp_advert_schedule vrrp_routers_get_advert_schedule(const struct vrrp_routers *routers);
 
 #endif

@@ -12,7 +12,7 @@
  * How long the result of a source address check is cached, so that one check suffices for all
  * routers in an event loop iteration.
  */
-#define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
+#define SOURCE_CHECK_CACHE_TTL_NS (20 * NS_PER_MS)
 
 void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_transmitter *tx)
 {
@@ -23,7 +23,7 @@ void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_transmitter *tx)
 
 static void release_socket(struct vrrp_transmitter *tx, struct vrrp_send_socket *socket)
 {
-    struct vrrp_send_socket **link = &tx->first;
+    struct vrrp_send_socket **link = &tx->first_socket;
 
     if (--socket->refcount > 0) {
         vrrp_socket_limit_send_queue(socket->fd, socket->refcount);
@@ -51,12 +51,12 @@ static struct vrrp_send_socket *acquire_socket(struct vrrp_transmitter *tx,
                                                const struct vrrp_send_socket *socket_key,
                                                struct err *err)
 {
-    struct vrrp_send_socket *socket = tx->first;
+    struct vrrp_send_socket *socket = tx->first_socket;
 
     while (socket && !is_same_socket(socket, socket_key))
         socket = socket->next;
     if (!socket) {
-        const int fd = vrrp_socket_open_send(iface, &socket_key->source, err);
+        const int fd = vrrp_socket_open_for_sending(iface, &socket_key->source, err);
         if (fd < 0)
             return NULL;
         socket = malloc(sizeof(*socket));
@@ -68,8 +68,8 @@ static struct vrrp_send_socket *acquire_socket(struct vrrp_transmitter *tx,
         *socket = *socket_key;
         socket->fd = fd;
         socket->can_set_mark = vrrp_socket_can_set_mark(fd);
-        socket->next = tx->first;
-        tx->first = socket;
+        socket->next = tx->first_socket;
+        tx->first_socket = socket;
     }
     vrrp_socket_limit_send_queue(socket->fd, ++socket->refcount);
     return socket;
@@ -101,9 +101,9 @@ static size_t list_destinations(const struct vrrp_params *params,
     return count;
 }
 
-static bool is_up_to_date(const struct vrrp_sender *sender, unsigned ifindex,
-                          const struct address *source, const struct address *destinations,
-                          size_t count)
+static bool are_sockets_up_to_date(const struct vrrp_sender *sender, unsigned ifindex,
+                                   const struct address *source, const struct address *destinations,
+                                   size_t count)
 {
     if (!sender->is_open || sender->ifindex != ifindex || sender->socket_count != count ||
         !address_is_same(&sender->source, source))
@@ -120,13 +120,14 @@ bool vrrp_sender_is_source_usable(struct vrrp_transmitter *tx, const char *inter
 {
     const struct vrrp_socket_iface iface = {
         .interface = interface, .ifindex = ifindex, .family = source->family};
-    struct vrrp_source_check_cache *source_check = &tx->source_check;
+    struct vrrp_source_check_cache *source_check_cache = &tx->source_check_cache;
 
-    if (source_check->ifindex != ifindex || !address_is_same(&source_check->source, source) ||
-        monotime_since(source_check->checked_at, now) >= SOURCE_CHECK_TTL_NS)
-        *source_check = (struct vrrp_source_check_cache){
+    if (source_check_cache->ifindex != ifindex ||
+        !address_is_same(&source_check_cache->source, source) ||
+        monotime_since(source_check_cache->checked_at, now) >= SOURCE_CHECK_CACHE_TTL_NS)
+        *source_check_cache = (struct vrrp_source_check_cache){
             ifindex, *source, now, vrrp_socket_is_source_usable(&iface, source)};
-    return source_check->is_usable;
+    return source_check_cache->is_usable;
 }
 
 int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *params,
@@ -136,7 +137,7 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
     struct address destinations[VRRP_SENDER_SOCKETS_MAX];
     const size_t count = list_destinations(params, destinations);
 
-    if (is_up_to_date(sender, iface->ifindex, source, destinations, count))
+    if (are_sockets_up_to_date(sender, iface->ifindex, source, destinations, count))
         return 0;
     vrrp_sender_close(sender);
     for (size_t i = 0; i < count; i++) {
@@ -164,13 +165,14 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
 static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
                                     const struct vrrp_params *params, uint8_t priority)
 {
-    if (!sender->can_set_mark || params->guard_ns == 0 || priority == 0)
+    if (!sender->can_set_mark || params->fencing_timeout_ns == 0 || priority == 0)
         return 0;
     return KERNEL_ADVERT_MARK_BASE |
            (params->family == AF_INET6 ? KERNEL_ADVERT_MARK_IPV6_BIT : 0U) | params->vrid;
 }
 
-static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, size_t socket_index)
+static struct vrrp_outbox_packet *add_outbox_packet(const struct vrrp_sender *sender,
+                                                    size_t socket_index)
 {
     const struct vrrp_send_socket *socket = sender->sockets[socket_index];
     struct vrrp_outbox_packet *packet = vrrp_outbox_add_packet(&sender->tx->outbox);
@@ -196,7 +198,7 @@ static void queue_fencing_keepalive(const struct vrrp_sender *sender,
 
     if (mark == 0)
         return;
-    struct vrrp_outbox_packet *packet = new_packet(sender, 0);
+    struct vrrp_outbox_packet *packet = add_outbox_packet(sender, 0);
     packet->mark = mark | KERNEL_ADVERT_MARK_KEEPALIVE_BIT;
     packet->length_bytes = sizeof(bytes);
     memcpy(packet->bytes, bytes, sizeof(bytes));
@@ -214,7 +216,7 @@ void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrr
     const bool use_multicast_group = is_multicast || sender->socket_count == 1;
 
     for (size_t i = use_multicast_group ? 0 : 1; i < sender->socket_count; i++) {
-        struct vrrp_outbox_packet *packet = new_packet(sender, i);
+        struct vrrp_outbox_packet *packet = add_outbox_packet(sender, i);
         packet->mark = compute_packet_mark(sender, params, advert->priority);
         packet->on_error = options->on_error;
         packet->owner = options->owner;

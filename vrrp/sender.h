@@ -58,9 +58,9 @@ struct vrrp_source_check_cache {
 };
 
 struct vrrp_transmitter {
-    struct vrrp_source_check_cache source_check;
+    struct vrrp_source_check_cache source_check_cache;
     struct vrrp_outbox outbox;
-    struct vrrp_send_socket *first;
+    struct vrrp_send_socket *first_socket;
 };
 
 struct vrrp_sender {

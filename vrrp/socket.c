@@ -15,10 +15,10 @@
  * Send buffer size per router. The kernel doubles the value and accounts about 0.8 to 1.3 KB per
  * packet, so one packet can be sent while another is queued.
  */
-#define SEND_BUFFER_BYTES  1024
-#define NO_KERNEL_CHECKSUM (-1) /* Disables checksumming by the kernel. */
+#define SEND_BUFFER_BYTES_PER_ROUTER 1024
+#define NO_KERNEL_CHECKSUM           (-1) /* Disables checksumming by the kernel. */
 
-struct option {
+struct socket_option {
     int level, name, value;
     const char *label;
 };
@@ -27,14 +27,15 @@ struct option {
  * Sets the socket options that apply to this address family. The list ends with an entry whose
  * `label` is NULL.
  */
-static int set_options(int fd, uint8_t family, const struct option *options, struct err *err)
+static int set_options(int fd, uint8_t family, const struct socket_option *options, struct err *err)
 {
     const int other_family_level = family == AF_INET6 ? IPPROTO_IP : IPPROTO_IPV6;
 
-    for (const struct option *option = options; option->label; option++)
-        if (option->level != other_family_level &&
-            setsockopt(fd, option->level, option->name, &option->value, sizeof(option->value)) < 0)
-            return err_set_from_errno(err, "cannot set %s on a VRRP socket", option->label);
+    for (const struct socket_option *socket_option = options; socket_option->label; socket_option++)
+        if (socket_option->level != other_family_level &&
+            setsockopt(fd, socket_option->level, socket_option->name, &socket_option->value,
+                       sizeof(socket_option->value)) < 0)
+            return err_set_from_errno(err, "cannot set %s on a VRRP socket", socket_option->label);
     return 0;
 }
 
@@ -48,7 +49,7 @@ static int attach_filter(int fd, struct sock_filter *instructions, unsigned shor
     return 0;
 }
 
-int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
+int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrid_set *vrids,
                            struct err *err)
 {
     struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX];
@@ -62,7 +63,7 @@ int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrid
  */
 static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *err)
 {
-    struct sock_filter drop_all[] = {BPF_STMT(BPF_RET | BPF_K, 0)};
+    struct sock_filter drop_all_filter[] = {BPF_STMT(BPF_RET | BPF_K, 0)};
     /* The kernel would truncate a longer name, and treat an empty one as "all interfaces". */
     const size_t length_bytes = strlen(iface->interface);
     if (length_bytes == 0 || length_bytes >= IFNAMSIZ)
@@ -70,10 +71,11 @@ static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *
                        length_bytes, IFNAMSIZ - 1);
 
     CLEANUP(cleanup_close)
-    int fd = socket(iface->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, VRRP_PACKET_PROTOCOL);
+    int fd =
+        socket(iface->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, VRRP_PACKET_IP_PROTOCOL);
     if (fd < 0)
         return err_set_from_errno(err, "cannot open a raw VRRP socket");
-    const int r = attach_filter(fd, drop_all, 1, err);
+    const int r = attach_filter(fd, drop_all_filter, 1, err);
     if (r < 0)
         return r;
     if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, iface->interface, (socklen_t)length_bytes) < 0)
@@ -85,7 +87,7 @@ static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *
  * Discards packets that arrived before the drop-all filter was attached, then installs the filter
  * that accepts adverts.
  */
-static int start_receiving(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
+static int start_receiving(int fd, uint8_t family, const struct vrrp_filter_vrid_set *vrids,
                            struct err *err)
 {
     uint8_t byte;
@@ -107,10 +109,10 @@ static int join_multicast_group(int fd, const struct vrrp_socket_iface *iface, s
     return 0;
 }
 
-int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
-                             const struct vrrp_filter_vrids *vrids, struct err *err)
+int vrrp_socket_open_for_receiving(const struct vrrp_socket_iface *iface,
+                                   const struct vrrp_filter_vrid_set *vrids, struct err *err)
 {
-    static const struct option options[] = {
+    static const struct socket_option options[] = {
         {SOL_SOCKET, SO_TIMESTAMPNS, 1, "SO_TIMESTAMPNS"},
         {SOL_SOCKET, SO_RCVBUF, VRRP_SOCKET_RCVBUF_BYTES, "SO_RCVBUF"},
         {IPPROTO_IP, IP_MULTICAST_ALL, 0, "IP_MULTICAST_ALL"},
@@ -145,10 +147,10 @@ static int set_multicast_interface(int fd, const struct vrrp_socket_iface *iface
     return r < 0 ? err_set_from_errno(err, "cannot send multicast on %s", iface->interface) : 0;
 }
 
-int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct address *source,
-                          struct err *err)
+int vrrp_socket_open_for_sending(const struct vrrp_socket_iface *iface,
+                                 const struct address *source, struct err *err)
 {
-    static const struct option options[] = {
+    static const struct socket_option options[] = {
         {IPPROTO_IP, IP_MULTICAST_ALL, 0, "IP_MULTICAST_ALL"},
         {IPPROTO_IP, IP_MULTICAST_LOOP, 0, "IP_MULTICAST_LOOP"},
         {IPPROTO_IP, IP_MULTICAST_TTL, VRRP_PACKET_TTL, "IP_MULTICAST_TTL"},
@@ -170,10 +172,10 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
      * IPV6_FREEBIND allows a link-local source address that belongs to another interface, which
      * bind() would otherwise reject.
      */
-    static const struct option freebind_options[] = {
+    static const struct socket_option freebind_options[] = {
         {IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"}, {0}};
-    struct sockaddr_storage from;
-    const socklen_t from_bytes = address_to_sockaddr(source, 0, iface->ifindex, &from);
+    struct sockaddr_storage source_sockaddr;
+    const socklen_t source_bytes = address_to_sockaddr(source, 0, iface->ifindex, &source_sockaddr);
     char text[ADDRESS_TEXT_BYTES];
     CLEANUP(cleanup_close)
     int fd = open_on_interface(iface, err);
@@ -181,21 +183,21 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
     if (fd < 0)
         return fd;
     int r = set_options(fd, iface->family, options, err);
-    if (r == 0 && iface->nonlocal_source)
+    if (r == 0 && iface->is_source_on_other_iface)
         r = set_options(fd, iface->family, freebind_options, err);
     if (r == 0)
         r = set_multicast_interface(fd, iface, err);
     if (r < 0)
         return r;
     /* bind() fails while the address is tentative (RFC 4862 section 5.4). */
-    if (bind(fd, (const struct sockaddr *)&from, from_bytes) < 0)
+    if (bind(fd, (const struct sockaddr *)&source_sockaddr, source_bytes) < 0)
         return err_set_from_errno(err, "cannot send from %s", address_format_host(source, text));
     return cleanup_take_fd(&fd);
 }
 
 void vrrp_socket_limit_send_queue(int fd, unsigned router_count)
 {
-    const int buffer_bytes = SEND_BUFFER_BYTES * (int)router_count;
+    const int buffer_bytes = SEND_BUFFER_BYTES_PER_ROUTER * (int)router_count;
 
     /* The kernel clamps a value that is too large. */
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes));
@@ -205,9 +207,9 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
                                   const struct address *source)
 {
     const struct address group = vrrp_packet_multicast_group(source->family);
-    struct sockaddr_storage from, to;
-    const socklen_t from_bytes = address_to_sockaddr(source, 0, iface->ifindex, &from);
-    const socklen_t to_bytes = address_to_sockaddr(&group, 0, iface->ifindex, &to);
+    struct sockaddr_storage source_sockaddr, group_sockaddr;
+    const socklen_t source_bytes = address_to_sockaddr(source, 0, iface->ifindex, &source_sockaddr);
+    const socklen_t group_bytes = address_to_sockaddr(&group, 0, iface->ifindex, &group_sockaddr);
     struct err err;
     CLEANUP(cleanup_close)
     int fd = open_on_interface(iface, &err);
@@ -218,8 +220,8 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
      */
     if (fd < 0)
         return true;
-    return bind(fd, (const struct sockaddr *)&from, from_bytes) == 0 &&
-           connect(fd, (const struct sockaddr *)&to, to_bytes) == 0;
+    return bind(fd, (const struct sockaddr *)&source_sockaddr, source_bytes) == 0 &&
+           connect(fd, (const struct sockaddr *)&group_sockaddr, group_bytes) == 0;
 }
 
 bool vrrp_socket_can_set_mark(int fd)
@@ -249,15 +251,14 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
  * its level, type and data size. Returns false if the message is missing.
  */
 static bool read_control_message(struct vrrp_socket_batch *batch, int slot,
-                                 const struct option *cmsg_spec, void *ret_value)
+                                 const struct socket_option *cmsg_spec, void *ret_value)
 {
     struct msghdr *header = &batch->headers[slot].msg_hdr;
 
-    for (struct cmsghdr *control = CMSG_FIRSTHDR(header); control;
-         control = CMSG_NXTHDR(header, control))
-        if (control->cmsg_level == cmsg_spec->level && control->cmsg_type == cmsg_spec->name &&
-            control->cmsg_len >= CMSG_LEN((size_t)cmsg_spec->value)) {
-            memcpy(ret_value, CMSG_DATA(control), (size_t)cmsg_spec->value);
+    for (struct cmsghdr *cmsg = CMSG_FIRSTHDR(header); cmsg; cmsg = CMSG_NXTHDR(header, cmsg))
+        if (cmsg->cmsg_level == cmsg_spec->level && cmsg->cmsg_type == cmsg_spec->name &&
+            cmsg->cmsg_len >= CMSG_LEN((size_t)cmsg_spec->value)) {
+            memcpy(ret_value, CMSG_DATA(cmsg), (size_t)cmsg_spec->value);
             return true;
         }
     return false;
@@ -265,8 +266,8 @@ static bool read_control_message(struct vrrp_socket_batch *batch, int slot,
 
 int64_t vrrp_socket_timestamp_ns(struct vrrp_socket_batch *batch, int slot)
 {
-    static const struct option cmsg_spec = {SOL_SOCKET, SCM_TIMESTAMPNS, sizeof(struct timespec),
-                                            ""};
+    static const struct socket_option cmsg_spec = {SOL_SOCKET, SCM_TIMESTAMPNS,
+                                                   sizeof(struct timespec), ""};
     struct timespec timestamp;
 
     if (!read_control_message(batch, slot, &cmsg_spec, &timestamp))
@@ -278,9 +279,10 @@ enum vrrp_drop_reason vrrp_socket_extract_datagram(struct vrrp_socket_batch *bat
                                                    uint8_t family,
                                                    struct vrrp_datagram *ret_datagram)
 {
-    static const struct option hop_limit_option = {IPPROTO_IPV6, IPV6_HOPLIMIT, sizeof(int), ""};
-    static const struct option pktinfo_option = {IPPROTO_IPV6, IPV6_PKTINFO,
-                                                 sizeof(struct in6_pktinfo), ""};
+    static const struct socket_option hop_limit_option = {IPPROTO_IPV6, IPV6_HOPLIMIT, sizeof(int),
+                                                          ""};
+    static const struct socket_option pktinfo_option = {IPPROTO_IPV6, IPV6_PKTINFO,
+                                                        sizeof(struct in6_pktinfo), ""};
     struct in6_pktinfo pktinfo;
     int hop_limit;
 

@@ -55,25 +55,25 @@ struct vrrp_socket_iface {
     const char *interface;
     unsigned ifindex;
     uint8_t family;
-    bool nonlocal_source; /* The source address belongs to another interface. */
+    bool is_source_on_other_iface; /* The source address belongs to another interface. */
 };
 
 /*
  * Opens a socket that receives multicast and unicast adverts for `vrids`. Returns the descriptor,
  * which the caller closes, or a negative errno and `err`.
  */
-int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
-                             const struct vrrp_filter_vrids *vrids, struct err *err);
+int vrrp_socket_open_for_receiving(const struct vrrp_socket_iface *iface,
+                                   const struct vrrp_filter_vrid_set *vrids, struct err *err);
 
 /* Replaces the set of VRIDs that the socket receives. Returns 0, or a negative errno and `err`. */
-int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
+int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrid_set *vrids,
                            struct err *err);
 
 /*
  * Opens a send-only socket bound to `source`, which must be a non-tentative address of this host.
  */
-int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct address *source,
-                          struct err *err);
+int vrrp_socket_open_for_sending(const struct vrrp_socket_iface *iface,
+                                 const struct address *source, struct err *err);
 
 /*
  * Limits the socket's send queue to a few packets for each of the `router_count` routers that use

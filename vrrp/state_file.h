@@ -47,16 +47,16 @@ void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime
 void vrrp_state_file_record_inactive(struct vrrp_state_file *file);
 
 /* Records that the router is waiting to join its group, until another state is recorded. */
-void vrrp_state_file_record_waiting(struct vrrp_state_file *file);
+void vrrp_state_file_record_waiting_to_join(struct vrrp_state_file *file);
 bool vrrp_state_file_is_waiting_to_join(const struct vrrp_state_file *file);
 
 /*
  * Store and load the compatibility quirks learned from the peers' adverts. The quirks are all zero
  * until they are first stored.
  */
-void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
-                                   const struct vrrp_peer_quirks *quirks);
-struct vrrp_peer_quirks vrrp_state_file_read_quirks(const struct vrrp_state_file *file);
+void vrrp_state_file_record_peer_quirks(struct vrrp_state_file *file,
+                                        const struct vrrp_peer_quirks *quirks);
+struct vrrp_peer_quirks vrrp_state_file_read_peer_quirks(const struct vrrp_state_file *file);
 
 /* Whether the router was Active and sent an advert less than `max_age_ns` ago. */
 bool vrrp_state_file_has_recent_advert(const struct vrrp_state_file *file, int64_t max_age_ns,

@@ -116,7 +116,7 @@ static void warn_if_vip_in_use(const struct settings *settings,
 
     for (size_t i = 0; i < settings->router_count && i < MAX_VIPS_CHECKED_FOR_CONFLICT && !address;
          i++) {
-        address = vrrp_params_client_address(&settings->routers[i].params);
+        address = vrrp_params_client_facing_address(&settings->routers[i].params);
         address = is_address_used_by_other_host(settings, host, address) ? address : NULL;
     }
     if (address && !is_any_peer_listening(settings))

@@ -405,7 +405,7 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
     node->is_reachable = state->is_reachable;
     node->is_shutting_down = state->is_shutting_down;
     node->last_seen_at = (struct monotime){state->last_heartbeat_ns};
-    node->reachability_changed_at = (struct monotime){state->reachable_changed_ns};
+    node->reachability_changed_at = (struct monotime){state->reachability_changed_ns};
     node->vrrp_state = get_peer_vrrp_state(core, state);
     if (reachability_changed && (node->is_reachable || state->last_heartbeat_ns != 0))
         log_node_reachability(core, node, state->is_shutting_down, now);

@@ -39,7 +39,7 @@ static struct vrrp_goal build_router_desired_state(const struct core *core,
         .may_be_active = verdict->may_become_active,
         .is_handing_over = verdict->should_hand_over,
         .is_handover_target = verdict->is_successor,
-        .orphan_grace_ns = core->world.settings->policy.supervisor_loss_grace_ns,
+        .reghad_loss_grace_ns = core->world.settings->policy.supervisor_loss_grace_ns,
     };
 
     goal.params.preempt = goal.params.preempt && core_preempt_uses_plain_vrrp(core, router);

@@ -116,9 +116,9 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
     if (!router || transition->from_state >= VRRP_STATE_COUNT ||
         transition->to_state >= VRRP_STATE_COUNT || transition->reason >= VRRP_REASON_COUNT)
         return;
-    if (transition->at_ns <= router->last_transition_ns)
+    if (transition->occurred_at_ns <= router->last_transition_ns)
         return; /* regha-vrrp has sent this transition again after reconnecting. */
-    router->last_transition_ns = transition->at_ns;
+    router->last_transition_ns = transition->occurred_at_ns;
     router->last_transition_reason = transition->reason;
     router->previous_active_seen_ns =
         transition->to_state == VRRP_ACTIVE ? transition->last_advert_ns : 0;
@@ -126,7 +126,7 @@ static void handle_vrrp_transition(struct core *core, const struct vrrp_transiti
     const struct journal_entry entry = {WORLD_EVENT_ROUTER, LOG_LEVEL_INFO, transition->name,
                                         vrrp_message_state_name(transition->from_state),
                                         vrrp_message_state_name(transition->to_state)};
-    journal_add(&core->world, (struct monotime){transition->at_ns}, &entry, "%s",
+    journal_add(&core->world, (struct monotime){transition->occurred_at_ns}, &entry, "%s",
                 vrrp_message_reason_name(transition->reason));
 }
 

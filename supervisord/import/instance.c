@@ -193,10 +193,10 @@ static void handle_priority(struct import_source_file *source,
                              "100: it must be 1 to 255, and keepalived takes its default instead");
         router->original_priority = priority = PRIORITY_DEFAULT;
     }
-    if (priority < VRRP_PRIORITY_MIN) {
+    if (priority < VRRP_PRIORITY_HEALTHY_MIN) {
         import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
                              "9: lower ones say that a node is degraded");
-        priority = VRRP_PRIORITY_MIN;
+        priority = VRRP_PRIORITY_HEALTHY_MIN;
     }
     import_model_set_value(&router->priority, import_model_format_number(source->arena, priority),
                            statement->loc);

@@ -239,7 +239,7 @@ static void write_registry_port(const struct settings *settings,
         const struct vrrp_params *params = &settings->routers[i].params;
         if (strcmp(params->name, registry->router_name) == 0)
             fprintf(out, "TCP %-6s clients to %s: registry %s\n", colon + 1,
-                    address_format_host(vrrp_params_client_address(params), text),
+                    address_format_host(vrrp_params_client_facing_address(params), text),
                     registry->params.name);
     }
 }

@@ -31,7 +31,7 @@ static void copy_answers_from_settings(const struct settings *settings,
         snprintf(node->name, sizeof(node->name), "%s", settings->nodes[i].name);
         address_format_host(&settings->nodes[i].address, node->address);
     }
-    address_format_host(vrrp_params_client_address(router), answers->virtual_address);
+    address_format_host(vrrp_params_client_facing_address(router), answers->virtual_address);
     snprintf(answers->vrid, sizeof(answers->vrid), "%u", router->vrid);
 }
 

@@ -47,7 +47,7 @@ struct world_node {
      * Rejected heartbeats from this node, by reason. The local node's entry counts those from
      * unknown senders.
      */
-    uint64_t rejected_heartbeat_counts[VRRP_HEARTBEAT_DROP_COUNT];
+    uint64_t rejected_heartbeat_counts[VRRP_HEARTBEAT_DROP_REASON_COUNT];
     /*
      * When the last heartbeat with a different cluster key arrived from this node; 0 means never.
      */

@@ -60,7 +60,8 @@ bool world_is_address_conflict_persistent(const struct world_router *router,
                                           const struct address *address, struct monotime now)
 {
     const struct world_address_conflict *conflict = find_conflict(router, address);
-    const int64_t window_ns = ADDRESS_CONFLICT_REPEAT_WINDOW_NS + router->settings.params.guard_ns;
+    const int64_t window_ns =
+        ADDRESS_CONFLICT_REPEAT_WINDOW_NS + router->settings.params.fencing_timeout_ns;
 
     return conflict && conflict->previous_report_ns != 0 &&
            conflict->last_report.detected_ns - conflict->previous_report_ns < window_ns &&

@@ -16,7 +16,7 @@ static void check_round_trip(const struct vrrp_packet_input *input)
     struct vrrp_params sender = input->params;
     struct vrrp_datagram reencoded = input->datagram;
     struct vrrp_advert decoded_again;
-    uint8_t bytes[VRRP_PACKET_BYTES];
+    uint8_t bytes[VRRP_PACKET_BYTES_MAX];
 
     sender.source = input->datagram.source;
     sender.advert_interval_ns = packet->advert_interval_ns;
@@ -24,7 +24,7 @@ static void check_round_trip(const struct vrrp_packet_input *input)
     reencoded.length_bytes = vrrp_packet_encode(&sender, packet, &reencoded.destination, bytes);
     assert(vrrp_packet_decode(&reencoded, &input->params, &decoded_again) == VRRP_ACCEPTED);
     assert(decoded_again.priority == packet->priority &&
-           decoded_again.checksum == packet->checksum);
+           decoded_again.checksum_form == packet->checksum_form);
     assert(decoded_again.advert_interval_ns == packet->advert_interval_ns);
 }
 

@@ -71,7 +71,7 @@ static inline void vrrp_packet_input_fix_checksum(struct vrrp_datagram *datagram
     if (length < INPUT_CHECKSUM_OFFSET + 2)
         return;
     if (message[0] >> 4 == 3) {
-        sum = VRRP_PACKET_PROTOCOL + (uint32_t)length;
+        sum = VRRP_PACKET_IP_PROTOCOL + (uint32_t)length;
         for (size_t i = 0; i < address_length; i++)
             sum += (uint32_t)(datagram->source.bytes[i] + datagram->destination.bytes[i])
                    << (i % 2 ? 0 : 8);

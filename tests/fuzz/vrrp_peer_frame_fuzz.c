@@ -20,16 +20,17 @@ static enum vrrp_heartbeat_drop validate_frame(struct vrrp_peer *peer,
     bool reply;
     const enum vrrp_heartbeat_drop drop = vrrp_heartbeat_validate(peer, frame, &self, now, &reply);
 
-    assert(drop < VRRP_HEARTBEAT_DROP_COUNT);
+    assert(drop < VRRP_HEARTBEAT_DROP_REASON_COUNT);
     if (drop == VRRP_HEARTBEAT_ACCEPTED) {
-        assert(frame->receiver_incarnation == self.incarnation &&
-               peer->incarnation == frame->sender_incarnation);
+        assert(frame->receiver_instance_id == self.process_instance_id &&
+               peer->process_instance_id == frame->sender_instance_id);
         assert(frame->is_shutting_down || peer->liveness.heartbeat_interval_ns > 0);
         assert(frame->is_shutting_down || peer->liveness.heartbeat_timeout_ns >= 700 * NS_PER_MS);
         assert(peer->liveness.heartbeat_timeout_ns <= 35 * NS_PER_S);
         return drop;
     }
-    assert(peer->incarnation == before.incarnation && peer->last_sequence == before.last_sequence);
+    assert(peer->process_instance_id == before.process_instance_id &&
+           peer->last_sequence == before.last_sequence);
     assert(peer->liveness.last_heartbeat_at.ns == before.liveness.last_heartbeat_at.ns &&
            peer->last_seen_at.ns == before.last_seen_at.ns);
     return drop;
@@ -37,9 +38,9 @@ static enum vrrp_heartbeat_drop validate_frame(struct vrrp_peer *peer,
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
+    struct vrrp_peer peer = {.process_instance_id = 2, .last_sequence = 7};
     struct vrrp_heartbeat frame;
-    uint8_t reencoded[VRRP_HEARTBEAT_ENCODED_BYTES];
+    uint8_t reencoded[VRRP_HEARTBEAT_ENCODED_BYTES_MAX];
     int accepted = 0;
 
     if (vrrp_heartbeat_decode(bytes, size, &frame) != VRRP_HEARTBEAT_ACCEPTED)

@@ -138,7 +138,7 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->address_status.address_count = 1;
     router->address_status.addresses[0] = parse_address(vip);
     router->address_status.is_converged = router->address_status.has_self_fencing = true;
-    router->settings.params.guard_ns = 300 * NS_PER_MS;
+    router->settings.params.fencing_timeout_ns = 300 * NS_PER_MS;
     router->settings.params.advert_interval_ns = 100 * NS_PER_MS;
     router->address_status.converged_ns = AGO(192).ns;
 }

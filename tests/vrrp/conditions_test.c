@@ -15,23 +15,23 @@ static void test_merges_group_conditions(void **state)
     const struct vrrp_election_conditions healthy = {.advert_interval_ns = SECOND,
                                                      .priority = 100,
                                                      .preempt_mode = true,
-                                                     .is_candidate = true,
+                                                     .is_allowed_to_be_active = true,
                                                      .is_regha_net_ready = true};
     struct vrrp_election_conditions other = healthy;
 
     (void)state;
-    other.is_candidate = false;
-    other.is_graceful_handover = true;
+    other.is_allowed_to_be_active = false;
+    other.should_hand_over_gracefully = true;
     other.priority = 5;
     struct vrrp_election_conditions merged = vrrp_conditions_merge(&healthy, &other);
-    assert_true(!merged.is_candidate && merged.is_graceful_handover && merged.priority == 5 &&
-                !merged.is_handover_target);
-    other.is_graceful_handover = false;
-    assert_false(vrrp_conditions_merge(&other, &healthy).is_graceful_handover);
+    assert_true(!merged.is_allowed_to_be_active && merged.should_hand_over_gracefully &&
+                merged.priority == 5 && !merged.is_handover_target);
+    other.should_hand_over_gracefully = false;
+    assert_false(vrrp_conditions_merge(&other, &healthy).should_hand_over_gracefully);
     other = healthy;
     other.is_handover_target = true;
     merged = vrrp_conditions_merge(&healthy, &other);
-    assert_true(merged.is_candidate && merged.is_handover_target && merged.preempt_mode);
+    assert_true(merged.is_allowed_to_be_active && merged.is_handover_target && merged.preempt_mode);
 }
 
 /*

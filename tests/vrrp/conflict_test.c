@@ -52,7 +52,7 @@ static const struct row rows[] = {
     {"but after them", 300 * MS, {5000, 16100, NEVER}, NO_CHANGE, true, 20000, 2},
 };
 
-static void apply_watch_change(struct vrrp_conflict_address_location *watch_state,
+static void apply_watch_change(struct vrrp_conflict_address_ownership *watch_state,
                                const struct row *row, int64_t at_ms)
 {
     if (at_ms != row->changes_ms)
@@ -67,7 +67,7 @@ static void counts_claims_only_in_steady_state(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct vrrp_conflict_address_location watch_state = {
+        struct vrrp_conflict_address_ownership watch_state = {
             true, true, {NS_PER_S}, rows[i].guard_ns};
         struct vrrp_conflict conflict = {0};
         size_t claimed = 0;
@@ -81,7 +81,7 @@ static void counts_claims_only_in_steady_state(void **state)
                 vrrp_conflict_record_claim(&conflict, &watch_state, &claim, now, now);
                 claimed++;
             }
-            reported += vrrp_conflict_evaluate(&conflict, &watch_state, now);
+            reported += vrrp_conflict_evaluate_claim(&conflict, &watch_state, now);
         }
         if (conflict.count != rows[i].count || reported != rows[i].count)
             fail_msg("%s: %lu times, told %lu", rows[i].description, (unsigned long)conflict.count,
@@ -92,7 +92,7 @@ static void counts_claims_only_in_steady_state(void **state)
 static void ignores_claims_for_unwatched_address(void **state)
 {
     static const struct vrrp_address_claim claim;
-    const struct vrrp_conflict_address_location watch_state = {.changed_at = {NS_PER_S}};
+    const struct vrrp_conflict_address_ownership watch_state = {.changed_at = {NS_PER_S}};
     const struct monotime now = {5 * NS_PER_S};
     struct vrrp_conflict conflict = {0};
 
@@ -105,7 +105,7 @@ static void ignores_claims_for_unwatched_address(void **state)
 static void assumes_earliest_possible_claim_time(void **state)
 {
     static const struct vrrp_address_claim claim;
-    const struct vrrp_conflict_address_location watch_state = {true, true, {NS_PER_S}, 300 * MS};
+    const struct vrrp_conflict_address_ownership watch_state = {true, true, {NS_PER_S}, 300 * MS};
     struct vrrp_conflict conflict = {0};
 
     (void)state;
@@ -123,7 +123,7 @@ static void assumes_earliest_possible_claim_time(void **state)
  */
 static void probes_for_conflicts_periodically(void **state)
 {
-    struct vrrp_conflict_detector watch = {.location = {true, true, {NS_PER_S}, 300 * MS}};
+    struct vrrp_conflict_detector watch = {.ownership = {true, true, {NS_PER_S}, 300 * MS}};
     struct vrrp_conflict conflict = {.is_claim_pending = true, .claimed_at = {3 * NS_PER_S}};
 
     (void)state;
@@ -131,13 +131,13 @@ static void probes_for_conflicts_periodically(void **state)
     watch.last_probed_at.ns = 3 * NS_PER_S;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 63 * NS_PER_S);
     /* The addresses have returned to this node in the meantime. */
-    watch.location.changed_at.ns = 20 * NS_PER_S;
+    watch.ownership.changed_at.ns = 20 * NS_PER_S;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 22 * NS_PER_S);
-    watch.location.is_detection_enabled = false;
+    watch.ownership.is_detection_enabled = false;
     assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, MONOTIME_NEVER.ns);
-    watch.location = (struct vrrp_conflict_address_location){true, true, {NS_PER_S}, 300 * MS};
+    watch.ownership = (struct vrrp_conflict_address_ownership){true, true, {NS_PER_S}, 300 * MS};
     assert_true(
-        vrrp_conflict_evaluate(&conflict, &watch.location, (struct monotime){4 * NS_PER_S}));
+        vrrp_conflict_evaluate_claim(&conflict, &watch.ownership, (struct monotime){4 * NS_PER_S}));
     assert_int_equal(conflict.next_probe_at.ns, 14 * NS_PER_S);
 }
 

@@ -18,7 +18,7 @@ static const struct monotime start = {1000 * NS_PER_S};
 
 struct fixture {
     struct vrrp_process_context shared;
-    struct vrrp_dispatch *dispatch;
+    struct vrrp_dispatcher *dispatch;
     struct vrrp_router *router;
     struct vrrp_group *group;
     FILE *log; /* stderr is redirected to this file during the test. */
@@ -50,7 +50,7 @@ static int setup(void **state)
     fixture->router = vrrp_router_new(&fixture->shared, &goal);
     fixture->group = vrrp_group_new(&fixture->shared, monotime_now());
     vrrp_group_add_router(fixture->group, fixture->router, monotime_now());
-    vrrp_dispatch_set_router(fixture->dispatch, &goal.params, fixture->router);
+    vrrp_dispatch_register_router(fixture->dispatch, &goal.params, fixture->router);
     *state = fixture;
     return 0;
 }

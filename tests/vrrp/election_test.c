@@ -205,7 +205,7 @@ static void start_node(struct simulation *simulation, int node_index)
         .advert_interval_ns = SECOND,
         .priority = simulation->priorities[node_index],
         .preempt_mode = simulation->preempt,
-        .is_candidate = true,
+        .is_allowed_to_be_active = true,
         .is_regha_net_ready = true,
     };
 
@@ -216,9 +216,9 @@ static void start_node(struct simulation *simulation, int node_index)
             .vrid = (uint8_t)(segment + 1),
             .family = AF_INET,
             .name = names[segment],
-            .has_joined = true,
+            .has_joined_election = true,
         };
-        vrrp_election_add(&node->election, &node->members[segment]);
+        vrrp_election_add_member(&node->election, &node->members[segment]);
     }
     handle_event(simulation, node_index, &startup);
 }
@@ -266,8 +266,8 @@ static void randomize_conditions(struct simulation *simulation, int node_index)
         .conditions = simulation->nodes[node_index].election.fsm.conditions,
     };
 
-    event.conditions.is_candidate = random_below(simulation, 2);
-    event.conditions.is_graceful_handover = random_below(simulation, 2);
+    event.conditions.is_allowed_to_be_active = random_below(simulation, 2);
+    event.conditions.should_hand_over_gracefully = random_below(simulation, 2);
     event.conditions.is_handover_target = !random_below(simulation, 4);
     event.conditions.priority = priorities[random_below(simulation, 4)];
     handle_event(simulation, node_index, &event);
@@ -311,8 +311,8 @@ static void repair_all_faults(struct simulation *simulation)
             .conditions = simulation->nodes[i].election.fsm.conditions,
         };
         event.conditions.priority = simulation->priorities[i];
-        event.conditions.is_candidate = true;
-        event.conditions.is_graceful_handover = event.conditions.is_handover_target = false;
+        event.conditions.is_allowed_to_be_active = true;
+        event.conditions.should_hand_over_gracefully = event.conditions.is_handover_target = false;
         if (simulation->nodes[i].dead)
             start_node(simulation, i);
         else
@@ -445,17 +445,17 @@ static void test_reports_segment_without_active_router(void **state)
     for (int second = 0; second < 20; second++) {
         const struct vrrp_advert advert = make_advert(9, 200, simulation->now);
         assert_true(second > 7 ||
-                    !vrrp_election_find_silent_member(&node->election, simulation->now));
+                    !vrrp_election_find_member_without_adverts(&node->election, simulation->now));
         apply_actions(simulation, 0,
                       vrrp_election_handle_advert(&node->election, &node->members[1], &advert,
                                                   simulation->now));
         run_for(simulation, SECOND, 0, 0);
     }
-    assert_ptr_equal(vrrp_election_find_silent_member(&node->election, simulation->now),
+    assert_ptr_equal(vrrp_election_find_member_without_adverts(&node->election, simulation->now),
                      &node->members[0]);
     /* A member that has just joined cannot have received adverts yet. */
     node->members[0].joined_at = simulation->now;
-    assert_null(vrrp_election_find_silent_member(&node->election, simulation->now));
+    assert_null(vrrp_election_find_member_without_adverts(&node->election, simulation->now));
 }
 
 /*
@@ -470,10 +470,10 @@ static void test_accepts_resignation_on_any_segment(void **state)
 
     (void)state;
     (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
-    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
+    assert_int_equal(node->election.fsm.backup_timeout_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     advert.sender = node->members[1].active_router_address;
     (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
-    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_SKEW_TIME);
+    assert_int_equal(node->election.fsm.backup_timeout_kind, VRRP_WAIT_SKEW_TIME);
 }
 
 int main(void)

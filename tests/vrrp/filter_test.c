@@ -42,7 +42,8 @@ static int teardown(void **state)
     return 0;
 }
 
-static void attach(struct fixture *fixture, uint8_t family, const struct vrrp_filter_vrids *vrids)
+static void attach(struct fixture *fixture, uint8_t family,
+                   const struct vrrp_filter_vrid_set *vrids)
 {
     struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX];
     const struct sock_fprog attached = {vrrp_filter_build_for_vrids(vrids, family, program),
@@ -84,7 +85,7 @@ static void test_own_vrids_always_pass(void **state)
 {
     for (size_t i = 0; i < ROWS; i++)
         for (unsigned vrid = 0; vrid < VRRP_FILTER_VRID_COUNT; vrid++) {
-            struct vrrp_filter_vrids vrids = {{0}};
+            struct vrrp_filter_vrid_set vrids = {{0}};
 
             vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
             attach(*state, rows[i].family, &vrids);
@@ -98,7 +99,7 @@ static void test_own_vrids_always_pass(void **state)
 static void test_foreign_vrids_are_sampled(void **state)
 {
     for (size_t i = 0; i < ROWS; i++) {
-        struct vrrp_filter_vrids vrids = {{0}};
+        struct vrrp_filter_vrid_set vrids = {{0}};
         unsigned passed = 0;
 
         for (unsigned vrid = 0; vrid < VRRP_FILTER_VRID_COUNT; vrid += 2)
@@ -108,14 +109,14 @@ static void test_foreign_vrids_are_sampled(void **state)
             for (unsigned vrid = 1; vrid < VRRP_FILTER_VRID_COUNT; vrid += 2)
                 passed += passes(*state, rows[i].header, 12, (uint8_t)vrid);
         /* 128 of 2048 packets are expected; the range is too wide to fail by chance. */
-        assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE_ONE_IN / 3,
-                        2048 / VRRP_FILTER_SAMPLE_ONE_IN * 3);
+        assert_in_range(passed, 2048 / VRRP_FILTER_OTHER_VRID_SAMPLE_ONE_IN / 3,
+                        2048 / VRRP_FILTER_OTHER_VRID_SAMPLE_ONE_IN * 3);
     }
 }
 
 static void test_too_short_passes_to_be_counted(void **state)
 {
-    const struct vrrp_filter_vrids none = {{0}};
+    const struct vrrp_filter_vrid_set none = {{0}};
 
     for (size_t i = 0; i < ROWS; i++)
         for (size_t length = rows[i].header > 0 ? 0 : 1; length < 2; length++) {

@@ -87,9 +87,9 @@ static void test_adverts_match_golden_frames(void **state)
     for (size_t i = 0; i < CASE_COUNT; i++) {
         const struct vrrp_params params = params_of(i);
         const struct vrrp_advert advert = {.priority = cases[i].priority,
-                                           .checksum = cases[i].checksum};
+                                           .checksum_form = cases[i].checksum};
         const struct address group = vrrp_packet_multicast_group(cases[i].family);
-        uint8_t expected[PACKETS_BYTES], got[VRRP_PACKET_BYTES];
+        uint8_t expected[PACKETS_BYTES], got[VRRP_PACKET_BYTES_MAX];
         const size_t length = read_frame(cases[i].name, expected);
 
         if (vrrp_packet_encode(&params, &advert, &group, got) != length ||

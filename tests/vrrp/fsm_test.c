@@ -44,7 +44,7 @@ static const struct vrrp_election_conditions default_conditions = {
     .advert_interval_ns = SECOND,
     .priority = 100,
     .preempt_mode = true,
-    .is_candidate = true,
+    .is_allowed_to_be_active = true,
     .is_regha_net_ready = true,
 };
 
@@ -96,7 +96,7 @@ struct row {
     }
 #define STARTUP(resume_)                                                                           \
     {                                                                                              \
-        .kind = VRRP_EVENT_STARTUP, .should_resume_active = (resume_)                              \
+        .kind = VRRP_EVENT_STARTUP, .should_resume_as_active = (resume_)                           \
     }
 #define SHUTDOWN(why)                                                                              \
     {                                                                                              \
@@ -109,7 +109,7 @@ struct row {
         .conditions = {.advert_interval_ns = interval_ns,                                          \
                        .priority = priority_,                                                      \
                        .preempt_mode = true,                                                       \
-                       .is_candidate = candidate_,                                                 \
+                       .is_allowed_to_be_active = candidate_,                                      \
                        .is_regha_net_ready = kernel},                                              \
     }
 
@@ -120,7 +120,7 @@ struct row {
             .priority = 100,                                                                       \
             .preempt_mode = true,                                                                  \
             .is_regha_net_ready = true,                                                            \
-            .is_graceful_handover = true                                                           \
+            .should_hand_over_gracefully = true                                                    \
         }                                                                                          \
     }
 #define KERNEL_FAILS                                                                               \
@@ -129,8 +129,8 @@ struct row {
             .advert_interval_ns = SECOND,                                                          \
             .priority = 100,                                                                       \
             .preempt_mode = true,                                                                  \
-            .is_candidate = true,                                                                  \
-            .has_address_failure = true                                                            \
+            .is_allowed_to_be_active = true,                                                       \
+            .has_failed_to_add_addresses = true                                                    \
         }                                                                                          \
     }
 #define RELEASED                                                                                   \
@@ -142,13 +142,13 @@ static const struct row rows[] = {
     {"6.4.1 startup: listen, without addresses", VRRP_INITIALIZE, DEFAULT, STARTUP(false),
      VRRP_BACKUP, VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_STARTUP},
     {"restart within the rule: go on, advert first", VRRP_INITIALIZE, DEFAULT, STARTUP(true),
-     VRRP_ACTIVE, VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES, SECOND, VRRP_REASON_RESUMED},
+     VRRP_ACTIVE, VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES, SECOND, VRRP_REASON_RESUMED_AFTER_RESTART},
     {"restart, no candidate any more: listen", VRRP_INITIALIZE, NOT_CANDIDATE, STARTUP(true),
      VRRP_BACKUP, VRRP_REMOVE_ADDRESSES, DOWN_NS, VRRP_REASON_STARTUP},
     {"a link that may not forward yet: listen for longer", VRRP_INITIALIZE, NEW_LINK,
      STARTUP(false), VRRP_BACKUP, VRRP_REMOVE_ADDRESSES, 5 * SECOND + DOWN_NS, VRRP_REASON_STARTUP},
     {"restart on such a link: go on", VRRP_INITIALIZE, NEW_LINK, STARTUP(true), VRRP_ACTIVE,
-     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES, SECOND, VRRP_REASON_RESUMED},
+     VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES, SECOND, VRRP_REASON_RESUMED_AFTER_RESTART},
     {"the owner, too, listens there", VRRP_INITIALIZE, OWNER_ON_NEW_LINK, STARTUP(false),
      VRRP_BACKUP, VRRP_REMOVE_ADDRESSES, 8 * SECOND + SECOND / 256, VRRP_REASON_STARTUP},
     {"an Active is heard there: it forwards", VRRP_BACKUP, NEW_LINK, ADVERT(200, false),
@@ -285,7 +285,7 @@ static const struct row rows[] = {
      NO_CHANGE, 0},
     {"named: the Active resigned: at once", VRRP_BACKUP, SUCCESSOR, ADVERT(0, false), VRRP_ACTIVE,
      VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES, SECOND,
-     VRRP_REASON_HANDED_OVER},
+     VRRP_REASON_PLANNED_HANDOVER},
     {"named: somebody else resigned: nothing", VRRP_BACKUP, SUCCESSOR,
      ADVERT_OF(OTHER_ROUTER, 0, false), VRRP_BACKUP, 0, NO_CHANGE, 0},
     {"named: the Active advertises: follow", VRRP_BACKUP, SUCCESSOR, ADVERT(50, false), VRRP_BACKUP,
@@ -304,18 +304,18 @@ static struct vrrp_fsm make_fsm(enum vrrp_state state, enum variant variant)
 
     conditions.preempt_mode = variant != NO_PREEMPT && variant != DEGRADED &&
                               variant != SUCCESSOR && !is_owner && variant != VERSION_2_NO_PREEMPT;
-    conditions.is_candidate = variant != NOT_CANDIDATE && variant != SUCCESSOR_DRAINED &&
-                              variant != YIELDING && variant != OWNER_DRAINED;
+    conditions.is_allowed_to_be_active = variant != NOT_CANDIDATE && variant != SUCCESSOR_DRAINED &&
+                                         variant != YIELDING && variant != OWNER_DRAINED;
     conditions.is_regha_net_ready = variant != KERNEL_NOT_READY;
-    conditions.has_address_failure = variant == KERNEL_FAILED;
+    conditions.has_failed_to_add_addresses = variant == KERNEL_FAILED;
     if (variant == NEW_LINK || variant == OWNER_ON_NEW_LINK)
         conditions.link_up_delay_ns = 5 * SECOND;
     conditions.is_handover_target = variant == SUCCESSOR || variant == SUCCESSOR_DRAINED;
-    conditions.is_graceful_handover = variant == YIELDING;
+    conditions.should_hand_over_gracefully = variant == YIELDING;
     if (variant == DEGRADED)
         conditions.priority = 5;
     if (is_owner)
-        conditions.priority = VRRP_PRIORITY_OWNER;
+        conditions.priority = VRRP_PRIORITY_ADDRESS_OWNER;
     if (variant == VERSION_2 || variant == VERSION_2_NO_PREEMPT)
         conditions.version = 2;
     vrrp_fsm_init(&fsm, &conditions);
@@ -324,13 +324,13 @@ static struct vrrp_fsm make_fsm(enum vrrp_state state, enum variant variant)
         fsm.deadline = now;
     if (state == VRRP_BACKUP) {
         fsm.active_router_address = (struct address)PEER;
-        fsm.active_priority = 200;
+        fsm.active_router_priority = 200;
         fsm.takeover_reason = VRRP_REASON_ACTIVE_TIMED_OUT;
-        fsm.wait_started_at = monotime_add(now, -vrrp_fsm_active_down_interval_ns(&fsm));
+        fsm.backup_timeout_started_at = monotime_add(now, -vrrp_fsm_active_down_interval_ns(&fsm));
     }
     fsm.is_handing_over = variant == YIELDING;
     fsm.is_stepping_down = variant == CONCEDING;
-    fsm.last_sent_at = monotime_add(now, -SECOND);
+    fsm.last_advert_sent_at = monotime_add(now, -SECOND);
     return fsm;
 }
 
@@ -541,7 +541,7 @@ static void test_lowest_normal_priority_is_not_degraded(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
 
     (void)state;
-    receive_advert(&fsm, peer, VRRP_PRIORITY_MIN, now);
+    receive_advert(&fsm, peer, VRRP_PRIORITY_HEALTHY_MIN, now);
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
 }
 
@@ -644,7 +644,7 @@ static void test_replies_are_rate_limited(void **state)
 
     fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
     fsm.conditions.advert_interval_ns = NS_PER_CENTISECOND;
-    fsm.last_sent_at = now;
+    fsm.last_advert_sent_at = now;
     replies = 0;
     for (int i = 0; i < 30; i++)
         replies += receive_advert(&fsm, peer, 50, time_after(i * NS_PER_MS)) != 0;
@@ -728,7 +728,7 @@ static void test_accepts_resignation_after_startup(void **state)
     vrrp_fsm_handle_event(&fsm, &startup, now);
     receive_advert(&fsm, peer, 0, time_after(NS_PER_MS));
     assert_int_equal(fsm.deadline.ns, now.ns + NS_PER_MS + SKEW_NS);
-    assert_int_equal(fsm.resignations_ignored, 0);
+    assert_int_equal(fsm.ignored_resignation_count, 0);
 }
 
 /*
@@ -740,10 +740,10 @@ static void test_active_steps_down_after_stall(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
 
     (void)state;
-    fsm.last_sent_at = time_after(-3 * SECOND + 1);
+    fsm.last_advert_sent_at = time_after(-3 * SECOND + 1);
     assert_int_equal(fire_timer(&fsm, now), VRRP_SEND_ADVERT);
     fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
-    fsm.last_sent_at = time_after(-3 * SECOND);
+    fsm.last_advert_sent_at = time_after(-3 * SECOND);
     assert_int_equal(fire_timer(&fsm, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.reason, VRRP_REASON_PROCESS_STALLED);
@@ -769,7 +769,7 @@ static void test_steps_down_if_peer_reports_takeover(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, cases[i].preempts ? DEFAULT : NO_PREEMPT);
-        const struct vrrp_event event = {.kind = VRRP_EVENT_PEER_TOOK_OVER,
+        const struct vrrp_event event = {.kind = VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE,
                                          .last_advert_delivered_at =
                                              time_after(cases[i].followed_ns)};
 
@@ -794,7 +794,7 @@ static void test_follows_new_active_after_stall(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, NO_PREEMPT);
 
     (void)state;
-    fsm.last_sent_at = time_after(-4 * SECOND);
+    fsm.last_advert_sent_at = time_after(-4 * SECOND);
     assert_int_equal(receive_advert(&fsm, peer, 50, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
@@ -807,7 +807,7 @@ static void test_condition_change_detects_stall(void **state)
     const struct vrrp_event change = CHANGE(1, true, true, SECOND);
 
     (void)state;
-    fsm.last_sent_at = time_after(-4 * SECOND);
+    fsm.last_advert_sent_at = time_after(-4 * SECOND);
     assert_int_equal(vrrp_fsm_handle_event(&fsm, &change, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.conditions.priority, 1);
@@ -916,7 +916,7 @@ static void test_recovered_owner_waits_for_link_delay(void **state)
                                 .conditions = fsm.conditions};
 
     (void)state;
-    fsm.conditions.is_candidate = false;
+    fsm.conditions.is_allowed_to_be_active = false;
     vrrp_fsm_handle_event(&fsm, &startup, now);
     vrrp_fsm_handle_event(&fsm, &change, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + 8 * SECOND + SECOND / 256);
@@ -982,7 +982,7 @@ static void test_takeover_records_resignation_as_reason(void **state)
     receive_advert(&fsm, peer, 0, time_after(SECOND));
     assert_true(fire_timer(&fsm, time_after(SECOND + SKEW_NS)) & VRRP_SEND_ADVERT);
     assert_int_equal(fsm.reason, VRRP_REASON_PEER_RESIGNED);
-    assert_int_equal(fsm.last_received_at.ns, now.ns + SECOND);
+    assert_int_equal(fsm.last_advert_received_at.ns, now.ns + SECOND);
 }
 
 static void test_ignored_resignations_are_counted(void **state)
@@ -991,7 +991,7 @@ static void test_ignored_resignations_are_counted(void **state)
 
     (void)state;
     receive_advert(&fsm, other_router, 0, now);
-    assert_int_equal(fsm.resignations_ignored, 1);
+    assert_int_equal(fsm.ignored_resignation_count, 1);
 }
 
 int main(void)

@@ -14,7 +14,7 @@
 
 #include "base/macro.h"
 #include "base/os/process.h"
-#include "vrrp/goals.h"
+#include "vrrp/goal_server.h"
 #include "vrrp/group.h"
 #include "vrrp/net_client.h"
 
@@ -110,7 +110,7 @@ static void handle_pass_end(void *owner, struct monotime now)
 
     (void)now;
     vrrp_net_client_flush(&fixture->net);
-    vrrp_goals_report_changes(&fixture->goals);
+    vrrp_goal_server_report_changes(&fixture->goals);
     if (fixture->done && fixture->done(fixture))
         loop_stop(fixture->loop, 0);
 }
@@ -191,8 +191,8 @@ static int setup(void **state)
     assert_int_equal(vrrp_peers_init(&fixture->peers, &fixture->routers, &err), 0);
     fixture->goals.routers = &fixture->routers;
     fixture->goals.peers = &fixture->peers;
-    fixture->goals.on_applied = handle_applied;
-    assert_int_equal(vrrp_goals_open(&fixture->goals, &access, &err), 0);
+    fixture->goals.on_goals_applied = handle_applied;
+    assert_int_equal(vrrp_goal_server_open(&fixture->goals, &access, &err), 0);
     assert_int_equal(
         vrrp_net_client_open(&fixture->net, &fixture->routers, fixture->path[1], geteuid(), &err),
         0);
@@ -207,9 +207,10 @@ static int teardown(void **state)
     channel_client_close(fixture->reghad);
     vrrp_net_client_close(&fixture->net);
     channel_server_close(fixture->net_server);
-    vrrp_goals_close(&fixture->goals);
+    vrrp_goal_server_close(&fixture->goals);
     vrrp_peers_fini(&fixture->peers);
-    while (fixture->routers.first) { /* Remove the routers together with their state files. */
+    while (
+        fixture->routers.first_router) { /* Remove the routers together with their state files. */
         const struct vrrp_goal *none = NULL;
         vrrp_routers_set_goals(&fixture->routers, &none, 0, false, monotime_now());
     }
@@ -239,7 +240,7 @@ static struct vrrp_goal goal_for(uint8_t vrid)
     };
     goal.priority = 150;
     goal.may_be_active = true;
-    goal.orphan_grace_ns = 50 * NS_PER_MS;
+    goal.reghad_loss_grace_ns = 50 * NS_PER_MS;
     return goal;
 }
 
@@ -254,7 +255,7 @@ static void send_goals(struct fixture *fixture, uint8_t first, uint8_t last, boo
 
 static bool both_ready(const struct fixture *fixture)
 {
-    return fixture->snapshot_size > 0 && fixture->routers.shared.is_regha_net_ready;
+    return fixture->snapshot_size > 0 && fixture->routers.context.is_regha_net_ready;
 }
 
 static bool has_goal_set(const struct fixture *fixture)
@@ -264,17 +265,17 @@ static bool has_goal_set(const struct fixture *fixture)
 
 static bool is_orphaned(const struct fixture *fixture)
 {
-    return fixture->routers.shared.is_reghad_lost;
+    return fixture->routers.context.is_reghad_lost;
 }
 
 static bool is_reghad_connected(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.is_reghad_lost && fixture->snapshot_size > 0;
+    return !fixture->routers.context.is_reghad_lost && fixture->snapshot_size > 0;
 }
 
 static bool is_net_lost(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.is_regha_net_ready;
+    return !fixture->routers.context.is_regha_net_ready;
 }
 
 /*
@@ -325,7 +326,7 @@ static void test_applies_partial_and_full_goal_sets(void **state)
     struct fixture *fixture = *state;
 
     test_sends_nothing_before_first_goals(state);
-    const struct vrrp_router *first = fixture->routers.first;
+    const struct vrrp_router *first = fixture->routers.first_router;
 
     fixture->set_count = 0;
     send_goals(fixture, 3, 3, true); /* Add one router. */
@@ -336,12 +337,12 @@ static void test_applies_partial_and_full_goal_sets(void **state)
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
-    assert_ptr_equal(fixture->routers.first, first); /* The router was not recreated. */
+    assert_ptr_equal(fixture->routers.first_router, first); /* The router was not recreated. */
     fixture->set_count = 0;
     send_goals(fixture, 2, 1, false); /* An empty set. */
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 0);
-    assert_null(fixture->routers.first);
+    assert_null(fixture->routers.first_router);
 }
 
 /* A rename needs a full set, or regha-net would keep the address under the old name. */
@@ -350,7 +351,7 @@ static void test_rename_sends_full_goal_set(void **state)
     struct fixture *fixture = *state;
 
     test_sends_nothing_before_first_goals(state);
-    const struct vrrp_router *first = fixture->routers.first;
+    const struct vrrp_router *first = fixture->routers.first_router;
     struct vrrp_goal goal = goal_for(1);
 
     fixture->set_count = 0;
@@ -361,17 +362,17 @@ static void test_rename_sends_full_goal_set(void **state)
     assert_false(fixture->sets[0].partial);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_string_equal(fixture->sets[0].goals[0].name, "another");
-    assert_ptr_equal(fixture->routers.first, first);
+    assert_ptr_equal(fixture->routers.first_router, first);
 }
 
 static bool is_attended(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.was_reghad_recently_absent;
+    return !fixture->routers.context.was_reghad_recently_absent;
 }
 
 static bool is_unattended(const struct fixture *fixture)
 {
-    return fixture->routers.shared.was_reghad_recently_absent;
+    return fixture->routers.context.was_reghad_recently_absent;
 }
 
 static void test_lowers_priority_without_reghad(void **state)
@@ -381,7 +382,7 @@ static void test_lowers_priority_without_reghad(void **state)
     test_sends_nothing_before_first_goals(state);
     channel_client_close(fixture->reghad);
     run_until(fixture, is_orphaned);
-    assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority,
+    assert_int_equal(fixture->routers.first_router->group->election.fsm.conditions.priority,
                      VRRP_PRIORITY_WITHOUT_REGHAD);
     open_reghad(fixture);
     fixture->done = NULL;
@@ -390,11 +391,12 @@ static void test_lowers_priority_without_reghad(void **state)
     assert_true(fixture->status.is_reghad_lost); /* The snapshot reports the orphaned state. */
     send_goals(fixture, 1, 2, false);
     run_until(fixture, is_reghad_connected);
-    assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority, 150);
-    assert_true(fixture->routers.first->group->election.fsm.conditions
+    assert_int_equal(fixture->routers.first_router->group->election.fsm.conditions.priority, 150);
+    assert_true(fixture->routers.first_router->group->election.fsm.conditions
                     .is_reghad_unavailable); /* Stays set for another grace period. */
     run_until(fixture, is_attended);
-    assert_false(fixture->routers.first->group->election.fsm.conditions.is_reghad_unavailable);
+    assert_false(
+        fixture->routers.first_router->group->election.fsm.conditions.is_reghad_unavailable);
 }
 
 static void test_short_reghad_outage_does_not_orphan(void **state)
@@ -404,19 +406,20 @@ static void test_short_reghad_outage_does_not_orphan(void **state)
     test_sends_nothing_before_first_goals(state);
     channel_client_close(fixture->reghad);
     run_until(fixture, is_unattended);
-    assert_false(fixture->routers.shared.is_reghad_lost);
+    assert_false(fixture->routers.context.is_reghad_lost);
     open_reghad(fixture);
     fixture->done = NULL;
     while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
     send_goals(fixture, 1, 2, false);
     run_until(fixture, is_attended);
-    assert_false(fixture->routers.first->group->election.fsm.conditions.is_reghad_unavailable);
+    assert_false(
+        fixture->routers.first_router->group->election.fsm.conditions.is_reghad_unavailable);
 }
 
 static bool has_transition(const struct fixture *fixture)
 {
-    return fixture->routers.first->transition_count > 0;
+    return fixture->routers.first_router->transition_count > 0;
 }
 
 /* During a handover, the resignation waits until regha-net reports that the addresses are gone. */
@@ -434,7 +437,7 @@ static void test_resigns_after_addresses_are_released(void **state)
     struct fixture *fixture = *state;
 
     test_sends_nothing_before_first_goals(state);
-    struct vrrp_router *router = fixture->routers.first;
+    struct vrrp_router *router = fixture->routers.first_router;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct kernel_status status = {
             .interface = "none0",
@@ -444,13 +447,14 @@ static void test_resigns_after_addresses_are_released(void **state)
             .is_converged = rows[i].settled,
         };
 
-        router->goal.may_be_active = router->group->election.fsm.conditions.is_candidate = false;
-        router->goal.is_handing_over = router->group->election.fsm.conditions.is_graceful_handover =
-            true;
+        router->goal.may_be_active =
+            router->group->election.fsm.conditions.is_allowed_to_be_active = false;
+        router->goal.is_handing_over =
+            router->group->election.fsm.conditions.should_hand_over_gracefully = true;
         router->group->election.fsm.state = VRRP_ACTIVE;
         router->group->election.fsm.is_handing_over = true;
-        router->group->election.fsm.last_sent_at = monotime_now();
-        router->member.has_joined = true;
+        router->group->election.fsm.last_advert_sent_at = monotime_now();
+        router->election_member.has_joined_election = true;
         router->transition_count = router->reported_transition_count = 0;
         channel_broadcast(fixture->net_server, &kernel_message_status, &status);
         run_until(fixture, has_transition);

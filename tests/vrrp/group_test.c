@@ -45,9 +45,9 @@ static void make_tx_socket(struct vrrp_transmitter *tx, const struct address *so
         .ifindex = IFINDEX,
         .source = *source,
         .destination = vrrp_packet_multicast_group(AF_INET),
-        .next = tx->first,
+        .next = tx->first_socket,
     };
-    tx->first = socket;
+    tx->first_socket = socket;
 }
 
 static void put_link(struct fixture *fixture, const char *interface, bool up)
@@ -55,7 +55,7 @@ static void put_link(struct fixture *fixture, const char *interface, bool up)
     struct kernel_link link = {.ifindex = IFINDEX, .is_up = up, .ipv4 = own_address};
 
     snprintf(link.interface, sizeof(link.interface), "%s", interface);
-    assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.shared.view, &link), 0);
+    assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.context.net_cache, &link), 0);
 }
 
 static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interface,
@@ -79,7 +79,7 @@ static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interfac
     snprintf(goal->params.group, sizeof(goal->params.group), "%s", group);
     goal->priority = 150;
     goal->may_be_active = true;
-    goal->orphan_grace_ns = 10 * NS_PER_S;
+    goal->reghad_loss_grace_ns = 10 * NS_PER_S;
 }
 
 static void reload(struct fixture *fixture)
@@ -99,11 +99,11 @@ static bool can_receive(void *owner, const struct vrrp_params *params)
 static void start_routers(struct fixture *fixture, struct loop *loop)
 {
     vrrp_routers_init(&fixture->routers, loop, fixture->dir);
-    fixture->routers.shared.is_regha_net_ready = true;
-    fixture->routers.shared.drain_adverts =
+    fixture->routers.context.is_regha_net_ready = true;
+    fixture->routers.context.drain_adverts =
         NULL; /* Only the adverts that the test injects arrive. */
-    fixture->routers.shared.can_receive = can_receive;
-    fixture->routers.shared.receive_owner = fixture;
+    fixture->routers.context.can_receive = can_receive;
+    fixture->routers.context.receive_callback_owner = fixture;
     make_tx_socket(&fixture->routers.transmitter, &own_address);
     put_link(fixture, "lan", true);
     put_link(fixture, "wan", true);
@@ -112,10 +112,10 @@ static void start_routers(struct fixture *fixture, struct loop *loop)
 static void stop_routers(struct fixture *fixture)
 {
     vrrp_routers_fini(&fixture->routers);
-    while (fixture->routers.transmitter.first) {
-        struct vrrp_send_socket *socket = fixture->routers.transmitter.first;
+    while (fixture->routers.transmitter.first_socket) {
+        struct vrrp_send_socket *socket = fixture->routers.transmitter.first_socket;
 
-        fixture->routers.transmitter.first = socket->next;
+        fixture->routers.transmitter.first_socket = socket->next;
         close(socket->fd);
         free(socket);
     }
@@ -142,7 +142,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct fixture *fixture = *state;
-    struct loop *loop = fixture->routers.shared.loop;
+    struct loop *loop = fixture->routers.context.loop;
 
     fixture->count = 0;
     reload(fixture); /* Removing the routers also removes their state files. */
@@ -155,7 +155,7 @@ static int teardown(void **state)
 
 static struct vrrp_router *router_of(const struct fixture *fixture, uint8_t vrid)
 {
-    struct vrrp_router *router = fixture->routers.first;
+    struct vrrp_router *router = fixture->routers.first_router;
 
     while (router && router->params.vrid != vrid)
         router = router->next;
@@ -217,12 +217,12 @@ static void test_members_change_state_together(void **state)
 
     become_active(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
-    assert_true(router_of(fixture, 1)->kernel_goal.should_own &&
-                router_of(fixture, 2)->kernel_goal.should_own);
+    assert_true(router_of(fixture, 1)->address_goal.should_own &&
+                router_of(fixture, 2)->address_goal.should_own);
     receive_advert(fixture, 2, 200); /* Losing the election for one member loses it for all. */
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
-    assert_false(router_of(fixture, 1)->kernel_goal.should_own);
+    assert_false(router_of(fixture, 1)->address_goal.should_own);
 }
 
 static void test_new_member_joins_active_group(void **state)
@@ -235,7 +235,7 @@ static void test_new_member_joins_active_group(void **state)
     put_goal(fixture, 3, "lan", "edge");
     reload(fixture);
     assert_int_equal(state_of(fixture, 3), VRRP_ACTIVE);
-    assert_true(router_of(fixture, 3)->kernel_goal.should_own);
+    assert_true(router_of(fixture, 3)->address_goal.should_own);
     assert_int_equal(router_of(fixture, 3)->counters.adverts_sent, 1);
     assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.deadline.ns, deadline_ns);
@@ -259,7 +259,7 @@ static void test_new_member_without_link_is_ignored(void **state)
     put_goal(fixture, 3, "third", "edge");
     reload(fixture);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
-    assert_false(router_of(fixture, 3)->kernel_goal.should_own);
+    assert_false(router_of(fixture, 3)->address_goal.should_own);
     put_link(fixture, "wan", false);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
@@ -285,14 +285,15 @@ static void test_restart_remembers_unjoined_member(void **state)
     put_link(fixture, "third", false);
     put_goal(fixture, 3, "third", "edge");
     reload(fixture);
-    struct loop *loop = fixture->routers.shared.loop;
+    struct loop *loop = fixture->routers.context.loop;
     stop_routers(fixture);
     start_routers(fixture, loop);
     put_link(fixture, "third", false);
     reload(fixture);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
-    assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_RESUMED);
-    assert_false(router_of(fixture, 3)->kernel_goal.should_own);
+    assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason,
+                     VRRP_REASON_RESUMED_AFTER_RESTART);
+    assert_false(router_of(fixture, 3)->address_goal.should_own);
     put_link(fixture, "third", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
@@ -323,7 +324,7 @@ static void test_runs_degraded_with_missing_link(void **state)
     advance_time(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, VRRP_PRIORITY_DEGRADED_MAX);
-    assert_false(router_of(fixture, 2)->kernel_goal.should_own);
+    assert_false(router_of(fixture, 2)->address_goal.should_own);
     put_link(fixture, "wan", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
@@ -359,10 +360,10 @@ static void test_member_leaves_without_resigning(void **state)
     /* No resignation, because peers that are not reloaded yet would apply it to the whole group. */
     vrrp_group_stop_router(router_of(fixture, 2), VRRP_REASON_ROUTER_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
-    assert_false(router_of(fixture, 2)->kernel_goal.should_own);
+    assert_false(router_of(fixture, 2)->address_goal.should_own);
     fixture->count = 1;
     reload(fixture);
-    assert_null(fixture->routers.first->next);
+    assert_null(fixture->routers.first_router->next);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 0);
@@ -421,7 +422,7 @@ static void test_joining_backup_group_resigns(void **state)
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
-    assert_false(router_of(fixture, 1)->kernel_goal.should_own);
+    assert_false(router_of(fixture, 1)->address_goal.should_own);
     assert_int_equal(router_of(fixture, 2)->transition_count, transitions);
 }
 
@@ -436,13 +437,13 @@ static void test_joining_active_group_cancels_handover(void **state)
     fixture->goals[1].is_handing_over = true;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    assert_false(router_of(fixture, 2)->kernel_goal.should_own);
+    assert_false(router_of(fixture, 2)->address_goal.should_own);
     memcpy(fixture->goals[1].params.group, "edge", sizeof("edge"));
     fixture->goals[1].may_be_active = true;
     fixture->goals[1].is_handing_over = false;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    assert_true(router_of(fixture, 2)->kernel_goal.should_own);
+    assert_true(router_of(fixture, 2)->address_goal.should_own);
 }
 
 /* One link that is down takes down all members, and each resigns on its own link. */
@@ -458,7 +459,7 @@ static void test_link_down_resigns_all_members(void **state)
         assert_int_equal(router_of(fixture, vrid)->counters.resignations_sent, 1);
         assert_true(router_of(fixture, vrid)->has_resigned);
     }
-    assert_true(fixture->routers.shared.has_pending_resignation);
+    assert_true(fixture->routers.context.has_pending_resignation);
     put_link(fixture, "wan", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
@@ -502,7 +503,8 @@ static void put_status(struct fixture *fixture, bool present)
     memcpy(status.interface, "lan", sizeof("lan"));
     status.addresses[0] = fixture->goals[0].params.addresses[0];
     status.is_address_present[0] = present;
-    assert_int_equal(vrrp_net_cache_store_status(&fixture->routers.shared.view, &status), 0);
+    assert_int_equal(
+        vrrp_net_cache_store_address_status(&fixture->routers.context.net_cache, &status), 0);
 }
 
 static void run_seconds(struct fixture *fixture, int seconds)
@@ -522,18 +524,18 @@ static void test_resigns_only_on_long_net_outage(void **state)
     put_status(fixture, true); /* One member's addresses are enough to keep the group Active. */
     run_seconds(fixture, 10);
     for (int restart = 0; restart < 3; restart++) {
-        vrrp_net_cache_clear_statuses(&fixture->routers.shared.view);
-        fixture->routers.shared.is_regha_net_ready = false;
+        vrrp_net_cache_clear_address_statuses(&fixture->routers.context.net_cache);
+        fixture->routers.context.is_regha_net_ready = false;
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
         run_seconds(fixture, 3);
-        fixture->routers.shared.is_regha_net_ready = true;
+        fixture->routers.context.is_regha_net_ready = true;
         put_status(fixture, true);
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
         run_seconds(fixture, 1);
         assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     }
-    vrrp_net_cache_clear_statuses(&fixture->routers.shared.view);
-    fixture->routers.shared.is_regha_net_ready = false;
+    vrrp_net_cache_clear_address_statuses(&fixture->routers.context.net_cache);
+    fixture->routers.context.is_regha_net_ready = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 5);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
@@ -541,7 +543,7 @@ static void test_resigns_only_on_long_net_outage(void **state)
                      VRRP_REASON_CANNOT_ADD_ADDRESSES);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
     run_seconds(fixture, 10);
-    fixture->routers.shared.is_regha_net_ready =
+    fixture->routers.context.is_regha_net_ready =
         true; /* The node may take over again immediately. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 1);
@@ -577,7 +579,7 @@ static void test_follows_source_address_change(void **state)
     struct vrrp_router *router = router_of(fixture, 1);
     assert_true(address_is_same(&router->params.source, &own_address));
     make_tx_socket(&fixture->routers.transmitter, &other_address);
-    assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.shared.view, &link), 0);
+    assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.context.net_cache, &link), 0);
     router->is_status_dirty = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_true(address_is_same(&router->params.source, &other_address));
@@ -642,9 +644,9 @@ static void test_backs_off_on_repeated_address_failure(void **state)
     put_status(fixture, false);
     check_pause(fixture, 100, 60);
     run_seconds(fixture, 5);
-    fixture->routers.shared.is_regha_net_ready = false; /* A restarted regha-net may succeed. */
+    fixture->routers.context.is_regha_net_ready = false; /* A restarted regha-net may succeed. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    fixture->routers.shared.is_regha_net_ready = true;
+    fixture->routers.context.is_regha_net_ready = true;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     check_pause(fixture, 100, 0);
 }
@@ -679,10 +681,10 @@ static void test_peer_resignation_shortens_timer(void **state)
     struct vrrp_group *group = router_of(fixture, 1)->group;
     /* Ignored, because no Active router was followed. */
     vrrp_group_handle_peer_resignation(group, fixture->now);
-    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
+    assert_int_equal(group->election.fsm.backup_timeout_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     receive_advert(fixture, 1, 200);
     vrrp_group_handle_peer_resignation(group, fixture->now);
-    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_SKEW_TIME);
+    assert_int_equal(group->election.fsm.backup_timeout_kind, VRRP_WAIT_SKEW_TIME);
     const int64_t deadline_ns = group->timer.deadline.ns;
     assert_int_equal(deadline_ns, fixture->now.ns + vrrp_fsm_skew_ns(&group->election.fsm));
     /* The same resignation, for another member. */
@@ -786,14 +788,15 @@ static void receive_link_loss_frame(struct fixture *fixture, uint8_t priority,
     peers->goal.node_count = 3;
     for (int i = 1; i <= 2; i++) {
         peers->nodes[i].last_heartbeat.router_count = 1;
-        peers->nodes[i].last_heartbeat.sender_incarnation = peers->nodes[i].peer.incarnation = 7;
+        peers->nodes[i].last_heartbeat.sender_instance_id =
+            peers->nodes[i].peer.process_instance_id = 7;
     }
     peers->nodes[1].last_heartbeat.routers[0] =
         (struct vrrp_peer_router){1, AF_INET, VRRP_ACTIVE, priority};
     peers->nodes[2].last_heartbeat.routers[0] =
         (struct vrrp_peer_router){1, AF_INET, (uint8_t)third_node_state, 100};
-    const struct vrrp_heartbeat frame = {.sender_incarnation = 7,
-                                         .receiver_incarnation = peers->incarnation,
+    const struct vrrp_heartbeat frame = {.sender_instance_id = 7,
+                                         .receiver_instance_id = peers->process_instance_id,
                                          .sequence = 1,
                                          .router_count = 1,
                                          .routers = {{1, AF_INET, 0, 0}}};
@@ -812,12 +815,12 @@ static void test_only_active_peer_can_resign_by_frame(void **state)
     receive_advert(fixture, 1, 200);
     /* The priority differs from the followed router's. */
     receive_link_loss_frame(fixture, 150, VRRP_BACKUP);
-    assert_int_equal(fsm->wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
+    assert_int_equal(fsm->backup_timeout_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     /* The followed router could be the third node. */
     receive_link_loss_frame(fixture, 200, VRRP_ACTIVE);
-    assert_int_equal(fsm->wait_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
+    assert_int_equal(fsm->backup_timeout_kind, VRRP_WAIT_ACTIVE_DOWN_INTERVAL);
     receive_link_loss_frame(fixture, 200, VRRP_BACKUP);
-    assert_int_equal(fsm->wait_kind, VRRP_WAIT_SKEW_TIME);
+    assert_int_equal(fsm->backup_timeout_kind, VRRP_WAIT_SKEW_TIME);
 }
 
 int main(void)

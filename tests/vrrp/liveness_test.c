@@ -81,14 +81,15 @@ static void test_detects_overdue_and_silent_nodes(void **unused)
             liveness = (struct vrrp_liveness){0};
         const struct vrrp_liveness_result view =
             vrrp_liveness_evaluate(&liveness, time_at(row->now));
-        const struct monotime next = vrrp_liveness_deadline(&liveness, time_at(row->now));
+        const struct monotime next = vrrp_liveness_next_change_time(&liveness, time_at(row->now));
         if (view.missed_packet_due_at.ns != (row->missed ? time_at(row->missed).ns : 0) ||
-            view.is_silent != row->silent || next.ns != time_at(row->next).ns)
+            view.is_presumed_down != row->silent || next.ns != time_at(row->next).ns)
             fail_msg("%s: missed %lld, %s, next %lld", row->description,
                      (long long)(view.missed_packet_due_at.ns
                                      ? (view.missed_packet_due_at.ns - START_NS) / MS
                                      : 0),
-                     view.is_silent ? "silent" : "heard", (long long)((next.ns - START_NS) / MS));
+                     view.is_presumed_down ? "silent" : "heard",
+                     (long long)((next.ns - START_NS) / MS));
     }
 }
 
@@ -105,7 +106,7 @@ static void test_extra_frame_keeps_heartbeat_tolerance(void **unused)
     assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(13)).missed_packet_due_at.ns, 0);
     assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(14)).missed_packet_due_at.ns,
                      time_at(1).ns);
-    assert_false(vrrp_liveness_evaluate(&liveness, time_at(699)).is_silent);
+    assert_false(vrrp_liveness_evaluate(&liveness, time_at(699)).is_presumed_down);
 }
 
 int main(void)

@@ -71,12 +71,12 @@ static void test_largest_goal_round_trip(void **state)
     params->advert_interval_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
     params->preempt_delay_ns = 3 * NS_PER_S;
     params->link_up_delay_ns = 30 * NS_PER_S;
-    params->guard_ns = 300 * NS_PER_MS;
+    params->fencing_timeout_ns = 300 * NS_PER_MS;
     params->announce_repeat_count = 5;
-    params->announce_refresh_ns = 60 * NS_PER_S;
+    params->announce_interval_ns = 60 * NS_PER_S;
     goal.priority = VRRP_PRIORITY_WITHOUT_REGHAD;
     goal.may_be_active = true;
-    goal.orphan_grace_ns = 10 * NS_PER_S;
+    goal.reghad_loss_grace_ns = 10 * NS_PER_S;
     check_round_trip(&vrrp_message_goal, &goal);
 }
 
@@ -148,7 +148,7 @@ static void test_cluster_and_peer_round_trip(void **state)
     memset(peer.name, 'p', sizeof(peer.name) - 1);
     peer.is_reachable = true;
     peer.process_instance_id = UINT64_MAX;
-    for (size_t i = 0; i < VRRP_HEARTBEAT_DROP_COUNT; i++)
+    for (size_t i = 0; i < VRRP_HEARTBEAT_DROP_REASON_COUNT; i++)
         peer.rejected_heartbeats[i] = i + 1;
     peer.router_count = VRRP_PEER_ROUTERS_MAX;
     for (size_t i = 0; i < VRRP_PEER_ROUTERS_MAX; i++)
@@ -250,7 +250,7 @@ static void test_enum_names_are_unique(void **state)
     check_names(state_name, VRRP_STATE_COUNT);
     check_names(reason_name, VRRP_REASON_COUNT);
     check_names(drop_name, VRRP_DROP_REASON_COUNT);
-    check_names(frame_drop_name, VRRP_HEARTBEAT_DROP_COUNT);
+    check_names(frame_drop_name, VRRP_HEARTBEAT_DROP_REASON_COUNT);
 }
 
 int main(void)

@@ -72,20 +72,20 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
 static void test_stops_replying_to_repeated_acks(void **state)
 {
     static struct vrrp_orphan_connection_table orphans;
-    static bool is_ignored[2 * VRRP_ORPHAN_TABLE_SIZE];
+    static bool is_ignored[2 * VRRP_ORPHAN_CONNECTION_TABLE_SIZE];
     struct segment reply, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
                                      .flags = TCP_SEGMENT_ACK,
                                      .ack_number = 700};
 
     (void)state;
     for (int round = 0; round < 100; round++)
-        for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHAN_TABLE_SIZE;
+        for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHAN_CONNECTION_TABLE_SIZE;
              segment.from_port++)
             if (!is_ignored[segment.from_port])
                 is_ignored[segment.from_port] =
                     vrrp_orphan_build_reply(&orphans, &segment, &reply) ==
                     VRRP_ORPHAN_IGNORE_SEGMENT;
-    for (size_t i = 0; i < 2 * VRRP_ORPHAN_TABLE_SIZE; i++)
+    for (size_t i = 0; i < 2 * VRRP_ORPHAN_CONNECTION_TABLE_SIZE; i++)
         assert_true(is_ignored[i]);
     assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &reply),
                          VRRP_ORPHAN_IGNORE_SEGMENT);

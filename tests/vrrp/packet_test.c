@@ -113,7 +113,7 @@ static void test_decodes_reference_packets(void **state)
             fail_msg("%s is not accepted", vectors[i].description);
         assert_int_equal(packet.priority, vectors[i].priority);
         assert_int_equal(packet.advert_interval_ns, vectors[i].interval_cs * NS_PER_CENTISECOND);
-        assert_int_equal(packet.checksum, vectors[i].checksum_form);
+        assert_int_equal(packet.checksum_form, vectors[i].checksum_form);
     }
 }
 
@@ -125,10 +125,10 @@ static void test_encodes_reference_packets(void **state)
         struct vrrp_params params = packets_params();
         struct vrrp_advert advert = {
             .priority = vectors[i].priority,
-            .checksum = vectors[i].checksum_form,
+            .checksum_form = vectors[i].checksum_form,
         };
         const struct address group = vrrp_packet_multicast_group(AF_INET);
-        uint8_t expected[PACKETS_BYTES], got[VRRP_PACKET_BYTES];
+        uint8_t expected[PACKETS_BYTES], got[VRRP_PACKET_BYTES_MAX];
         const size_t length = packets_from_hex(vectors[i].hex, expected);
 
         params.vrid = vectors[i].vrid;
@@ -274,9 +274,9 @@ static void test_unicast_without_peers_rejects_senders(void **state)
 static void receive_checksum_form(struct vrrp_peer_quirks *quirks,
                                   enum vrrp_checksum_mode checksum_form)
 {
-    const struct vrrp_advert packet = {.checksum = checksum_form};
+    const struct vrrp_advert packet = {.checksum_form = checksum_form};
 
-    vrrp_packet_update_quirks(quirks, &packet);
+    vrrp_packet_update_peer_quirks(quirks, &packet);
 }
 
 /*

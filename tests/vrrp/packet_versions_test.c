@@ -289,7 +289,7 @@ static void test_decodes_advert_fields(void **state)
     assert_int_equal(packet.priority, 100);
     assert_int_equal(packet.advert_interval_ns, NS_PER_S);
     /* The default form, which is not logged. */
-    assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798);
+    assert_int_equal(packet.checksum_form, VRRP_CHECKSUM_RFC5798);
     assert_false(packet.has_greater_sender_address || packet.interval_differs ||
                  packet.addresses_differ);
     for (size_t i = 0; i < ROWS; i++) {
@@ -297,7 +297,7 @@ static void test_decodes_advert_fields(void **state)
             continue;
         assert_int_equal(validate_row(&rows[i], &packet), VRRP_ACCEPTED);
         assert_int_equal(packet.advert_interval_ns, NS_PER_S);
-        assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798);
+        assert_int_equal(packet.checksum_form, VRRP_CHECKSUM_RFC5798);
     }
 }
 
@@ -417,10 +417,10 @@ static void test_encodes_and_decodes_reference_packets(void **state)
         struct vrrp_params params = params_of_vector(i);
         const struct vrrp_advert advert = {
             .priority = vectors[i].priority,
-            .checksum = VRRP_CHECKSUM_RFC9568, /* Irrelevant for VRRPv2 and IPv6. */
+            .checksum_form = VRRP_CHECKSUM_RFC9568, /* Irrelevant for VRRPv2 and IPv6. */
         };
         const struct address group = vrrp_packet_multicast_group(params.family);
-        uint8_t expected[MESSAGE_BYTES], got[VRRP_PACKET_BYTES], vrid;
+        uint8_t expected[MESSAGE_BYTES], got[VRRP_PACKET_BYTES_MAX], vrid;
         const size_t length = packets_from_hex(vectors[i].hex, expected);
         const struct vrrp_datagram datagram = {params.source, group, 255, expected, length, {0}};
         struct vrrp_advert packet;
@@ -447,19 +447,19 @@ static void test_omits_link_local_if_peer_does(void **state)
     struct vrrp_advert advert = {.priority = 100};
     const struct address group = vrrp_packet_multicast_group(AF_INET6);
     struct vrrp_advert packet;
-    uint8_t bytes[VRRP_PACKET_BYTES];
+    uint8_t bytes[VRRP_PACKET_BYTES_MAX];
     const struct row global = IPV6("", V6, V6_GLOBAL_ONLY, "", 0, true, VRRP_ACCEPTED);
     const struct row with_link_local = IPV6("", V6, V6_GOOD, "", 0, false, VRRP_ACCEPTED);
 
     (void)state;
     assert_int_equal(validate_row(&global, &packet), VRRP_ACCEPTED);
-    vrrp_packet_update_quirks(&quirks, &packet);
+    vrrp_packet_update_peer_quirks(&quirks, &packet);
     advert.omits_link_local_address = quirks.omits_link_local_address;
     assert_int_equal(vrrp_packet_encode(&params, &advert, &group, bytes), 24);
     assert_int_equal(bytes[3], 1);
     assert_memory_equal(bytes + 8, params.addresses[1].bytes, ADDRESS_IPV6_BYTES);
     assert_int_equal(validate_row(&with_link_local, &packet), VRRP_ACCEPTED);
-    vrrp_packet_update_quirks(&quirks, &packet);
+    vrrp_packet_update_peer_quirks(&quirks, &packet);
     assert_false(quirks.omits_link_local_address);
 }
 
@@ -469,7 +469,7 @@ static void test_sends_zero_padded_password(void **state)
     struct vrrp_params params = params_of(V2);
     const struct vrrp_advert advert = {.priority = 100};
     const struct address group = vrrp_packet_multicast_group(AF_INET);
-    uint8_t bytes[VRRP_PACKET_BYTES];
+    uint8_t bytes[VRRP_PACKET_BYTES_MAX];
     struct vrrp_advert packet;
     struct vrrp_datagram datagram = {params.peers[0], group, 255, bytes, 0, {0}};
 

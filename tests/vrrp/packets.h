@@ -142,7 +142,7 @@ static inline size_t packets_from_hex(const char *hex, uint8_t *bytes)
 
 static inline void packets_put_checksum(uint8_t *bytes, size_t length)
 {
-    uint32_t sum = VRRP_PACKET_PROTOCOL + (uint32_t)(length - PACKETS_VRRP_OFFSET);
+    uint32_t sum = VRRP_PACKET_IP_PROTOCOL + (uint32_t)(length - PACKETS_VRRP_OFFSET);
 
     bytes[26] = bytes[27] = 0;
     for (size_t i = 12; i + 1 < length; i += 2)

@@ -50,7 +50,7 @@ static enum vrrp_heartbeat_drop deliver(struct wire *wire, struct node *to, stru
     const enum vrrp_heartbeat_drop drop =
         vrrp_heartbeat_validate(&to->peer, frame, &to->self, wire->now, &wants_reply);
     if (wants_reply && from) {
-        vrrp_heartbeat_prepare_reply(&to->peer, &to->self, frame, &reply_frame);
+        vrrp_heartbeat_fill_reply_header(&to->peer, &to->self, frame, &reply_frame);
         reply_frame.sequence = ++to->counter;
         assert_true(wire->count < MAX_FRAMES); /* The exchange must terminate. */
         wire->frames[wire->count++] = reply_frame;
@@ -64,7 +64,7 @@ static void send_heartbeat(struct wire *wire, struct node *from, struct node *to
     struct vrrp_heartbeat frame = {.is_shutting_down = leaving};
 
     from->self.fresh_nonce++;
-    vrrp_heartbeat_prepare(&from->peer, &from->self, &frame);
+    vrrp_heartbeat_fill_header(&from->peer, &from->self, &frame);
     frame.sequence = ++from->counter;
     wire->frames[wire->count++] = frame;
     (void)deliver(wire, to, from, &frame);
@@ -78,8 +78,8 @@ static void test_handshake_makes_peers_reachable(void **state)
     (void)state;
     send_heartbeat(&wire, &one, &two, false);
     assert_true(is_reachable(&one, wire.now) && is_reachable(&two, wire.now));
-    assert_int_equal(one.peer.incarnation, 2);
-    assert_int_equal(two.peer.incarnation, 1);
+    assert_int_equal(one.peer.process_instance_id, 2);
+    assert_int_equal(two.peer.process_instance_id, 1);
     /* A challenge, a reply with a second challenge, and its reply. */
     assert_int_equal(wire.count, 3);
     send_heartbeat(&wire, &two, &one, false);
@@ -96,8 +96,8 @@ static void test_accepts_restarted_peer(void **state)
     send_heartbeat(&wire, &one, &two, false);
     two = node_new(3);
     send_heartbeat(&wire, &two, &one, false);
-    assert_int_equal(one.peer.incarnation, 3);
-    assert_int_equal(two.peer.incarnation, 1);
+    assert_int_equal(one.peer.process_instance_id, 3);
+    assert_int_equal(two.peer.process_instance_id, 1);
     assert_true(is_reachable(&one, wire.now) && is_reachable(&two, wire.now));
 }
 
@@ -121,9 +121,9 @@ static void test_rejects_replayed_frames(void **state)
             assert_int_not_equal(deliver(&wire, &one, NULL, &wire.frames[i]),
                                  VRRP_HEARTBEAT_ACCEPTED);
         assert_false(is_reachable(&one, wire.now));
-        assert_int_equal(one.peer.incarnation, 3);
+        assert_int_equal(one.peer.process_instance_id, 3);
         one = node_new(4); /* The same holds after the receiver restarts with a new incarnation. */
-        one.peer.incarnation = 3;
+        one.peer.process_instance_id = 3;
     }
 }
 
@@ -144,7 +144,7 @@ static void test_replay_does_not_disconnect_peers(void **state)
         send_heartbeat(&wire, &two, &one, false);
         send_heartbeat(&wire, &one, &two, false);
         assert_true(is_reachable(&one, wire.now) && is_reachable(&two, wire.now));
-        assert_int_equal(one.peer.incarnation, 3);
+        assert_int_equal(one.peer.process_instance_id, 3);
     }
 }
 
@@ -212,7 +212,7 @@ static void test_leaving_is_not_silence(void **state)
     assert_false(is_reachable(&one, wire.now));
     assert_false(
         vrrp_liveness_evaluate(&one.peer.liveness, monotime_add(start_time, 100 * HEARTBEAT_NS))
-            .is_silent);
+            .is_presumed_down);
     two = node_new(3);
     send_heartbeat(&wire, &two, &one, false);
     assert_false(one.peer.is_shutting_down);
@@ -226,43 +226,43 @@ static const struct {
     bool reply;
 } rows[] = {
     {"the next one",
-     {.sender_incarnation = 2, .receiver_incarnation = 1, .sequence = 8},
+     {.sender_instance_id = 2, .receiver_instance_id = 1, .sequence = 8},
      VRRP_HEARTBEAT_ACCEPTED,
      false},
     {"one was lost",
-     {.sender_incarnation = 2, .receiver_incarnation = 1, .sequence = 99},
+     {.sender_instance_id = 2, .receiver_instance_id = 1, .sequence = 99},
      VRRP_HEARTBEAT_ACCEPTED,
      false},
     {"challenged: answer",
-     {.sender_incarnation = 2, .receiver_incarnation = 1, .sequence = 8, .challenge_nonce = 5},
+     {.sender_instance_id = 2, .receiver_instance_id = 1, .sequence = 8, .nonce_to_echo = 5},
      0,
      true},
     {"the same once more",
-     {.sender_incarnation = 2, .receiver_incarnation = 1, .sequence = 7},
+     {.sender_instance_id = 2, .receiver_instance_id = 1, .sequence = 7},
      VRRP_HEARTBEAT_REPLAYED,
      false},
     {"an older one",
-     {.sender_incarnation = 2, .receiver_incarnation = 1, .sequence = 6, .challenge_nonce = 5},
+     {.sender_instance_id = 2, .receiver_instance_id = 1, .sequence = 6, .nonce_to_echo = 5},
      VRRP_HEARTBEAT_REPLAYED,
      false},
     {"to nobody yet",
-     {.sender_incarnation = 2, .receiver_incarnation = 0, .sequence = 8},
+     {.sender_instance_id = 2, .receiver_instance_id = 0, .sequence = 8},
      VRRP_HEARTBEAT_WRONG_RECEIVER,
      true},
     {"to a former life",
-     {.sender_incarnation = 2, .receiver_incarnation = 77, .sequence = 8},
+     {.sender_instance_id = 2, .receiver_instance_id = 77, .sequence = 8},
      VRRP_HEARTBEAT_WRONG_RECEIVER,
      true},
     {"of another life",
-     {.sender_incarnation = 3, .receiver_incarnation = 1, .sequence = 8},
+     {.sender_instance_id = 3, .receiver_instance_id = 1, .sequence = 8},
      VRRP_HEARTBEAT_UNVERIFIED_SENDER,
      true},
     {"with a wrong echo",
-     {.sender_incarnation = 3, .receiver_incarnation = 1, .echoed_nonce = 1},
+     {.sender_instance_id = 3, .receiver_instance_id = 1, .echoed_nonce = 1},
      VRRP_HEARTBEAT_UNVERIFIED_SENDER,
      true},
     {"of nobody",
-     {.sender_incarnation = 0, .receiver_incarnation = 1, .sequence = 8},
+     {.sender_instance_id = 0, .receiver_instance_id = 1, .sequence = 8},
      VRRP_HEARTBEAT_MALFORMED,
      false},
 };
@@ -273,7 +273,7 @@ static void test_accepts_or_drops_each_frame(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
+        struct vrrp_peer peer = {.process_instance_id = 2, .last_sequence = 7};
         bool reply;
         const enum vrrp_heartbeat_drop drop =
             vrrp_heartbeat_validate(&peer, &rows[i].frame, &self, start_time, &reply);
@@ -283,9 +283,9 @@ static void test_accepts_or_drops_each_frame(void **state)
                      vrrp_message_heartbeat_drop_name(drop), reply);
         assert_int_equal(vrrp_liveness_evaluate(&peer.liveness, start_time).is_reachable,
                          drop == VRRP_HEARTBEAT_ACCEPTED);
-        assert_int_equal(peer.incarnation, 2);
+        assert_int_equal(peer.process_instance_id, 2);
         assert_int_equal(peer.rejected_counts[drop], drop != VRRP_HEARTBEAT_ACCEPTED);
-        assert_int_equal(peer.challenge_nonce, rows[i].frame.sender_incarnation == 3 ? 4711 : 0);
+        assert_int_equal(peer.nonce_to_echo, rows[i].frame.sender_instance_id == 3 ? 4711 : 0);
     }
 }
 
@@ -293,11 +293,11 @@ static void test_accepts_or_drops_each_frame(void **state)
 static void test_largest_frame_round_trip(void **state)
 {
     struct vrrp_heartbeat frame, decoded;
-    uint8_t bytes[VRRP_HEARTBEAT_ENCODED_BYTES];
+    uint8_t bytes[VRRP_HEARTBEAT_ENCODED_BYTES_MAX];
 
     (void)state;
     memset(&frame, 0, sizeof(frame));
-    frame.sender_incarnation = UINT64_MAX;
+    frame.sender_instance_id = UINT64_MAX;
     frame.sequence = 1;
     frame.is_shutting_down = true;
     frame.router_count = VRRP_PEER_ROUTERS_MAX;
@@ -306,7 +306,7 @@ static void test_largest_frame_round_trip(void **state)
     frame.payload_bytes = VRRP_PEER_STATUS_BLOB_BYTES;
     memset(frame.payload, 0x77, sizeof(frame.payload));
     assert_int_equal(wire_encode(&vrrp_heartbeat_layout, &frame, bytes, sizeof(bytes)),
-                     VRRP_HEARTBEAT_ENCODED_BYTES);
+                     VRRP_HEARTBEAT_ENCODED_BYTES_MAX);
     assert_int_equal(
         wire_decode(&vrrp_heartbeat_layout, bytes, sizeof(bytes), &decoded, sizeof(decoded)), 0);
     assert_memory_equal(&decoded, &frame, sizeof(frame));
@@ -319,18 +319,18 @@ struct other_version_frame {
 };
 
 static const struct wire_field newer_fields[] = {
-    WIRE_INT_FIELD(other_version_frame, known.sender_incarnation),
-    WIRE_INT_FIELD(other_version_frame, known.receiver_incarnation),
+    WIRE_INT_FIELD(other_version_frame, known.sender_instance_id),
+    WIRE_INT_FIELD(other_version_frame, known.receiver_instance_id),
     WIRE_INT_FIELD(other_version_frame, known.sequence),
-    WIRE_INT_FIELD(other_version_frame, known.challenge_nonce),
+    WIRE_INT_FIELD(other_version_frame, known.nonce_to_echo),
     WIRE_INT_FIELD(other_version_frame, known.echoed_nonce),
     WIRE_BOOL_FIELD(other_version_frame, known.is_shutting_down),
-    WIRE_BOOL_FIELD(other_version_frame, known.unused_witness_flag),
+    WIRE_BOOL_FIELD(other_version_frame, known.unused_legacy_flag),
     WIRE_INT_FIELD(other_version_frame, known.next_heartbeat_in_us),
     /* The array is empty, so its element layout does not matter. */
     WIRE_ARRAY_FIELD(other_version_frame, known.routers, known.router_count, wire_address_fields),
     WIRE_VARIABLE_BYTES_FIELD(other_version_frame, known.payload, known.payload_bytes),
-    WIRE_INT_FIELD(other_version_frame, known.timestamps.clock_ns),
+    WIRE_INT_FIELD(other_version_frame, known.timestamps.sender_clock_ns),
     WIRE_INT_FIELD(other_version_frame, known.timestamps.echoed_clock_ns),
     WIRE_INT_FIELD(other_version_frame, known.timestamps.echo_delay_ns),
     WIRE_INT_FIELD(other_version_frame, known.timestamps.last_advert_received_ns),
@@ -339,8 +339,8 @@ static const struct wire_field newer_fields[] = {
 };
 
 static const struct wire_field older_fields[] = {
-    WIRE_INT_FIELD(other_version_frame, known.sender_incarnation),
-    WIRE_INT_FIELD(other_version_frame, known.receiver_incarnation),
+    WIRE_INT_FIELD(other_version_frame, known.sender_instance_id),
+    WIRE_INT_FIELD(other_version_frame, known.receiver_instance_id),
     WIRE_INT_FIELD(other_version_frame, known.sequence),
     WIRE_END_OF_FIELDS,
 };
@@ -358,13 +358,13 @@ static void test_accepts_compatible_versions(void **state)
         {"another major version", newer_fields, 1, VRRP_HEARTBEAT_BAD_VERSION},
     };
     const struct other_version_frame other = {
-        {.sender_incarnation = 2, .receiver_incarnation = 1, .sequence = 8}, UINT64_MAX};
+        {.sender_instance_id = 2, .receiver_instance_id = 1, .sequence = 8}, UINT64_MAX};
     const struct vrrp_heartbeat_local_state self = {1, 4711, HEARTBEAT_NS, HEARTBEAT_NS};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
         struct wire_layout layout = vrrp_heartbeat_layout;
-        struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
+        struct vrrp_peer peer = {.process_instance_id = 2, .last_sequence = 7};
         struct vrrp_heartbeat frame;
         uint8_t bytes[VRRP_HEARTBEAT_RECEIVE_BYTES_MAX];
         bool reply;

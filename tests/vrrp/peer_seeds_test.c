@@ -15,7 +15,7 @@
 static enum vrrp_heartbeat_drop validate_seed(const char *path)
 {
     const struct vrrp_heartbeat_local_state self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
-    struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
+    struct vrrp_peer peer = {.process_instance_id = 2, .last_sequence = 7};
     struct vrrp_heartbeat frame;
     uint8_t bytes[VRRP_HEARTBEAT_RECEIVE_BYTES_MAX];
     bool reply;
@@ -32,7 +32,7 @@ static enum vrrp_heartbeat_drop validate_seed(const char *path)
 
 static void test_seeds_reach_every_reason(void **state)
 {
-    bool reasons[VRRP_HEARTBEAT_DROP_COUNT] = {
+    bool reasons[VRRP_HEARTBEAT_DROP_REASON_COUNT] = {
         [VRRP_HEARTBEAT_UNKNOWN_SENDER] =
             true, /* These are detected before the frame is decrypted. */
         [VRRP_HEARTBEAT_BAD_LENGTH] = true,
@@ -45,7 +45,7 @@ static void test_seeds_reach_every_reason(void **state)
     for (size_t i = 0; i < matches.gl_pathc; i++)
         reasons[validate_seed(matches.gl_pathv[i])] = true;
     globfree(&matches);
-    for (size_t i = 0; i < VRRP_HEARTBEAT_DROP_COUNT; i++)
+    for (size_t i = 0; i < VRRP_HEARTBEAT_DROP_REASON_COUNT; i++)
         if (!reasons[i])
             fail_msg("no seed is judged %s",
                      vrrp_message_heartbeat_drop_name((enum vrrp_heartbeat_drop)i));

@@ -90,7 +90,7 @@ static void set_conditions(struct lan *lan, int router, uint8_t priority, bool c
     };
 
     event.conditions.priority = priority;
-    event.conditions.is_candidate = candidate;
+    event.conditions.is_allowed_to_be_active = candidate;
     handle_event(lan, router, &event);
 }
 
@@ -120,7 +120,7 @@ static struct lan lan_new(bool preempt)
             .advert_interval_ns = SECOND,
             .priority = (uint8_t)(100 + 10 * i),
             .preempt_mode = preempt,
-            .is_candidate = true,
+            .is_allowed_to_be_active = true,
             .is_regha_net_ready = true,
         };
         vrrp_fsm_init(&lan.routers[i], &conditions);
@@ -187,8 +187,8 @@ static void yield_to(struct lan *lan, int to)
 
     successor_event.conditions.is_handover_target = true;
     handle_event(lan, to, &successor_event);
-    yield_event.conditions.is_graceful_handover = true;
-    yield_event.conditions.is_candidate = false;
+    yield_event.conditions.should_hand_over_gracefully = true;
+    yield_event.conditions.is_allowed_to_be_active = false;
     handle_event(lan, 2, &yield_event);
     assert_int_equal(find_active(lan), 2);
     assert_int_equal(count_holders(lan), 0);
@@ -287,7 +287,7 @@ static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t de
     if (lan.routers[1].state != VRRP_ACTIVE) {
         lan.now = lan.routers[1].deadline;
         lan.routers[2].deadline = monotime_add(lan.now, SECOND / 2);
-        lan.routers[2].last_sent_at = lan.now;
+        lan.routers[2].last_advert_sent_at = lan.now;
         handle_event(&lan, 1, &timer);
     }
     assert_int_equal(count_holders(&lan), 2);

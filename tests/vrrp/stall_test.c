@@ -54,7 +54,7 @@ static void test_measures_time_lost_in_stall(void **state)
             &peer, rows[i].incarnation, peer_time(0), peer_time(rows[i].peer_ms));
 
         print_message("%s\n", rows[i].description);
-        assert_int_equal(vrrp_stall_clock_stopped_ns(&times, local_time(rows[i].local_ms)),
+        assert_int_equal(vrrp_stall_measure_clock_pause_ns(&times, local_time(rows[i].local_ms)),
                          rows[i].lost_ms * NS_PER_MS);
     }
 }
@@ -67,10 +67,10 @@ static void test_detects_stall_if_local_node_sends_first(void **state)
     vrrp_stall_record_peer_clock(&peer, OWN_INCARNATION, local_time(100).ns, peer_time(2100));
     struct vrrp_stall_timestamps times =
         vrrp_stall_build_timestamps(&peer, OWN_INCARNATION, peer_time(50), peer_time(2200));
-    assert_int_equal(vrrp_stall_clock_stopped_ns(&times, local_time(200)), 1950 * NS_PER_MS);
+    assert_int_equal(vrrp_stall_measure_clock_pause_ns(&times, local_time(200)), 1950 * NS_PER_MS);
     assert_int_equal(times.last_advert_received_ns, local_time(50).ns);
     times = vrrp_stall_build_timestamps(&peer, OWN_INCARNATION, peer_time(50), peer_time(2400));
-    assert_int_equal(vrrp_stall_clock_stopped_ns(&times, local_time(400)), 0);
+    assert_int_equal(vrrp_stall_measure_clock_pause_ns(&times, local_time(400)), 0);
 }
 
 /* No stall is detected with an older peer, a restarted peer or impossible values. */
@@ -87,7 +87,7 @@ static void test_ignores_missing_or_invalid_times(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_int_equal(vrrp_stall_clock_stopped_ns(&rows[i], local_time(0)), 0);
+        assert_int_equal(vrrp_stall_measure_clock_pause_ns(&rows[i], local_time(0)), 0);
 }
 
 int main(void)

@@ -108,7 +108,7 @@ static void test_persists_waiting_state(void **state)
     struct vrrp_state_file file = open_state_file(*state);
 
     assert_false(vrrp_state_file_is_waiting_to_join(&file));
-    vrrp_state_file_record_waiting(&file);
+    vrrp_state_file_record_waiting_to_join(&file);
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
     assert_true(vrrp_state_file_is_waiting_to_join(&file));
@@ -120,20 +120,20 @@ static void test_persists_waiting_state(void **state)
 
 static void test_persists_peer_quirks(void **state)
 {
-    const struct vrrp_peer_quirks quirks = {.rfc9568_checksum_streak = 3,
+    const struct vrrp_peer_quirks quirks = {.consecutive_rfc9568_checksums = 3,
                                             .omits_link_local_address = true};
     struct vrrp_state_file file = open_state_file(*state);
 
-    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
-    vrrp_state_file_record_quirks(&file, &quirks);
+    assert_false(vrrp_state_file_read_peer_quirks(&file).omits_link_local_address);
+    vrrp_state_file_record_peer_quirks(&file, &quirks);
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
-    assert_int_equal(vrrp_state_file_read_quirks(&file).rfc9568_checksum_streak, 3);
-    assert_true(vrrp_state_file_read_quirks(&file).omits_link_local_address);
+    assert_int_equal(vrrp_state_file_read_peer_quirks(&file).consecutive_rfc9568_checksums, 3);
+    assert_true(vrrp_state_file_read_peer_quirks(&file).omits_link_local_address);
     vrrp_state_file_close(&file, true);
     file = open_state_file(*state);
-    assert_int_equal(vrrp_state_file_read_quirks(&file).rfc9568_checksum_streak, 0);
-    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
+    assert_int_equal(vrrp_state_file_read_peer_quirks(&file).consecutive_rfc9568_checksums, 0);
+    assert_false(vrrp_state_file_read_peer_quirks(&file).omits_link_local_address);
     vrrp_state_file_close(&file, true);
 }
 
@@ -145,12 +145,12 @@ static void test_reads_file_of_older_release(void **state)
     struct vrrp_state_file file = open_state_file(*state);
 
     vrrp_state_file_record_advert(&file, now);
-    vrrp_state_file_record_quirks(&file, &quirks);
+    vrrp_state_file_record_peer_quirks(&file, &quirks);
     assert_int_equal(truncate(file.path, old_format_bytes), 0);
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
     assert_true(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
-    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
+    assert_false(vrrp_state_file_read_peer_quirks(&file).omits_link_local_address);
     vrrp_state_file_close(&file, true);
 }
 
@@ -240,9 +240,9 @@ static void test_works_without_directory(void **state)
     assert_true(vrrp_state_file_open(&file, "/nonexistent", &params, &err) < 0);
     assert_non_null(strstr(err.text, "/nonexistent/eth0-ipv4"));
     vrrp_state_file_record_advert(&file, now);
-    vrrp_state_file_record_quirks(&file,
-                                  &(struct vrrp_peer_quirks){.omits_link_local_address = true});
-    assert_false(vrrp_state_file_read_quirks(&file).omits_link_local_address);
+    vrrp_state_file_record_peer_quirks(
+        &file, &(struct vrrp_peer_quirks){.omits_link_local_address = true});
+    assert_false(vrrp_state_file_read_peer_quirks(&file).omits_link_local_address);
     assert_false(vrrp_state_file_has_recent_advert(&file, INT64_MAX, now));
     vrrp_state_file_close(&file, true);
 }

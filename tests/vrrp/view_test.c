@@ -53,7 +53,7 @@ static void test_detects_held_and_removed_addresses(void **state)
         struct vrrp_net_cache view = {0};
 
         assert_int_equal(vrrp_net_cache_store_link(&view, &link), 0);
-        assert_int_equal(vrrp_net_cache_store_status(&view, &status), 0);
+        assert_int_equal(vrrp_net_cache_store_address_status(&view, &status), 0);
         if (vrrp_net_cache_has_all_addresses(&view, &params) != row->held ||
             vrrp_net_cache_are_addresses_removed(&view, &params) != row->removed)
             fail_msg("%s", row->description);

@@ -14,7 +14,7 @@
 #define ND_MESSAGE_BYTES            24
 #define ND_TARGET_OFFSET            8
 #define ICMPV6_TYPE_NEIGHBOR_ADVERT 136
-#define HOP_LIMIT                   255
+#define ND_HOP_LIMIT                255
 #define ND_OPTION_UNIT_BYTES        8
 #define ND_OPTION_TARGET_MAC        2
 
@@ -73,7 +73,7 @@ bool vrrp_arp_packet_parse_neighbor_advert(const uint8_t *message, size_t length
 
     /* A target that starts with 0xff is a multicast address, which is invalid. */
     if (length_bytes < ND_MESSAGE_BYTES || message[0] != ICMPV6_TYPE_NEIGHBOR_ADVERT ||
-        message[1] != 0 || hop_limit != HOP_LIMIT || message[ND_TARGET_OFFSET] == 0xff ||
+        message[1] != 0 || hop_limit != ND_HOP_LIMIT || message[ND_TARGET_OFFSET] == 0xff ||
         !find_target_mac(message + ND_MESSAGE_BYTES, length_bytes - ND_MESSAGE_BYTES, claim.mac))
         return false;
     memcpy(claim.address.bytes, message + ND_TARGET_OFFSET, ADDRESS_IPV6_BYTES);
@@ -99,7 +99,8 @@ static size_t write_arp_probe(const struct address *address, const uint8_t mac[K
  */
 static size_t write_neighbor_solicitation(const struct address *address, uint8_t *packet)
 {
-    static const uint8_t ipv6_header_start[] = {0x60, 0, 0, 0, 0, ND_MESSAGE_BYTES, 58, HOP_LIMIT};
+    static const uint8_t ipv6_header_start[] = {0x60, 0,           0, 0, 0, ND_MESSAGE_BYTES,
+                                                58,   ND_HOP_LIMIT};
     static const uint8_t solicited_node_prefix[SOLICITED_NODE_PREFIX_BYTES] = {
         0xff, 0x02, [11] = 1, [12] = 0xff};
 

@@ -103,7 +103,7 @@ static int compare_u32(const void *a, const void *b)
  * Returns the 32 bits that the BPF filter compares: the whole IPv4 address, or the last 4 bytes of
  * an IPv6 address.
  */
-static uint32_t get_filter_key(const struct address *address)
+static uint32_t get_last_address_word(const struct address *address)
 {
     uint32_t address_bits;
 
@@ -115,20 +115,20 @@ static uint32_t get_filter_key(const struct address *address)
 static int set_family_filter(int fd, const struct address *const *addresses, size_t count,
                              uint8_t family)
 {
-    uint32_t *filter_keys = calloc(count + 1, sizeof(*filter_keys));
+    uint32_t *address_words = calloc(count + 1, sizeof(*address_words));
     struct vrrp_filter_range *ranges = calloc(count + 1, sizeof(*ranges));
-    size_t key_count = 0;
+    size_t word_count = 0;
     int r = -ENOMEM;
 
-    if (filter_keys && ranges) {
+    if (address_words && ranges) {
         for (size_t i = 0; i < count; i++)
             if (addresses[i]->family == family)
-                filter_keys[key_count++] = get_filter_key(addresses[i]);
-        qsort(filter_keys, key_count, sizeof(*filter_keys), compare_u32);
-        r = attach_filter(fd, ranges, vrrp_filter_merge_ranges(filter_keys, key_count, ranges),
+                address_words[word_count++] = get_last_address_word(addresses[i]);
+        qsort(address_words, word_count, sizeof(*address_words), compare_u32);
+        r = attach_filter(fd, ranges, vrrp_filter_merge_ranges(address_words, word_count, ranges),
                           family == AF_INET6 ? ND_TARGET_LAST_WORD_OFFSET : ARP_SENDER_OFFSET);
     }
-    free(filter_keys);
+    free(address_words);
     free(ranges);
     return r;
 }
@@ -207,9 +207,9 @@ static bool parse_neighbor_advert_claim(struct received_packet *received_packet,
     return true;
 }
 
-size_t
-vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
-                            struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH_SIZE])
+size_t vrrp_arp_socket_read_address_claims(
+    const struct vrrp_arp_socket *sockets,
+    struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH_SIZE])
 {
     struct received_packet received_packet;
     size_t count = 0;

@@ -40,9 +40,9 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
  * Reads the address claims (ARP packets and Neighbor Advertisements) received since the last call.
  * Returns their count.
  */
-size_t
-vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
-                            struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH_SIZE]);
+size_t vrrp_arp_socket_read_address_claims(
+    const struct vrrp_arp_socket *sockets,
+    struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH_SIZE]);
 
 /*
  * Sends an ARP probe or Neighbor Solicitation for `address` on interface `ifindex`, whose MAC

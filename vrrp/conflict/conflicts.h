@@ -24,7 +24,7 @@
 #include "vrrp/conflict/arp_socket.h"
 #include "vrrp/routers.h"
 
-struct vrrp_conflicts {
+struct vrrp_conflict_monitor {
     struct vrrp_routers *routers;
     struct vrrp_arp_socket socket;
     struct kernel_macs local_macs; /* MAC addresses of this host. */
@@ -41,11 +41,11 @@ struct vrrp_conflicts {
  * Opens the sockets for address conflict detection. Returns 0, or a negative errno with the reason
  * in `err`.
  */
-int vrrp_conflicts_open(struct vrrp_conflicts *conflicts, struct vrrp_routers *routers,
+int vrrp_conflicts_open(struct vrrp_conflict_monitor *monitor, struct vrrp_routers *routers,
                         struct err *err);
-void vrrp_conflicts_close(struct vrrp_conflicts *conflicts);
+void vrrp_conflicts_close(struct vrrp_conflict_monitor *monitor);
 
 /* Checks for address conflicts. Call once a second. */
-void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now);
+void vrrp_conflicts_check(struct vrrp_conflict_monitor *monitor, struct monotime now);
 
 #endif

@@ -9,15 +9,15 @@
 
 #include "base/macro.h"
 
-#define TICK_INTERVAL_NS                   (100 * NS_PER_MS)
-#define REPORT_INTERVAL_TICKS              10
-#define PATH_LATE_AFTER_UNANSWERED_TESTS   5
-#define PATH_BROKEN_AFTER_UNANSWERED_TESTS 50
+#define PATH_TEST_INTERVAL_NS               (100 * NS_PER_MS)
+#define PATH_TEST_ROUNDS_PER_REPORT         10
+#define UNANSWERED_TESTS_UNTIL_PATH_OVERDUE 5
+#define UNANSWERED_TESTS_UNTIL_PATH_BROKEN  50
 /*
  * A node that has stopped replying is tested only every this many ticks, because packets to a dead
  * host wait for ARP and fill the socket buffer.
  */
-#define BROKEN_PATH_TEST_INTERVAL_TICKS 5
+#define BROKEN_PATH_RETEST_EVERY_N_ROUNDS 5
 /* Maximum packets per read, so that a flood cannot starve the timers. */
 #define PACKETS_PER_READ_MAX 32
 /* The loopback interface has this index in every network namespace. */
@@ -36,12 +36,12 @@ static struct address get_test_source_address(uint8_t family)
 
 static void set_path_state(struct vrrp_forwarding_ring *ring,
                            struct vrrp_forwarding_ring_port *port, size_t node_index,
-                           enum vrrp_lb_path_state path)
+                           enum vrrp_lb_path_state path_state)
 {
-    if (port->state.nodes[node_index].path_state == path)
+    if (port->state.nodes[node_index].path_state == path_state)
         return;
-    port->state.nodes[node_index].path_state = (uint8_t)path;
-    ring->on_report(ring->owner, &port->state);
+    port->state.nodes[node_index].path_state = (uint8_t)path_state;
+    ring->on_port_state_report(ring->owner, &port->state);
 }
 
 /* Marks the node that reflected this test packet as reachable. */
@@ -76,7 +76,7 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
         (void)raw_sockets_send(&ring->raw_sockets, &reply, &reply.to);
     if (action != VRRP_ORPHAN_SEND_FIRST_REPLY)
         return;
-    port->state.orphan_reset_count++;
+    port->state.reset_connection_count++;
     if (log_limit_allows(&ring->orphan_log_limit, NS_PER_S, now, &suppressed_count))
         log_info(
             "a connection that no node has is ended", "client=%s port=%u by=%s suppressed=%llu",
@@ -92,9 +92,9 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
  * Adverts are checked too, because they reveal a returning node sooner than heartbeats, which wait
  * for ARP.
  */
-static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime now)
+static bool is_cluster_membership_stable(const struct vrrp_peers *peers, struct monotime now)
 {
-    for (size_t i = 0; i < vrrp_peers_count(peers); i++) {
+    for (size_t i = 0; i < vrrp_peers_node_count(peers); i++) {
         const struct vrrp_peers_node *node = &peers->nodes[i];
         const struct monotime last_advert_at = node->peer.liveness.last_advert_at;
 
@@ -108,8 +108,8 @@ static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime
     return true;
 }
 
-static void handle_segment(struct vrrp_forwarding_ring *ring, const struct segment *segment,
-                           struct monotime now)
+static void handle_tcp_segment(struct vrrp_forwarding_ring *ring, const struct segment *segment,
+                               struct monotime now)
 {
     const struct address test_source_address = get_test_source_address(segment->from.family);
 
@@ -118,7 +118,7 @@ static void handle_segment(struct vrrp_forwarding_ring *ring, const struct segme
             continue;
         if (address_is_same(&segment->from, &test_source_address))
             handle_path_test_reply(ring, &ring->ports[i], segment);
-        else if (is_membership_stable(ring->peers, now))
+        else if (is_cluster_membership_stable(ring->peers, now))
             terminate_orphan_connection(ring, &ring->ports[i], segment, now);
     }
 }
@@ -135,7 +135,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
         if (length < 0)
             return;
         if (tcp_segment_parse(bytes, (size_t)length, &segment))
-            handle_segment(io->owner, &segment, now);
+            handle_tcp_segment(io->owner, &segment, now);
     }
 }
 
@@ -199,8 +199,8 @@ static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
 
 /* Sends one test packet to a node, and updates the state of the path to that node. */
 
-static void send_path_test(struct vrrp_forwarding_ring *ring,
-                           struct vrrp_forwarding_ring_port *port, size_t node_index)
+static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
+                                  struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
     const struct kernel_lb_goal *goal = &port->goal;
     const struct segment test_packet = {
@@ -209,7 +209,7 @@ static void send_path_test(struct vrrp_forwarding_ring *ring,
          * Test each virtual address in turn, because the other node may not have a newly added
          * address yet.
          */
-        .to = goal->addresses[ring->tick_count % goal->address_count],
+        .to = goal->addresses[ring->path_test_round_count % goal->address_count],
         .from_port = KERNEL_LB_TEST_REQUEST_PORT,
         .to_port = goal->port,
         .sequence_number = goal->nodes[goal->self_index].id,
@@ -221,12 +221,12 @@ static void send_path_test(struct vrrp_forwarding_ring *ring,
         .flags = TCP_SEGMENT_RST,
     };
     const bool is_path_broken =
-        port->unanswered_path_tests[node_index] >= PATH_BROKEN_AFTER_UNANSWERED_TESTS;
+        port->unanswered_path_tests[node_index] >= UNANSWERED_TESTS_UNTIL_PATH_BROKEN;
 
-    if (port->unanswered_path_tests[node_index] >= PATH_LATE_AFTER_UNANSWERED_TESTS)
+    if (port->unanswered_path_tests[node_index] >= UNANSWERED_TESTS_UNTIL_PATH_OVERDUE)
         set_path_state(ring, port, node_index,
                        is_path_broken ? VRRP_LB_PATH_BROKEN : VRRP_LB_PATH_REPLY_OVERDUE);
-    if (is_path_broken && ring->tick_count % BROKEN_PATH_TEST_INTERVAL_TICKS != 0)
+    if (is_path_broken && ring->path_test_round_count % BROKEN_PATH_RETEST_EVERY_N_ROUNDS != 0)
         return;
     /*
      * A test that fails on a full local socket buffer does not count as unanswered. A test that a
@@ -237,22 +237,22 @@ static void send_path_test(struct vrrp_forwarding_ring *ring,
     port->unanswered_path_tests[node_index] += !is_path_broken && r != -EAGAIN && r != -ENOBUFS;
 }
 
-static void handle_tick(struct loop_timer *timer, struct monotime now)
+static void handle_path_test_timer(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_forwarding_ring *ring = timer->owner;
 
-    (void)loop_timer_set(ring->loop, timer, monotime_add(now, TICK_INTERVAL_NS));
+    (void)loop_timer_set(ring->loop, timer, monotime_add(now, PATH_TEST_INTERVAL_NS));
     if (ring->io.fd < 0)
         open_sockets(ring, now);
-    ring->tick_count++;
+    ring->path_test_round_count++;
     for (size_t port_index = 0; port_index < ring->port_count && ring->io.fd >= 0; port_index++) {
         struct vrrp_forwarding_ring_port *port = &ring->ports[port_index];
 
         for (size_t i = 0; i < port->goal.node_count; i++)
             if (port->goal.nodes[i].address.family != 0 && !port->goal.is_node_list_incomplete)
-                send_path_test(ring, port, i);
-        if (ring->tick_count % REPORT_INTERVAL_TICKS == 0)
-            ring->on_report(ring->owner, &port->state);
+                send_path_test_packet(ring, port, i);
+        if (ring->path_test_round_count % PATH_TEST_ROUNDS_PER_REPORT == 0)
+            ring->on_port_state_report(ring->owner, &port->state);
     }
 }
 
@@ -261,8 +261,8 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
  * are unchanged.
  */
 
-static void copy_node_state(const struct vrrp_forwarding_ring_port *previous_port,
-                            struct vrrp_forwarding_ring_port *port, size_t node_index)
+static void copy_path_test_results(const struct vrrp_forwarding_ring_port *previous_port,
+                                   struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
     for (size_t i = 0; i < previous_port->goal.node_count; i++) {
         if (previous_port->goal.nodes[i].id != port->goal.nodes[node_index].id ||
@@ -285,9 +285,9 @@ static void build_port_state(const struct vrrp_forwarding_ring *ring,
     for (size_t port_index = 0; port_index < ring->port_count; port_index++) {
         if (ring->ports[port_index].goal.id != goal->id)
             continue;
-        port->state.orphan_reset_count = ring->ports[port_index].state.orphan_reset_count;
+        port->state.reset_connection_count = ring->ports[port_index].state.reset_connection_count;
         for (size_t i = 0; i < goal->node_count; i++)
-            copy_node_state(&ring->ports[port_index], port, i);
+            copy_path_test_results(&ring->ports[port_index], port, i);
     }
 }
 
@@ -299,12 +299,12 @@ void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
     if (goals->count == 0)
         vrrp_forwarding_ring_fini(ring);
     else if (ring->port_count == 0)
-        (void)loop_timer_set(ring->loop, &ring->tick_timer, now);
+        (void)loop_timer_set(ring->loop, &ring->path_test_timer, now);
     for (size_t i = 0; i < goals->count; i++)
         build_port_state(ring, goals->items[i], &ports[i]);
     for (size_t i = 0; i < goals->count; i++) {
         ring->ports[i] = ports[i];
-        ring->on_report(ring->owner, &ports[i].state);
+        ring->on_port_state_report(ring->owner, &ports[i].state);
     }
     ring->port_count = goals->count;
 }
@@ -313,11 +313,11 @@ void vrrp_forwarding_ring_init(struct vrrp_forwarding_ring *ring)
 {
     ring->io = (struct loop_io){
         .name = "shared ports", .fd = -1, .handler = handle_readable, .owner = ring};
-    loop_timer_init(&ring->tick_timer, "test packets", handle_tick, ring);
+    loop_timer_init(&ring->path_test_timer, "test packets", handle_path_test_timer, ring);
 }
 
 void vrrp_forwarding_ring_fini(struct vrrp_forwarding_ring *ring)
 {
-    loop_timer_cancel(ring->loop, &ring->tick_timer);
+    loop_timer_cancel(ring->loop, &ring->path_test_timer);
     close_sockets(ring);
 }

@@ -40,7 +40,7 @@ struct vrrp_forwarding_ring {
     /* The caller sets `loop`, `peers`, `on_report` and `owner` before vrrp_forwarding_ring_init(). */
     struct loop *loop;
     const struct vrrp_peers *peers;
-    void (*on_report)(void *owner, const struct vrrp_lb_state *state);
+    void (*on_port_state_report)(void *owner, const struct vrrp_lb_state *state);
     void *owner;
 
     size_t port_count;
@@ -48,8 +48,8 @@ struct vrrp_forwarding_ring {
     struct vrrp_orphan_connection_table orphan_connections;
     struct raw_sockets raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */
-    struct loop_timer tick_timer;
-    unsigned tick_count;
+    struct loop_timer path_test_timer;
+    unsigned path_test_round_count;
     struct log_limit failure_log_limit, orphan_log_limit;
 };
 

@@ -7,12 +7,12 @@
  * A client that is downloading sends at most this much data per segment: a keepalive, or HTTP/2
  * window updates in TLS.
  */
-#define DOWNLOADING_CLIENT_DATA_BYTES_MAX 64
+#define DOWNLOADING_CLIENT_PAYLOAD_BYTES_MAX 64
 /*
  * TCP window in our FIN. It is nonzero so that a client with more data sends it and then gets a
  * reset.
  */
-#define FIN_WINDOW_BYTES 1024
+#define FIN_TCP_WINDOW_BYTES 1024
 /*
  * After this many unacknowledged FINs, one client segment is left unanswered. This ends an endless
  * exchange with a client in TIME-WAIT, which answers every FIN with its last ACK. A client that has
@@ -36,18 +36,19 @@ vrrp_orphan_build_reply(struct vrrp_orphan_connection_table *orphan_table,
         hash_endpoint(hash_endpoint(FNV32_INIT, &segment->from, segment->from_port), &segment->to,
                       segment->to_port);
     struct vrrp_orphan_connection *entry =
-        &orphan_table->entries[(hash ^ hash >> 16) % VRRP_ORPHAN_TABLE_SIZE];
-    const bool is_known = entry->hash == hash, is_client_closing = segment->flags & TCP_SEGMENT_FIN;
-    const bool is_fin_acked = is_known && segment->ack_number == entry->sequence + 1;
+        &orphan_table->entries[(hash ^ hash >> 16) % VRRP_ORPHAN_CONNECTION_TABLE_SIZE];
+    const bool is_known_connection = entry->hash == hash,
+               is_client_closing = segment->flags & TCP_SEGMENT_FIN;
+    const bool is_fin_acked = is_known_connection && segment->ack_number == entry->sequence + 1;
     const bool should_send_fin = !is_fin_acked && !is_client_closing &&
-                                 segment->data_bytes <= DOWNLOADING_CLIENT_DATA_BYTES_MAX;
+                                 segment->data_bytes <= DOWNLOADING_CLIENT_PAYLOAD_BYTES_MAX;
 
     if ((segment->flags & (TCP_SEGMENT_SYN | TCP_SEGMENT_RST | TCP_SEGMENT_ACK)) != TCP_SEGMENT_ACK)
         return VRRP_ORPHAN_IGNORE_SEGMENT;
-    entry->unacked_fins = should_send_fin && entry->unacked_fins < UNACKED_FINS_MAX
-                              ? (uint8_t)(entry->unacked_fins + 1)
-                              : 0;
-    if (should_send_fin ? entry->unacked_fins == 0
+    entry->unacked_fin_count = should_send_fin && entry->unacked_fin_count < UNACKED_FINS_MAX
+                                   ? (uint8_t)(entry->unacked_fin_count + 1)
+                                   : 0;
+    if (should_send_fin ? entry->unacked_fin_count == 0
                         : is_fin_acked && !is_client_closing && segment->data_bytes == 0)
         return VRRP_ORPHAN_IGNORE_SEGMENT;
     *ret_reply = (struct segment){
@@ -61,11 +62,11 @@ vrrp_orphan_build_reply(struct vrrp_orphan_connection_table *orphan_table,
     if (should_send_fin) {
         ret_reply->flags = TCP_SEGMENT_FIN | TCP_SEGMENT_ACK;
         ret_reply->ack_number = segment->sequence_number + segment->data_bytes;
-        ret_reply->window_size = FIN_WINDOW_BYTES;
+        ret_reply->window_size = FIN_TCP_WINDOW_BYTES;
     }
     if (!is_fin_acked)
-        *entry =
-            (struct vrrp_orphan_connection){hash, ret_reply->sequence_number, entry->unacked_fins};
-    return is_known || is_client_closing ? VRRP_ORPHAN_SEND_REPEATED_REPLY
-                                         : VRRP_ORPHAN_SEND_FIRST_REPLY;
+        *entry = (struct vrrp_orphan_connection){hash, ret_reply->sequence_number,
+                                                 entry->unacked_fin_count};
+    return is_known_connection || is_client_closing ? VRRP_ORPHAN_SEND_REPEATED_REPLY
+                                                    : VRRP_ORPHAN_SEND_FIRST_REPLY;
 }

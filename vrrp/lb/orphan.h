@@ -13,7 +13,7 @@
 
 #include "base/net/tcp_segment.h"
 
-#define VRRP_ORPHAN_TABLE_SIZE 2048
+#define VRRP_ORPHAN_CONNECTION_TABLE_SIZE 2048
 
 /*
  * Hash table of recently terminated connections. Evicting an entry is harmless: the connection is
@@ -27,8 +27,8 @@ struct vrrp_orphan_connection_table {
          * Number of consecutive FINs that the client has not acknowledged. Connections that hash to
          * the same entry use the same count.
          */
-        uint8_t unacked_fins;
-    } entries[VRRP_ORPHAN_TABLE_SIZE];
+        uint8_t unacked_fin_count;
+    } entries[VRRP_ORPHAN_CONNECTION_TABLE_SIZE];
 };
 
 enum vrrp_orphan_reply_action {

@@ -23,19 +23,19 @@
  * Stall detections within this time count as one stall, because several heartbeats from every node
  * reveal the same stall.
  */
-#define STALL_MERGE_WINDOW_NS (1 * NS_PER_S)
+#define DUPLICATE_PAUSE_REPORT_WINDOW_NS (1 * NS_PER_S)
 
-static void append_routers(const struct vrrp_routers *routers, bool select_resigned,
-                           struct vrrp_heartbeat *heartbeat)
+static void append_router_states(const struct vrrp_routers *routers, bool want_resigned_routers,
+                                 struct vrrp_heartbeat *heartbeat)
 {
-    for (const struct vrrp_router *router = routers->first;
+    for (const struct vrrp_router *router = routers->first_router;
          router && heartbeat->router_count < VRRP_PEER_ROUTERS_MAX; router = router->next)
-        if (router->has_resigned == select_resigned)
+        if (router->has_resigned == want_resigned_routers)
             heartbeat->routers[heartbeat->router_count++] = (struct vrrp_peer_router){
                 .vrid = router->params.vrid,
                 .family = router->params.family,
                 .state = (uint8_t)vrrp_router_state(router),
-                .priority = select_resigned ? 0 : router->fsm->conditions.priority,
+                .priority = want_resigned_routers ? 0 : router->fsm->conditions.priority,
             };
 }
 
@@ -46,8 +46,8 @@ static void append_routers(const struct vrrp_routers *routers, bool select_resig
 void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
                                     struct vrrp_heartbeat *heartbeat)
 {
-    append_routers(routers, true, heartbeat);
-    append_routers(routers, false, heartbeat);
+    append_router_states(routers, true, heartbeat);
+    append_router_states(routers, false, heartbeat);
 }
 
 static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_peer_router *b)
@@ -108,7 +108,7 @@ static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
 {
     struct vrrp_router *match = NULL;
 
-    for (struct vrrp_router *router = routers->first; router; router = router->next) {
+    for (struct vrrp_router *router = routers->first_router; router; router = router->next) {
         if (router->params.vrid != key->vrid || router->params.family != key->family)
             continue;
         if (match)
@@ -132,7 +132,7 @@ static void notify_router_of_resignation(const struct vrrp_routers *routers,
 {
     const struct vrrp_router *router = find_local_router(routers, previous_entry);
 
-    if (router && previous_entry->priority == router->fsm->active_priority)
+    if (router && previous_entry->priority == router->fsm->active_router_priority)
         vrrp_group_handle_peer_resignation(router->group, now);
 }
 
@@ -144,10 +144,10 @@ static struct monotime find_last_advert_before_takeover(const struct vrrp_router
 {
     struct monotime last_advert_at = {0};
 
-    for (const struct vrrp_router *router = routers->first; router; router = router->next)
+    for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
         if (vrrp_router_state(router) == VRRP_ACTIVE &&
-            router->fsm->last_received_at.ns > last_advert_at.ns)
-            last_advert_at = router->fsm->last_received_at;
+            router->fsm->last_advert_received_at.ns > last_advert_at.ns)
+            last_advert_at = router->fsm->last_advert_received_at;
     return last_advert_at;
 }
 
@@ -160,7 +160,7 @@ static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
                                             struct monotime now)
 {
     const struct vrrp_event event = {
-        .kind = VRRP_EVENT_PEER_TOOK_OVER,
+        .kind = VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE,
         .last_advert_delivered_at = {heartbeat->timestamps.last_advert_received_ns},
     };
 
@@ -183,42 +183,43 @@ static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
  * Logs and reports that this machine was paused: its clock fell behind the clock of `node` by
  * `stopped_ns`.
  */
-static void report_machine_stall(struct vrrp_routers *routers, const char *node, int64_t stopped_ns,
-                                 struct monotime now)
+static void report_machine_pause(struct vrrp_routers *routers, const char *node,
+                                 int64_t clock_paused_ns, struct monotime now)
 {
-    if (monotime_since(routers->shared.last_stall_at, now) < STALL_MERGE_WINDOW_NS)
+    if (monotime_since(routers->context.last_stall_at, now) < DUPLICATE_PAUSE_REPORT_WINDOW_NS)
         return;
-    routers->shared.last_stall_at = now;
+    routers->context.last_stall_at = now;
     log_warning("this machine stood still, and its clock with it", "at_least_ms=%lld seen_by=%s",
-                (long long)(stopped_ns / NS_PER_MS), node);
-    for (struct vrrp_router *router = routers->first; router; router = router->next)
+                (long long)(clock_paused_ns / NS_PER_MS), node);
+    for (struct vrrp_router *router = routers->first_router; router; router = router->next)
         vrrp_router_mark_status_dirty(router);
 }
 
 /* Sending and receiving heartbeats, and tracking which nodes are alive. */
 
-#define LOG_INTERVAL_NS       (60 * NS_PER_S)
-#define REPLY_INTERVAL_MIN_NS (10 * NS_PER_MS)
-#define CIPHERTEXT_BYTES_MAX  (VRRP_HEARTBEAT_RECEIVE_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
+#define LOG_INTERVAL_NS                 (60 * NS_PER_S)
+#define HEARTBEAT_REPLY_INTERVAL_MIN_NS (10 * NS_PER_MS)
+#define CIPHERTEXT_BYTES_MAX            (VRRP_HEARTBEAT_RECEIVE_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
 /* Maximum datagrams per read, so that a flood cannot starve the timers. */
 #define DATAGRAMS_PER_READ_MAX           64
-#define SOCKET_PRIORITY                  6
+#define HEARTBEAT_SOCKET_PRIORITY        6
 #define UNKNOWN_SENDER_CHECK_INTERVAL_NS (100 * NS_PER_MS)
 
-static struct vrrp_heartbeat_local_state build_local_state(const struct vrrp_peers *peers,
-                                                           struct monotime now)
+static struct vrrp_heartbeat_local_state build_local_heartbeat_state(const struct vrrp_peers *peers,
+                                                                     struct monotime now)
 {
     return (struct vrrp_heartbeat_local_state){
-        .incarnation = peers->incarnation,
-        .fresh_nonce = vrrp_crypto_random(),
+        .process_instance_id = peers->process_instance_id,
+        .fresh_nonce = vrrp_crypto_random_nonzero(),
         .heartbeat_interval_ns = peers->goal.heartbeat_interval_ns,
         .next_heartbeat_in_ns = monotime_since(now, peers->heartbeat_timer.deadline),
     };
 }
 
-static void mark_needs_report(struct vrrp_peers *peers, size_t node_index)
+static void schedule_node_report(struct vrrp_peers *peers, size_t node_index)
 {
-    peers->nodes[node_index].needs_report = peers->routers->shared.flush_pending = true;
+    peers->nodes[node_index].needs_report_to_reghad = peers->routers->context.has_pending_messages =
+        true;
 }
 
 /* Completes, encrypts and sends a heartbeat to one node. */
@@ -231,7 +232,7 @@ static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
         .from = goal->nodes[goal->self_index].address,
         .to = goal->nodes[node_index].address,
     };
-    uint8_t plaintext[VRRP_HEARTBEAT_ENCODED_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
+    uint8_t plaintext[VRRP_HEARTBEAT_ENCODED_BYTES_MAX], ciphertext[CIPHERTEXT_BYTES_MAX];
     struct sockaddr_storage destination;
     const socklen_t destination_bytes =
         address_to_sockaddr(&endpoints.to, goal->port, 0, &destination);
@@ -240,7 +241,7 @@ static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
     heartbeat->is_shutting_down = peers->is_shutting_down;
     vrrp_peers_write_router_states(peers->routers, heartbeat);
     heartbeat->timestamps = vrrp_stall_build_timestamps(
-        &peers->nodes[node_index].stall_detector, heartbeat->receiver_incarnation,
+        &peers->nodes[node_index].stall_detector, heartbeat->receiver_instance_id,
         find_last_advert_before_takeover(peers->routers), now);
     heartbeat->payload_bytes = goal->status_blob_bytes;
     memcpy(heartbeat->payload, goal->status_blob, goal->status_blob_bytes);
@@ -252,18 +253,19 @@ static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
     /* The error is only counted; the other node will report the missing heartbeats. */
     if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
                (const struct sockaddr *)&destination, destination_bytes) < 0)
-        peers->send_errors++;
+        peers->send_error_count++;
 }
 
 static void send_heartbeat_to_all(struct vrrp_peers *peers, struct monotime now)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++) {
-        const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
+        const struct vrrp_heartbeat_local_state local_state =
+            build_local_heartbeat_state(peers, now);
         struct vrrp_heartbeat heartbeat = {0};
 
         if (i == peers->goal.self_index)
             continue;
-        vrrp_heartbeat_prepare(&peers->nodes[i].peer, &local_state, &heartbeat);
+        vrrp_heartbeat_fill_header(&peers->nodes[i].peer, &local_state, &heartbeat);
         send_heartbeat(peers, i, &heartbeat, now);
     }
 }
@@ -307,21 +309,21 @@ static void check_liveness(struct vrrp_peers *peers, struct monotime now)
 
         node->reported_liveness = vrrp_liveness_evaluate(&node->peer.liveness, now);
         next_deadline =
-            monotime_min(next_deadline, vrrp_liveness_deadline(&node->peer.liveness, now));
+            monotime_min(next_deadline, vrrp_liveness_next_change_time(&node->peer.liveness, now));
         if (node->reported_liveness.missed_packet_due_at.ns !=
                 previous_liveness.missed_packet_due_at.ns ||
-            node->reported_liveness.is_silent != previous_liveness.is_silent)
-            mark_needs_report(peers, i);
+            node->reported_liveness.is_presumed_down != previous_liveness.is_presumed_down)
+            schedule_node_report(peers, i);
         if (node->reported_liveness.is_reachable == previous_liveness.is_reachable)
             continue;
         node->reachability_changed_at = now;
-        mark_needs_report(peers, i);
+        schedule_node_report(peers, i);
         log_reachability_change(peers, i);
     }
     if (next_deadline.ns == MONOTIME_NEVER.ns)
-        loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
+        loop_timer_cancel(peers->routers->context.loop, &peers->liveness_timer);
     else
-        (void)loop_timer_set(peers->routers->shared.loop, &peers->liveness_timer, next_deadline);
+        (void)loop_timer_set(peers->routers->context.loop, &peers->liveness_timer, next_deadline);
 }
 
 static void handle_liveness_timer(struct loop_timer *timer, struct monotime now)
@@ -368,7 +370,7 @@ static void reject_heartbeat(struct vrrp_peers *peers, size_t node_index,
 static bool has_heartbeat_changed(const struct vrrp_heartbeat *heartbeat,
                                   const struct vrrp_heartbeat *previous_heartbeat)
 {
-    return heartbeat->sender_incarnation != previous_heartbeat->sender_incarnation ||
+    return heartbeat->sender_instance_id != previous_heartbeat->sender_instance_id ||
            heartbeat->is_shutting_down != previous_heartbeat->is_shutting_down ||
            heartbeat->router_count != previous_heartbeat->router_count ||
            heartbeat->payload_bytes != previous_heartbeat->payload_bytes ||
@@ -381,11 +383,11 @@ static bool has_heartbeat_changed(const struct vrrp_heartbeat *heartbeat,
  * Whether a peer other than `excluded_node` is also Active for the router. A resignation is ignored
  * in that case, because it may not come from the Active router that this node tracks.
  */
-static bool is_active_elsewhere(const struct vrrp_peers *peers, size_t excluded_node,
-                                const struct vrrp_peer_router *router)
+static bool is_active_on_another_peer(const struct vrrp_peers *peers, size_t excluded_node_index,
+                                      const struct vrrp_peer_router *router)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++)
-        if (i != excluded_node && i != peers->goal.self_index &&
+        if (i != excluded_node_index && i != peers->goal.self_index &&
             is_sender_active(&peers->nodes[i].last_heartbeat, router))
             return true;
     return false;
@@ -397,7 +399,7 @@ static void handle_resignations(struct vrrp_peers *peers, size_t node_index,
     for (size_t entry_index = 0; entry_index < heartbeat->router_count; entry_index++) {
         const struct vrrp_peer_router *previous_entry = vrrp_peers_find_resigned_router(
             &peers->nodes[node_index].last_heartbeat, heartbeat, entry_index);
-        if (previous_entry && !is_active_elsewhere(peers, node_index, previous_entry))
+        if (previous_entry && !is_active_on_another_peer(peers, node_index, previous_entry))
             notify_router_of_resignation(peers->routers, previous_entry, now);
     }
 }
@@ -406,20 +408,20 @@ static void send_reply_heartbeat(struct vrrp_peers *peers, size_t node_index,
                                  const struct vrrp_heartbeat *request, struct monotime now)
 {
     struct vrrp_peers_node *node = &peers->nodes[node_index];
-    const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
+    const struct vrrp_heartbeat_local_state local_state = build_local_heartbeat_state(peers, now);
     struct vrrp_heartbeat heartbeat = {0};
 
     if (!monotime_is_deadline_reached(node->next_reply_at, now))
         return;
-    node->next_reply_at = monotime_add(now, REPLY_INTERVAL_MIN_NS);
-    vrrp_heartbeat_prepare_reply(&node->peer, &local_state, request, &heartbeat);
+    node->next_reply_at = monotime_add(now, HEARTBEAT_REPLY_INTERVAL_MIN_NS);
+    vrrp_heartbeat_fill_reply_header(&node->peer, &local_state, request, &heartbeat);
     send_heartbeat(peers, node_index, &heartbeat, now);
 }
 
 void vrrp_peers_handle_heartbeat(struct vrrp_peers *peers, size_t node_index,
                                  const struct vrrp_heartbeat *heartbeat, struct monotime now)
 {
-    const struct vrrp_heartbeat_local_state local_state = build_local_state(peers, now);
+    const struct vrrp_heartbeat_local_state local_state = build_local_heartbeat_state(peers, now);
     struct vrrp_peers_node *node = &peers->nodes[node_index];
     bool needs_reply;
     const enum vrrp_heartbeat_drop drop_reason =
@@ -431,15 +433,16 @@ void vrrp_peers_handle_heartbeat(struct vrrp_peers *peers, size_t node_index,
         return;
     /* Read the clock again, because the heartbeat may have arrived after `now` was sampled. */
     const struct monotime received_at = monotime_now();
-    const int64_t stopped_ns = vrrp_stall_clock_stopped_ns(&heartbeat->timestamps, received_at);
-    if (stopped_ns > node->clock_stopped_ns)
-        node->clock_stopped_ns = stopped_ns;
-    vrrp_stall_record_peer_clock(&node->stall_detector, heartbeat->sender_incarnation,
-                                 heartbeat->timestamps.clock_ns, received_at);
-    if (heartbeat->sender_incarnation == node->last_heartbeat.sender_incarnation)
+    const int64_t clock_paused_ns =
+        vrrp_stall_measure_clock_pause_ns(&heartbeat->timestamps, received_at);
+    if (clock_paused_ns > node->local_clock_paused_ns)
+        node->local_clock_paused_ns = clock_paused_ns;
+    vrrp_stall_record_peer_clock(&node->stall_detector, heartbeat->sender_instance_id,
+                                 heartbeat->timestamps.sender_clock_ns, received_at);
+    if (heartbeat->sender_instance_id == node->last_heartbeat.sender_instance_id)
         handle_resignations(peers, node_index, heartbeat, now);
     if (has_heartbeat_changed(heartbeat, &node->last_heartbeat))
-        mark_needs_report(peers, node_index);
+        schedule_node_report(peers, node_index);
     node->last_heartbeat = *heartbeat;
     check_liveness(peers, now);
 }
@@ -460,7 +463,7 @@ static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_cip
     peers->next_unknown_sender_check_at = monotime_add(now, UNKNOWN_SENDER_CHECK_INTERVAL_NS);
     if (vrrp_crypto_decrypt(ciphertext, endpoints, plaintext) < 0)
         return;
-    peers->unconfigured_node = endpoints->from;
+    peers->unconfigured_node_address = endpoints->from;
     peers->unconfigured_node_seen_at = now;
 }
 
@@ -499,17 +502,17 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
  * Handles a stall of this machine that heartbeats have revealed. Call after all queued heartbeats
  * are read, because only a node's latest one shows whether it is still Active.
  */
-static void handle_detected_stall(struct vrrp_peers *peers, struct monotime now)
+static void handle_detected_machine_pause(struct vrrp_peers *peers, struct monotime now)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++) {
         struct vrrp_peers_node *node = &peers->nodes[i];
 
-        if (node->clock_stopped_ns == 0)
+        if (node->local_clock_paused_ns == 0)
             continue;
-        report_machine_stall(peers->routers, peers->goal.nodes[i].name, node->clock_stopped_ns,
+        report_machine_pause(peers->routers, peers->goal.nodes[i].name, node->local_clock_paused_ns,
                              now);
         notify_routers_of_peer_takeover(peers->routers, &node->last_heartbeat, now);
-        node->clock_stopped_ns = 0;
+        node->local_clock_paused_ns = 0;
     }
 }
 
@@ -534,7 +537,7 @@ static void read_heartbeats(void *owner, struct monotime now)
         const struct address source = address_from_sockaddr(&sender);
         handle_datagram(peers, bytes, (size_t)length, &source, now);
     }
-    handle_detected_stall(peers, now);
+    handle_detected_machine_pause(peers, now);
 }
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
@@ -549,7 +552,7 @@ static void close_socket(struct vrrp_peers *peers)
 {
     if (peers->io.fd < 0)
         return;
-    loop_io_stop(peers->routers->shared.loop, &peers->io);
+    loop_io_stop(peers->routers->context.loop, &peers->io);
     close(peers->io.fd);
     peers->io.fd = -1;
 }
@@ -564,7 +567,7 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
     if (fd < 0)
         return -errno;
     /* An error is ignored, because heartbeats would only lose their queueing priority. */
-    (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){SOCKET_PRIORITY}, sizeof(int));
+    (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){HEARTBEAT_SOCKET_PRIORITY}, sizeof(int));
     if (bind(fd, (const struct sockaddr *)&local_address, local_address_bytes) < 0) {
         const int r = -errno;
         close(fd);
@@ -590,7 +593,7 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
     }
     peers->io = (struct loop_io){
         .name = "peer frames", .fd = fd, .handler = handle_readable, .owner = peers};
-    if (loop_io_start(peers->routers->shared.loop, &peers->io, LOOP_READ) == 0)
+    if (loop_io_start(peers->routers->context.loop, &peers->io, LOOP_READ) == 0)
         return;
     close(fd);
     peers->io.fd = -1;
@@ -600,10 +603,10 @@ static void handle_heartbeat_timer(struct loop_timer *timer, struct monotime now
 {
     struct vrrp_peers *peers = timer->owner;
     const struct vrrp_advert_schedule advert_schedule =
-        vrrp_routers_advert_schedule(peers->routers);
+        vrrp_routers_get_advert_schedule(peers->routers);
 
     (void)loop_timer_set(
-        peers->routers->shared.loop, timer,
+        peers->routers->context.loop, timer,
         vrrp_timers_next_heartbeat_time(peers->goal.heartbeat_interval_ns, &advert_schedule, now));
     if (peers->io.fd < 0)
         open_socket(peers, now);
@@ -618,21 +621,21 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
     peers->routers = routers;
     if (vrrp_crypto_init() < 0)
         return err_set(err, EIO, "libsodium finds no randomness");
-    peers->incarnation = vrrp_crypto_random();
+    peers->process_instance_id = vrrp_crypto_random_nonzero();
     loop_timer_init(&peers->heartbeat_timer, "peer frames", handle_heartbeat_timer, peers);
     loop_timer_init(&peers->liveness_timer, "peer liveness", handle_liveness_timer, peers);
-    routers->shared.on_advert = handle_advert;
-    routers->shared.read_heartbeats = read_heartbeats;
-    routers->shared.peers = peers;
+    routers->context.on_advert = handle_advert;
+    routers->context.read_heartbeats = read_heartbeats;
+    routers->context.peers = peers;
     return 0;
 }
 
 void vrrp_peers_fini(struct vrrp_peers *peers)
 {
     close_socket(peers);
-    loop_timer_cancel(peers->routers->shared.loop, &peers->heartbeat_timer);
-    loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
-    vrrp_crypto_wipe(&peers->goal, sizeof(peers->goal));
+    loop_timer_cancel(peers->routers->context.loop, &peers->heartbeat_timer);
+    loop_timer_cancel(peers->routers->context.loop, &peers->liveness_timer);
+    vrrp_crypto_wipe_secret(&peers->goal, sizeof(peers->goal));
 }
 
 /* Moves the state of each node that is still configured to its index in the new node list. */
@@ -659,38 +662,38 @@ static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_go
 void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal,
                          struct monotime now)
 {
-    struct vrrp_cluster_goal *current_goal = &peers->goal;
+    struct vrrp_cluster_goal *current_config = &peers->goal;
 
     if (!goal) {
         vrrp_peers_fini(peers);
         return;
     }
     const bool is_socket_unchanged =
-        current_goal->node_count > 0 && current_goal->port == goal->port &&
-        address_is_same(&current_goal->nodes[current_goal->self_index].address,
+        current_config->node_count > 0 && current_config->port == goal->port &&
+        address_is_same(&current_config->nodes[current_config->self_index].address,
                         &goal->nodes[goal->self_index].address);
     const bool has_payload_changed =
-        current_goal->status_blob_bytes != goal->status_blob_bytes ||
-        memcmp(current_goal->status_blob, goal->status_blob, goal->status_blob_bytes);
+        current_config->status_blob_bytes != goal->status_blob_bytes ||
+        memcmp(current_config->status_blob, goal->status_blob, goal->status_blob_bytes);
 
     if (!is_socket_unchanged)
         close_socket(peers);
-    if (current_goal->node_count != goal->node_count ||
-        memcmp(current_goal->nodes, goal->nodes, sizeof(goal->nodes)) != 0)
+    if (current_config->node_count != goal->node_count ||
+        memcmp(current_config->nodes, goal->nodes, sizeof(goal->nodes)) != 0)
         reindex_nodes(peers, goal);
-    *current_goal = *goal;
+    *current_config = *goal;
     for (size_t i = 0; i < goal->node_count; i++)
-        mark_needs_report(peers, i);
+        schedule_node_report(peers, i);
     check_liveness(peers, now);
     if (!is_socket_unchanged || has_payload_changed)
-        (void)loop_timer_set(peers->routers->shared.loop, &peers->heartbeat_timer, now);
+        (void)loop_timer_set(peers->routers->context.loop, &peers->heartbeat_timer, now);
 }
 
 void vrrp_peers_send_pending_resignations(struct vrrp_peers *peers, struct monotime now)
 {
-    if (peers->routers->shared.has_pending_resignation && peers->io.fd >= 0)
+    if (peers->routers->context.has_pending_resignation && peers->io.fd >= 0)
         send_heartbeat_to_all(peers, now);
-    peers->routers->shared.has_pending_resignation = false;
+    peers->routers->context.has_pending_resignation = false;
 }
 
 void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now)
@@ -700,13 +703,13 @@ void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now)
         send_heartbeat_to_all(peers, now);
 }
 
-size_t vrrp_peers_count(const struct vrrp_peers *peers)
+size_t vrrp_peers_node_count(const struct vrrp_peers *peers)
 {
     return peers->goal.node_count;
 }
 
-void vrrp_peers_get_state(const struct vrrp_peers *peers, size_t node_index,
-                          struct vrrp_peer_state *ret_state)
+void vrrp_peers_get_node_state(const struct vrrp_peers *peers, size_t node_index,
+                               struct vrrp_peer_state *ret_state)
 {
     const struct vrrp_peers_node *node = &peers->nodes[node_index];
     const struct vrrp_peer *peer = &node->peer;
@@ -716,17 +719,17 @@ void vrrp_peers_get_state(const struct vrrp_peers *peers, size_t node_index,
         .is_reachable = node->reported_liveness.is_reachable,
         .is_shutting_down = peer->is_shutting_down,
         .last_heartbeat_ns = peer->last_seen_at.ns,
-        .reachable_changed_ns = node->reachability_changed_at.ns,
+        .reachability_changed_ns = node->reachability_changed_at.ns,
         .overdue_since_ns = node->reported_liveness.missed_packet_due_at.ns,
-        .is_presumed_down = node->reported_liveness.is_silent,
-        .process_instance_id =
-            node_index == peers->goal.self_index ? peers->incarnation : peer->incarnation,
+        .is_presumed_down = node->reported_liveness.is_presumed_down,
+        .process_instance_id = node_index == peers->goal.self_index ? peers->process_instance_id
+                                                                    : peer->process_instance_id,
         .accepted_heartbeats = peer->accepted_count,
         .router_count = node->last_heartbeat.router_count,
         .status_blob_bytes = node->last_heartbeat.payload_bytes,
     };
     if (node_index == peers->goal.self_index) {
-        ret_state->unlisted_node = peers->unconfigured_node;
+        ret_state->unlisted_node = peers->unconfigured_node_address;
         ret_state->unlisted_node_seen_ns = peers->unconfigured_node_seen_at.ns;
     }
     memcpy(ret_state->name, peers->goal.nodes[node_index].name, sizeof(ret_state->name));

@@ -55,9 +55,9 @@ struct vrrp_peers_node {
      * How long the local clock was stopped (as in a paused VM), according to this peer's latest
      * heartbeats.
      */
-    int64_t clock_stopped_ns;
+    int64_t local_clock_paused_ns;
     struct log_limit reject_log_limit;
-    bool needs_report; /* The node's state must be reported to reghad. */
+    bool needs_report_to_reghad; /* The node's state must be reported to reghad. */
 };
 
 struct vrrp_peers {
@@ -65,18 +65,18 @@ struct vrrp_peers {
     /* The heartbeat configuration; its node_count is 0 if there are no peers. */
     struct vrrp_cluster_goal goal;
     struct vrrp_peers_node nodes[VRRP_CLUSTER_NODES_MAX];
-    uint64_t incarnation;
+    uint64_t process_instance_id;
     uint64_t heartbeat_sequence;
     struct loop_io io; /* fd is -1 while the socket is closed. */
     struct loop_timer heartbeat_timer;
     struct loop_timer liveness_timer;
     struct log_limit failure_log_limit;
     /* The last sender that has the cluster key but is not a configured node; family 0 if none. */
-    struct address unconfigured_node;
+    struct address unconfigured_node_address;
     struct monotime unconfigured_node_seen_at;
     /* Earliest time for the next attempt to decrypt a heartbeat from an unknown sender. */
     struct monotime next_unknown_sender_check_at;
-    uint64_t send_errors;
+    uint64_t send_error_count;
     bool is_shutting_down;
 };
 
@@ -108,8 +108,8 @@ void vrrp_peers_send_pending_resignations(struct vrrp_peers *peers, struct monot
 void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now);
 
 /* Returns the number of nodes, including this one. */
-size_t vrrp_peers_count(const struct vrrp_peers *peers);
-void vrrp_peers_get_state(const struct vrrp_peers *peers, size_t node_index,
-                          struct vrrp_peer_state *ret_state);
+size_t vrrp_peers_node_count(const struct vrrp_peers *peers);
+void vrrp_peers_get_node_state(const struct vrrp_peers *peers, size_t node_index,
+                               struct vrrp_peer_state *ret_state);
 
 #endif

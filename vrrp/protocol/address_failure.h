@@ -16,10 +16,10 @@
 
 #include "base/monotime.h"
 
-struct vrrp_address_failure {
+struct vrrp_address_failure_state {
     /* Consecutive checks that found none of the virtual addresses while Active. */
     unsigned failed_check_count;
-    bool has_failed; /* No address could be added, and the retry is not due yet. */
+    bool has_failed_to_add_addresses; /* No address could be added, and the retry is not due yet. */
     struct monotime failed_at;
     /*
      * Delay from `failed_at` until this node may become Active again, if another healthy router is
@@ -39,8 +39,8 @@ enum vrrp_address_presence {
  * Records whether the virtual addresses are present, and updates `has_failed`. Call once a second.
  * `active_priority` is the priority of the other Active router, if any.
  */
-void vrrp_address_failure_update(struct vrrp_address_failure *state,
+void vrrp_address_failure_update(struct vrrp_address_failure_state *state,
                                  enum vrrp_address_presence presence, bool is_regha_net_ready,
-                                 uint8_t active_priority, struct monotime now);
+                                 uint8_t active_router_priority, struct monotime now);
 
 #endif

@@ -8,47 +8,49 @@ bool vrrp_conditions_equal(const struct vrrp_election_conditions *a,
            a->preempt_delay_ns == b->preempt_delay_ns &&
            a->link_up_delay_ns == b->link_up_delay_ns && a->priority == b->priority &&
            a->version == b->version && a->preempt_mode == b->preempt_mode &&
-           a->is_candidate == b->is_candidate &&
-           a->is_graceful_handover == b->is_graceful_handover &&
+           a->is_allowed_to_be_active == b->is_allowed_to_be_active &&
+           a->should_hand_over_gracefully == b->should_hand_over_gracefully &&
            a->is_handover_target == b->is_handover_target &&
            a->is_regha_net_ready == b->is_regha_net_ready &&
-           a->has_address_failure == b->has_address_failure &&
+           a->has_failed_to_add_addresses == b->has_failed_to_add_addresses &&
            a->is_reghad_unavailable == b->is_reghad_unavailable;
 }
 
 struct vrrp_election_conditions vrrp_conditions_merge(const struct vrrp_election_conditions *a,
                                                       const struct vrrp_election_conditions *b)
 {
-    struct vrrp_election_conditions merged = *a;
+    struct vrrp_election_conditions merged_conditions = *a;
 
-    if (b->version < merged.version)
-        merged.version = b->version;
-    if (b->advert_interval_ns < merged.advert_interval_ns)
-        merged.advert_interval_ns = b->advert_interval_ns;
-    if (b->preempt_delay_ns > merged.preempt_delay_ns)
-        merged.preempt_delay_ns = b->preempt_delay_ns;
-    if (b->link_up_delay_ns > merged.link_up_delay_ns)
-        merged.link_up_delay_ns = b->link_up_delay_ns;
-    if (b->priority < merged.priority)
-        merged.priority = b->priority;
-    merged.preempt_mode = a->preempt_mode && b->preempt_mode;
-    merged.is_candidate = a->is_candidate && b->is_candidate;
+    if (b->version < merged_conditions.version)
+        merged_conditions.version = b->version;
+    if (b->advert_interval_ns < merged_conditions.advert_interval_ns)
+        merged_conditions.advert_interval_ns = b->advert_interval_ns;
+    if (b->preempt_delay_ns > merged_conditions.preempt_delay_ns)
+        merged_conditions.preempt_delay_ns = b->preempt_delay_ns;
+    if (b->link_up_delay_ns > merged_conditions.link_up_delay_ns)
+        merged_conditions.link_up_delay_ns = b->link_up_delay_ns;
+    if (b->priority < merged_conditions.priority)
+        merged_conditions.priority = b->priority;
+    merged_conditions.preempt_mode = a->preempt_mode && b->preempt_mode;
+    merged_conditions.is_allowed_to_be_active =
+        a->is_allowed_to_be_active && b->is_allowed_to_be_active;
     /*
      * The group hands over gracefully only if every router that must stop being Active asks for a
      * graceful handover.
      */
-    merged.is_graceful_handover = (a->is_candidate || a->is_graceful_handover) &&
-                                  (b->is_candidate || b->is_graceful_handover);
-    merged.is_handover_target = a->is_handover_target || b->is_handover_target;
-    merged.is_regha_net_ready = a->is_regha_net_ready && b->is_regha_net_ready;
-    merged.is_reghad_unavailable = a->is_reghad_unavailable || b->is_reghad_unavailable;
-    return merged;
+    merged_conditions.should_hand_over_gracefully =
+        (a->is_allowed_to_be_active || a->should_hand_over_gracefully) &&
+        (b->is_allowed_to_be_active || b->should_hand_over_gracefully);
+    merged_conditions.is_handover_target = a->is_handover_target || b->is_handover_target;
+    merged_conditions.is_regha_net_ready = a->is_regha_net_ready && b->is_regha_net_ready;
+    merged_conditions.is_reghad_unavailable = a->is_reghad_unavailable || b->is_reghad_unavailable;
+    return merged_conditions;
 }
 
 bool vrrp_conditions_may_take_over(const struct vrrp_election_conditions *conditions)
 {
-    return conditions->is_candidate && conditions->is_regha_net_ready &&
-           !conditions->has_address_failure;
+    return conditions->is_allowed_to_be_active && conditions->is_regha_net_ready &&
+           !conditions->has_failed_to_add_addresses;
 }
 
 /*
@@ -56,7 +58,7 @@ bool vrrp_conditions_may_take_over(const struct vrrp_election_conditions *condit
  * reghad fails on all nodes at once: the Active node then lowers its priority slightly before its
  * peers do, and would be replaced needlessly.
  */
-bool vrrp_conditions_may_preempt_degraded(const struct vrrp_election_conditions *conditions)
+bool vrrp_conditions_may_preempt_degraded_router(const struct vrrp_election_conditions *conditions)
 {
     return vrrp_conditions_may_take_over(conditions) && !conditions->is_reghad_unavailable &&
            conditions->priority > VRRP_PRIORITY_DEGRADED_MAX;
@@ -64,5 +66,6 @@ bool vrrp_conditions_may_preempt_degraded(const struct vrrp_election_conditions 
 
 bool vrrp_conditions_is_address_owner(const struct vrrp_election_conditions *conditions)
 {
-    return conditions->priority == VRRP_PRIORITY_OWNER && vrrp_conditions_may_take_over(conditions);
+    return conditions->priority == VRRP_PRIORITY_ADDRESS_OWNER &&
+           vrrp_conditions_may_take_over(conditions);
 }

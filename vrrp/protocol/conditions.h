@@ -19,11 +19,11 @@ struct vrrp_election_conditions {
     uint8_t priority; /* Effective priority. */
     uint8_t version;  /* VRRP version; selects the Skew_Time formula (RFC 3768 for version 2). */
     bool preempt_mode;
-    bool is_candidate;
+    bool is_allowed_to_be_active;
     /*
      * If this node may no longer be Active, it first removes the addresses and only then resigns.
      */
-    bool is_graceful_handover;
+    bool should_hand_over_gracefully;
     /*
      * This node is the target of a handover and takes over immediately when the Active router
      * resigns.
@@ -31,7 +31,7 @@ struct vrrp_election_conditions {
     bool is_handover_target;
     bool is_regha_net_ready; /* regha-net is connected and can move the addresses. */
     /* This node was Active for too long without any of its virtual addresses. */
-    bool has_address_failure;
+    bool has_failed_to_add_addresses;
     /* reghad is disconnected or has only just reconnected, so this node must not preempt. */
     bool is_reghad_unavailable;
 };
@@ -54,7 +54,7 @@ bool vrrp_conditions_may_take_over(const struct vrrp_election_conditions *condit
  * Whether this node may take over from an Active router that advertises a degraded priority (1 to
  * 8), which means that its registry or reghad is down.
  */
-bool vrrp_conditions_may_preempt_degraded(const struct vrrp_election_conditions *conditions);
+bool vrrp_conditions_may_preempt_degraded_router(const struct vrrp_election_conditions *conditions);
 
 /*
  * Whether this node is the address owner, which takes over without waiting (RFC 9568 section

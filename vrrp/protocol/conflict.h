@@ -31,13 +31,13 @@
 /*
  * Whether this node has a virtual router's addresses, and whether conflicts for them are detected.
  */
-struct vrrp_conflict_address_location {
+struct vrrp_conflict_address_ownership {
     /*
      * Conflict detection is on. It is off while another of our nodes has the addresses, because
      * that node's ARP packets are legitimate.
      */
     bool is_detection_enabled;
-    bool is_on_this_node;       /* This node has the addresses. */
+    bool is_owned_by_this_node; /* This node has the addresses. */
     struct monotime changed_at; /* When `is_detection_enabled` or `is_on_this_node` last changed. */
     /* The self-fencing timeout; an election needs this long to detect a silent Active router. */
     int64_t fencing_timeout_ns;
@@ -52,7 +52,7 @@ struct vrrp_conflict {
     bool is_claim_pending;      /* `claim` has not been evaluated yet. */
     struct monotime claimed_at; /* When `claim` was read from the socket. */
     uint64_t count; /* Number of conflicts so far; the members below describe the last one. */
-    bool was_on_this_node; /* This node had the address at the time of the conflict. */
+    bool was_owned_by_this_node; /* This node had the address at the time of the conflict. */
     struct monotime detected_at;
     struct monotime next_probe_at; /* When to probe whether the other host still has the address. */
     struct vrrp_conflict *next;
@@ -60,12 +60,12 @@ struct vrrp_conflict {
 
 /* Conflict detection state for the addresses of one virtual router. */
 struct vrrp_conflict_detector {
-    struct vrrp_conflict_address_location location;
+    struct vrrp_conflict_address_ownership ownership;
     struct monotime last_probed_at; /* When all addresses were last probed. */
     struct vrrp_conflict
         *first_conflict; /* List of the addresses that another host has ever claimed. */
     /* Source address of our adverts if it is also watched for conflicts; otherwise family 0. */
-    struct address advert_source;
+    struct address advert_source_address;
 };
 
 /*
@@ -73,7 +73,7 @@ struct vrrp_conflict_detector {
  * `now`.
  */
 void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
-                                const struct vrrp_conflict_address_location *location,
+                                const struct vrrp_conflict_address_ownership *ownership,
                                 const struct vrrp_address_claim *claim,
                                 struct monotime arrived_after, struct monotime now);
 
@@ -81,9 +81,9 @@ void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
  * Evaluates the recorded claim once enough time has passed. Returns true, and counts it, if it is
  * an address conflict.
  */
-bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
-                            const struct vrrp_conflict_address_location *location,
-                            struct monotime now);
+bool vrrp_conflict_evaluate_claim(struct vrrp_conflict *conflict,
+                                  const struct vrrp_conflict_address_ownership *ownership,
+                                  struct monotime now);
 
 /* Returns when the router's addresses should next be probed for conflicts. */
 struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_detector *detector);

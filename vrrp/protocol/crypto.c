@@ -7,12 +7,13 @@
 #include <sodium.h>
 
 #define NONCE_BYTES           crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
-#define TAG_BYTES             crypto_aead_xchacha20poly1305_ietf_ABYTES
+#define AUTH_TAG_BYTES        crypto_aead_xchacha20poly1305_ietf_ABYTES
 #define ASSOCIATED_DATA_LABEL "regha frame"
 #define ENCODED_ADDRESS_BYTES (1 + ADDRESS_IPV6_BYTES)
 #define ASSOCIATED_DATA_BYTES (sizeof(ASSOCIATED_DATA_LABEL) + 2 * ENCODED_ADDRESS_BYTES)
 
-static_assert(NONCE_BYTES + TAG_BYTES == VRRP_CRYPTO_OVERHEAD_BYTES, "what the header promises");
+static_assert(NONCE_BYTES + AUTH_TAG_BYTES == VRRP_CRYPTO_OVERHEAD_BYTES,
+              "what the header promises");
 static_assert(sizeof(struct vrrp_cluster_key) == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
               "a key of the right length");
 
@@ -21,7 +22,7 @@ int vrrp_crypto_init(void)
     return sodium_init() < 0 ? -EIO : 0;
 }
 
-uint64_t vrrp_crypto_random(void)
+uint64_t vrrp_crypto_random_nonzero(void)
 {
     uint64_t number;
 
@@ -79,7 +80,7 @@ int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
     return -EBADMSG;
 }
 
-void vrrp_crypto_wipe(void *secret, size_t length_bytes)
+void vrrp_crypto_wipe_secret(void *secret, size_t length_bytes)
 {
     sodium_memzero(secret, length_bytes);
 }

@@ -25,7 +25,7 @@ struct vrrp_crypto_endpoints {
 int vrrp_crypto_init(void);
 
 /* Returns an unpredictable number, never 0. */
-uint64_t vrrp_crypto_random(void);
+uint64_t vrrp_crypto_random_nonzero(void);
 
 /*
  * Encrypts into `ciphertext`, which needs space for `plaintext_bytes` + VRRP_CRYPTO_OVERHEAD_BYTES.
@@ -51,6 +51,6 @@ int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
                         const struct vrrp_crypto_endpoints *endpoints, uint8_t *plaintext);
 
 /* Zeroes a secret in a way that the compiler cannot optimise away. */
-void vrrp_crypto_wipe(void *secret, size_t length_bytes);
+void vrrp_crypto_wipe_secret(void *secret, size_t length_bytes);
 
 #endif

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* A router of a group counts as silent after this many Active_Down_Intervals without an advert. */
-#define SILENT_AFTER_ACTIVE_DOWN_INTERVALS 2
+#define ACTIVE_DOWN_INTERVALS_UNTIL_SILENT 2
 
 static const struct address NO_ADDRESS;
 
@@ -12,7 +12,8 @@ static const struct address NO_ADDRESS;
  * Orders the routers of an election. The order must be the same on all nodes, so interface names,
  * which may differ, are not compared.
  */
-static bool sorts_before(const struct vrrp_election_member *a, const struct vrrp_election_member *b)
+static bool does_member_sort_before(const struct vrrp_election_member *a,
+                                    const struct vrrp_election_member *b)
 {
     if (a->vrid != b->vrid)
         return a->vrid < b->vrid;
@@ -21,17 +22,18 @@ static bool sorts_before(const struct vrrp_election_member *a, const struct vrrp
     return memcmp(a->name, b->name, VRRP_PARAMS_NAME_BYTES) < 0;
 }
 
-void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_member *member)
+void vrrp_election_add_member(struct vrrp_election *election, struct vrrp_election_member *member)
 {
     struct vrrp_election_member **link = &election->first_member;
 
-    while (*link && sorts_before(*link, member))
+    while (*link && does_member_sort_before(*link, member))
         link = &(*link)->next;
     member->next = *link;
     *link = member;
 }
 
-void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_member *member)
+void vrrp_election_remove_member(struct vrrp_election *election,
+                                 struct vrrp_election_member *member)
 {
     struct vrrp_election_member **link = &election->first_member;
 
@@ -48,9 +50,9 @@ void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_m
  * Active.
  */
 static void clear_active_addresses_if_changed(struct vrrp_election *election,
-                                              const struct address *previous_active)
+                                              const struct address *previous_active_address)
 {
-    if (address_is_same(&election->fsm.active_router_address, previous_active))
+    if (address_is_same(&election->fsm.active_router_address, previous_active_address))
         return;
     for (struct vrrp_election_member *member = election->first_member; member;
          member = member->next)
@@ -60,10 +62,10 @@ static void clear_active_addresses_if_changed(struct vrrp_election *election,
 unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct vrrp_event *event,
                                     struct monotime now)
 {
-    const struct address previous_active = election->fsm.active_router_address;
+    const struct address previous_active_address = election->fsm.active_router_address;
     const unsigned actions = vrrp_fsm_handle_event(&election->fsm, event, now);
 
-    clear_active_addresses_if_changed(election, &previous_active);
+    clear_active_addresses_if_changed(election, &previous_active_address);
     return actions;
 }
 
@@ -77,19 +79,21 @@ static struct address canonical_sender_address(const struct vrrp_election *elect
                                                const struct vrrp_advert *advert)
 {
     const struct vrrp_fsm *fsm = &election->fsm;
-    const bool is_active = member->active_router_address.family != 0
-                               ? address_is_same(&member->active_router_address, &advert->sender)
-                               : advert->priority == fsm->active_priority;
+    const bool is_from_active_router =
+        member->active_router_address.family != 0
+            ? address_is_same(&member->active_router_address, &advert->sender)
+            : advert->priority == fsm->active_router_priority;
 
-    return fsm->active_router_address.family != 0 && is_active ? fsm->active_router_address
-                                                               : advert->sender;
+    return fsm->active_router_address.family != 0 && is_from_active_router
+               ? fsm->active_router_address
+               : advert->sender;
 }
 
 static bool is_within_active_down_interval(const struct vrrp_election *election,
-                                           struct monotime last_seen, struct monotime now)
+                                           struct monotime last_seen_at, struct monotime now)
 {
-    return last_seen.ns != 0 &&
-           monotime_since(last_seen, now) < vrrp_fsm_active_down_interval_ns(&election->fsm);
+    return last_seen_at.ns != 0 &&
+           monotime_since(last_seen_at, now) < vrrp_fsm_active_down_interval_ns(&election->fsm);
 }
 
 /*
@@ -97,8 +101,9 @@ static bool is_within_active_down_interval(const struct vrrp_election *election,
  * receives adverts. A later segment qualifies only after all earlier ones were silent for an
  * Active_Down_Interval.
  */
-static bool is_tie_breaking_segment(const struct vrrp_election *election,
-                                    const struct vrrp_election_member *member, struct monotime now)
+static bool is_tie_breaking_network_segment(const struct vrrp_election *election,
+                                            const struct vrrp_election_member *member,
+                                            struct monotime now)
 {
     if (member == election->first_member)
         return true;
@@ -115,17 +120,17 @@ unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      const struct vrrp_advert *advert, struct monotime now)
 {
     struct vrrp_event event = {.kind = VRRP_EVENT_ADVERT, .advert = *advert};
-    const struct address previous_active = election->fsm.active_router_address;
+    const struct address previous_active_address = election->fsm.active_router_address;
 
     if (!is_within_active_down_interval(election, member->last_advert_at, advert->received_at))
         member->adverts_seen_since = advert->received_at;
     member->last_advert_at = advert->received_at;
     event.advert.sender = canonical_sender_address(election, member, advert);
     event.advert.has_greater_sender_address &=
-        is_tie_breaking_segment(election, member, advert->received_at);
+        is_tie_breaking_network_segment(election, member, advert->received_at);
     const unsigned actions = vrrp_fsm_handle_event(&election->fsm, &event, now);
 
-    clear_active_addresses_if_changed(election, &previous_active);
+    clear_active_addresses_if_changed(election, &previous_active_address);
     if (election->fsm.active_router_address.family != 0 &&
         address_is_same(&election->fsm.active_router_address, &event.advert.sender))
         member->active_router_address = advert->sender;
@@ -139,8 +144,8 @@ unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, s
         .kind = VRRP_EVENT_ADVERT,
         .advert = {.sender = fsm->active_router_address, .received_at = now},
     };
-    const bool is_already_waiting =
-        fsm->wait_kind == VRRP_WAIT_SKEW_TIME && fsm->takeover_reason == VRRP_REASON_PEER_RESIGNED;
+    const bool is_already_waiting = fsm->backup_timeout_kind == VRRP_WAIT_SKEW_TIME &&
+                                    fsm->takeover_reason == VRRP_REASON_PEER_RESIGNED;
 
     if (fsm->state != VRRP_BACKUP || fsm->active_router_address.family == 0 || is_already_waiting)
         return 0;
@@ -148,24 +153,25 @@ unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, s
 }
 
 const struct vrrp_election_member *
-vrrp_election_find_silent_member(const struct vrrp_election *election, struct monotime now)
+vrrp_election_find_member_without_adverts(const struct vrrp_election *election, struct monotime now)
 {
-    const int64_t threshold_ns =
-        SILENT_AFTER_ACTIVE_DOWN_INTERVALS * vrrp_fsm_active_down_interval_ns(&election->fsm);
-    const struct vrrp_election_member *silent_member = NULL;
+    const int64_t silence_threshold_ns =
+        ACTIVE_DOWN_INTERVALS_UNTIL_SILENT * vrrp_fsm_active_down_interval_ns(&election->fsm);
+    const struct vrrp_election_member *member_without_adverts = NULL;
     bool has_active_router = false;
 
     if (election->fsm.state != VRRP_BACKUP ||
-        monotime_since(election->fsm.changed_at, now) < threshold_ns)
+        monotime_since(election->fsm.changed_at, now) < silence_threshold_ns)
         return NULL;
     for (const struct vrrp_election_member *member = election->first_member; member;
          member = member->next) {
-        if (member->has_joined && monotime_since(member->last_advert_at, now) >= threshold_ns &&
-            monotime_since(member->joined_at, now) >= threshold_ns)
-            silent_member = member;
+        if (member->has_joined_election &&
+            monotime_since(member->last_advert_at, now) >= silence_threshold_ns &&
+            monotime_since(member->joined_at, now) >= silence_threshold_ns)
+            member_without_adverts = member;
         has_active_router |=
             is_within_active_down_interval(election, member->last_advert_at, now) &&
-            monotime_since(member->adverts_seen_since, now) >= threshold_ns;
+            monotime_since(member->adverts_seen_since, now) >= silence_threshold_ns;
     }
-    return has_active_router ? silent_member : NULL;
+    return has_active_router ? member_without_adverts : NULL;
 }

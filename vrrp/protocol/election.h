@@ -31,7 +31,7 @@ struct vrrp_election_member {
     uint8_t family;
     const char *name; /* The router's name: VRRP_PARAMS_NAME_BYTES long, zero-padded; not owned. */
     void *owner;
-    bool has_joined; /* The router takes part in the election and executes its actions. */
+    bool has_joined_election; /* The router takes part in the election and executes its actions. */
     struct monotime joined_at;
     /*
      * Address of the current Active router on this member's network segment; family 0 if not seen
@@ -50,8 +50,9 @@ struct vrrp_election {
         *first_member; /* List of members, sorted by VRID, family and name. */
 };
 
-void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_member *member);
-void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_member *member);
+void vrrp_election_add_member(struct vrrp_election *election, struct vrrp_election_member *member);
+void vrrp_election_remove_member(struct vrrp_election *election,
+                                 struct vrrp_election_member *member);
 
 /*
  * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle_event(); they apply to
@@ -77,6 +78,7 @@ unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, s
  * only part of the group.
  */
 const struct vrrp_election_member *
-vrrp_election_find_silent_member(const struct vrrp_election *election, struct monotime now);
+vrrp_election_find_member_without_adverts(const struct vrrp_election *election,
+                                          struct monotime now);
 
 #endif

@@ -22,13 +22,13 @@
 /* Burst size for replies to resignations, because several routers may resign at once. */
 #define RESIGNATION_REPLY_BURST 8
 /* If another router stays Active for this long, it is assumed not to receive our adverts. */
-#define ADVERTS_IGNORED_THRESHOLD_NS (5 * NS_PER_S)
-#define ANNOUNCE_PERIOD_MAX_NS       (60 * NS_PER_S)
+#define PERSISTENT_SPLIT_BRAIN_THRESHOLD_NS (5 * NS_PER_S)
+#define ANNOUNCE_PERIOD_MAX_NS              (60 * NS_PER_S)
 /*
  * After a split brain, the last gratuitous ARP or NA is delayed by a quarter of the advert
  * interval.
  */
-#define FINAL_ANNOUNCE_DELAY_DIVISOR 4
+#define FINAL_ANNOUNCE_ADVERT_INTERVAL_DIVISOR 4
 /*
  * Minimum delay of the last announcement, because the other node's kernel may need this long to
  * remove the addresses.
@@ -37,10 +37,10 @@
 #define FINAL_ANNOUNCE_DELAY_MAX_NS (100 * NS_PER_MS)
 
 /* Rate limiter: allows one packet per `period_ns` on average, with bursts of up to `burst`. */
-static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_ns, int burst,
+static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_ns, int burst_size,
                               struct monotime now)
 {
-    if (!monotime_is_deadline_reached(monotime_add(*next_allowed_at, -(burst - 1) * period_ns),
+    if (!monotime_is_deadline_reached(monotime_add(*next_allowed_at, -(burst_size - 1) * period_ns),
                                       now))
         return false;
     *next_allowed_at = monotime_add(
@@ -54,13 +54,16 @@ static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_n
  * Announcements back off if that router ignores our adverts and stays Active. If it sends an advert
  * ahead of its schedule, it is probably stepping down, so the backoff drops to one second.
  */
-static bool may_announce(struct vrrp_reply_rate_limits *reply_limits, int64_t period_ns,
-                         int64_t advert_gap_ns, struct monotime now)
+static bool may_announce_addresses(struct vrrp_reply_rate_limits *reply_limits, int64_t period_ns,
+                                   int64_t advert_gap_ns, struct monotime now)
 {
-    const int64_t age_ns = monotime_since(reply_limits->other_router_first_seen_at, now);
+    const int64_t split_brain_duration_ns =
+        monotime_since(reply_limits->other_router_first_seen_at, now);
 
-    if (age_ns >= ADVERTS_IGNORED_THRESHOLD_NS)
-        period_ns = advert_gap_ns < period_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_PERIOD_MAX_NS);
+    if (split_brain_duration_ns >= PERSISTENT_SPLIT_BRAIN_THRESHOLD_NS)
+        period_ns = advert_gap_ns < period_ns
+                        ? NS_PER_S
+                        : MIN(split_brain_duration_ns, ANNOUNCE_PERIOD_MAX_NS);
     if (reply_limits->last_announcement_at.ns != 0 &&
         !monotime_is_deadline_reached(monotime_add(reply_limits->last_announcement_at, period_ns),
                                       now))
@@ -78,19 +81,19 @@ static bool may_announce(struct vrrp_reply_rate_limits *reply_limits, int64_t pe
 static struct monotime final_announcement_time(const struct vrrp_reply_rate_limits *reply_limits,
                                                int64_t interval_ns, struct monotime now)
 {
-    const int64_t delay_ns = interval_ns / FINAL_ANNOUNCE_DELAY_DIVISOR;
+    const int64_t delay_ns = interval_ns / FINAL_ANNOUNCE_ADVERT_INTERVAL_DIVISOR;
 
     if (monotime_since(reply_limits->other_router_first_seen_at, now) >=
-        ADVERTS_IGNORED_THRESHOLD_NS)
+        PERSISTENT_SPLIT_BRAIN_THRESHOLD_NS)
         return monotime_add(now, 2 * interval_ns);
     return monotime_add(
         now, MIN(MAX(delay_ns, FINAL_ANNOUNCE_DELAY_MIN_NS), FINAL_ANNOUNCE_DELAY_MAX_NS));
 }
 
 /* Decides how this Active router replies to another router's advert or resignation. */
-static struct vrrp_advert_response choose_reply(struct vrrp_reply_rate_limits *reply_limits,
-                                                int64_t interval_ns, bool is_resignation,
-                                                struct monotime now)
+static struct vrrp_advert_response
+choose_reply_to_advert(struct vrrp_reply_rate_limits *reply_limits, int64_t interval_ns,
+                       bool is_resignation, struct monotime now)
 {
     const int64_t period_ns = MAX(interval_ns / 2, REPLY_PERIOD_MIN_NS);
     const int64_t advert_gap_ns = monotime_since(reply_limits->other_router_last_seen_at, now);
@@ -100,11 +103,13 @@ static struct vrrp_advert_response choose_reply(struct vrrp_reply_rate_limits *r
         advert_gap_ns >= vrrp_params_min_active_down_ns(interval_ns))
         reply_limits->other_router_first_seen_at = now;
     reply_limits->other_router_last_seen_at = now;
-    reply.send_announcement = may_announce(reply_limits, period_ns, advert_gap_ns, now);
-    reply.send_advert = is_resignation ? rate_limit_allows(&reply_limits->next_resignation_reply_at,
-                                                           period_ns, RESIGNATION_REPLY_BURST, now)
-                                       : rate_limit_allows(&reply_limits->next_advert_reply_at,
-                                                           period_ns, ADVERT_REPLY_BURST, now);
+    reply.should_announce_addresses =
+        may_announce_addresses(reply_limits, period_ns, advert_gap_ns, now);
+    reply.should_send_advert = is_resignation
+                                   ? rate_limit_allows(&reply_limits->next_resignation_reply_at,
+                                                       period_ns, RESIGNATION_REPLY_BURST, now)
+                                   : rate_limit_allows(&reply_limits->next_advert_reply_at,
+                                                       period_ns, ADVERT_REPLY_BURST, now);
     reply_limits->final_announcement_at = final_announcement_time(reply_limits, interval_ns, now);
     return reply;
 }
@@ -113,8 +118,8 @@ static struct vrrp_advert_response choose_reply(struct vrrp_reply_rate_limits *r
  * Returns true once when the last announcement after a split brain is due. Called with each
  * periodic advert.
  */
-static bool consume_final_announcement(struct vrrp_reply_rate_limits *reply_limits,
-                                       struct monotime now)
+static bool check_and_clear_final_announcement(struct vrrp_reply_rate_limits *reply_limits,
+                                               struct monotime now)
 {
     const bool is_due = monotime_is_deadline_reached(reply_limits->final_announcement_at, now);
 
@@ -129,7 +134,7 @@ static bool consume_final_announcement(struct vrrp_reply_rate_limits *reply_limi
  * During a handover, the kernel gets at most a quarter of the advert interval to remove the
  * addresses.
  */
-#define HANDOVER_TIMEOUT_INTERVAL_DIVISOR 4
+#define HANDOVER_TIMEOUT_ADVERT_INTERVAL_DIVISOR 4
 #define ADVERT_TIME_TOLERANCE_DIVISOR                                                              \
     4 /* When a peer reports the time of our last advert, that time may be off by a quarter of an interval. */
 
@@ -173,34 +178,34 @@ static void enter_state(struct vrrp_fsm *fsm, enum vrrp_state state,
 
 static int64_t backup_timeout_ns(const struct vrrp_fsm *fsm)
 {
-    if (fsm->wait_kind == VRRP_WAIT_ACTIVE_DOWN_INTERVAL)
+    if (fsm->backup_timeout_kind == VRRP_WAIT_ACTIVE_DOWN_INTERVAL)
         return vrrp_fsm_active_down_interval_ns(fsm);
     return vrrp_fsm_skew_ns(fsm) +
-           (fsm->wait_kind == VRRP_WAIT_SKEW_TIME ? 0 : fsm->active_advert_interval_ns);
+           (fsm->backup_timeout_kind == VRRP_WAIT_SKEW_TIME ? 0 : fsm->active_advert_interval_ns);
 }
 
-static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_backup_timeout wait_kind,
-                               enum vrrp_transition_reason reason, struct monotime since)
+static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_backup_timeout backup_timeout_kind,
+                               enum vrrp_transition_reason reason, struct monotime started_at)
 {
-    fsm->wait_kind = wait_kind;
+    fsm->backup_timeout_kind = backup_timeout_kind;
     fsm->takeover_reason = reason;
-    fsm->wait_started_at = since;
-    fsm->deadline = monotime_add(since, backup_timeout_ns(fsm));
+    fsm->backup_timeout_started_at = started_at;
+    fsm->deadline = monotime_add(started_at, backup_timeout_ns(fsm));
 }
 
 /*
  * Whether link_delay is still running. A new link may not forward packets yet, so missing adverts
  * do not prove that no router is Active.
  */
-static bool is_link_delay_running(const struct vrrp_fsm *fsm, struct monotime now)
+static bool is_link_up_delay_running(const struct vrrp_fsm *fsm, struct monotime now)
 {
-    return !monotime_is_deadline_reached(fsm->wait_started_at, now);
+    return !monotime_is_deadline_reached(fsm->backup_timeout_started_at, now);
 }
 
-static void reset_active_router(struct vrrp_fsm *fsm)
+static void forget_active_router(struct vrrp_fsm *fsm)
 {
     fsm->active_router_address = NO_ADDRESS;
-    fsm->active_priority = 0;
+    fsm->active_router_priority = 0;
     fsm->active_advert_interval_ns = fsm->conditions.advert_interval_ns;
     fsm->preempt_at = MONOTIME_NEVER;
     fsm->reply_limits.final_announcement_at = MONOTIME_NEVER;
@@ -211,15 +216,15 @@ static void become_backup(struct vrrp_fsm *fsm, enum vrrp_transition_reason reas
                           struct monotime now)
 {
     enter_state(fsm, VRRP_BACKUP, reason, now);
-    reset_active_router(fsm);
+    forget_active_router(fsm);
     set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_ACTIVE_TIMED_OUT, now);
 }
 
 static void record_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     fsm->active_router_address = advert->sender;
-    fsm->active_priority = advert->priority;
-    fsm->last_received_at = advert->received_at;
+    fsm->active_router_priority = advert->priority;
+    fsm->last_advert_received_at = advert->received_at;
 }
 
 /*
@@ -229,9 +234,9 @@ static void record_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert 
 static void track_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     record_active_router(fsm, advert);
-    fsm->active_advert_interval_ns =
-        vrrp_timers_learned_interval_ns(fsm->conditions.version, fsm->conditions.advert_interval_ns,
-                                        advert->advert_interval_ns, advert->is_sender_configured);
+    fsm->active_advert_interval_ns = vrrp_timers_active_advert_interval_ns(
+        fsm->conditions.version, fsm->conditions.advert_interval_ns, advert->advert_interval_ns,
+        advert->is_sender_configured);
     set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_ACTIVE_TIMED_OUT,
                        advert->received_at);
 }
@@ -247,14 +252,14 @@ static unsigned send_periodic_advert(struct vrrp_fsm *fsm, struct monotime now)
     fsm->deadline = monotime_add(fsm->deadline, interval_ns);
     if (monotime_is_deadline_reached(fsm->deadline, now))
         fsm->deadline = monotime_add(now, interval_ns);
-    fsm->last_sent_at = fsm->last_periodic_advert_at = now;
+    fsm->last_advert_sent_at = fsm->last_periodic_advert_at = now;
     return VRRP_SEND_ADVERT;
 }
 
 static unsigned send_advert_now(struct vrrp_fsm *fsm, struct monotime now)
 {
     fsm->deadline = vrrp_timers_next_advert_time(fsm->conditions.advert_interval_ns, now);
-    fsm->last_sent_at = now;
+    fsm->last_advert_sent_at = now;
     return VRRP_SEND_ADVERT;
 }
 
@@ -262,15 +267,15 @@ static unsigned become_active(struct vrrp_fsm *fsm, enum vrrp_transition_reason 
                               struct monotime now)
 {
     enter_state(fsm, VRRP_ACTIVE, reason, now);
-    reset_active_router(fsm);
+    forget_active_router(fsm);
     return send_advert_now(fsm, now) | VRRP_ADD_ADDRESSES;
 }
 
-static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_transition_reason reason,
-                              struct monotime now)
+static void enter_initialize_state(struct vrrp_fsm *fsm, enum vrrp_transition_reason reason,
+                                   struct monotime now)
 {
     enter_state(fsm, VRRP_INITIALIZE, reason, now);
-    reset_active_router(fsm);
+    forget_active_router(fsm);
     fsm->deadline = MONOTIME_NEVER;
 }
 
@@ -278,13 +283,14 @@ static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_transition_reason 
  * Handles an event in the Initialize state (RFC 9568 section 6.4.1). Becoming Backup removes any
  * addresses that a previous process has left.
  */
-static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_event *event,
-                                     struct monotime now)
+static unsigned handle_event_in_initialize_state(struct vrrp_fsm *fsm,
+                                                 const struct vrrp_event *event,
+                                                 struct monotime now)
 {
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
-        if (event->should_resume_active && fsm->conditions.is_candidate)
-            return become_active(fsm, VRRP_REASON_RESUMED, now);
+        if (event->should_resume_as_active && fsm->conditions.is_allowed_to_be_active)
+            return become_active(fsm, VRRP_REASON_RESUMED_AFTER_RESTART, now);
         if (vrrp_conditions_is_address_owner(&fsm->conditions) &&
             fsm->conditions.link_up_delay_ns == 0)
             return become_active(fsm, VRRP_REASON_STARTUP, now) | VRRP_ANNOUNCE_ADDRESSES;
@@ -299,7 +305,7 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
     case VRRP_EVENT_TIMER:
     case VRRP_EVENT_ADVERT:
     case VRRP_EVENT_ADDRESSES_REMOVED:
-    case VRRP_EVENT_PEER_TOOK_OVER:
+    case VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE:
         return 0;
     }
     return 0;
@@ -311,7 +317,8 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
  */
 static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime now)
 {
-    if (vrrp_conditions_is_address_owner(&fsm->conditions) && priority < VRRP_PRIORITY_OWNER)
+    if (vrrp_conditions_is_address_owner(&fsm->conditions) &&
+        priority < VRRP_PRIORITY_ADDRESS_OWNER)
         return true; /* The address owner always preempts (RFC 9568 section 6.1, Preempt_Mode). */
     if (!fsm->conditions.preempt_mode || priority >= fsm->conditions.priority) {
         fsm->preempt_at = MONOTIME_NEVER;
@@ -338,7 +345,7 @@ static void preempt_degraded_router(struct vrrp_fsm *fsm, const struct vrrp_adve
 
     /* Ignore a late advert from the degraded router if a healthy router has already taken over. */
     if (fsm->active_router_address.family != 0 && !is_from_current_active_router(fsm, advert) &&
-        !is_degraded_priority(fsm->active_priority))
+        !is_degraded_priority(fsm->active_router_priority))
         return;
     record_active_router(fsm, advert);
     if (monotime_add(advert->received_at, skew_ns).ns < fsm->deadline.ns)
@@ -360,12 +367,12 @@ static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_adver
      * resignation.
      */
     if (fsm->active_router_address.family != 0 && !is_from_current_active_router(fsm, advert)) {
-        fsm->resignations_ignored++;
+        fsm->ignored_resignation_count++;
         return 0;
     }
-    fsm->last_received_at = advert->received_at;
+    fsm->last_advert_received_at = advert->received_at;
     if (fsm->conditions.is_handover_target && vrrp_conditions_may_take_over(&fsm->conditions))
-        return become_active(fsm, VRRP_REASON_HANDED_OVER, now) | VRRP_ANNOUNCE_ADDRESSES;
+        return become_active(fsm, VRRP_REASON_PLANNED_HANDOVER, now) | VRRP_ANNOUNCE_ADDRESSES;
     fsm->preempt_at = MONOTIME_NEVER;
     set_backup_timeout(fsm, VRRP_WAIT_SKEW_TIME, VRRP_REASON_PEER_RESIGNED, advert->received_at);
     return 0;
@@ -375,7 +382,7 @@ static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_adver
 static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                     struct monotime now)
 {
-    if (vrrp_conditions_may_preempt_degraded(&fsm->conditions) &&
+    if (vrrp_conditions_may_preempt_degraded_router(&fsm->conditions) &&
         is_degraded_priority(advert->priority)) {
         preempt_degraded_router(fsm, advert);
         return;
@@ -392,15 +399,15 @@ static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_adve
     if (fsm->active_router_address.family == 0 || is_from_current_active_router(fsm, advert))
         record_active_router(fsm, advert);
     /* The advert proves that the link forwards packets, so link_delay ends. */
-    if (is_link_delay_running(fsm, now))
+    if (is_link_up_delay_running(fsm, now))
         set_backup_timeout(fsm, VRRP_WAIT_ACTIVE_DOWN_INTERVAL, VRRP_REASON_PREEMPTING,
                            advert->received_at);
-    if (fsm->wait_kind == VRRP_WAIT_ACTIVE_DOWN_INTERVAL)
+    if (fsm->backup_timeout_kind == VRRP_WAIT_ACTIVE_DOWN_INTERVAL)
         fsm->takeover_reason = VRRP_REASON_PREEMPTING;
 }
 
 /* Whether the process stalled long enough that the socket's queue may have dropped adverts. */
-static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
+static bool may_have_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
 {
     return monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns;
 }
@@ -411,20 +418,20 @@ static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
  */
 static unsigned handle_timer_in_backup(struct vrrp_fsm *fsm, struct monotime now)
 {
-    if (has_missed_adverts(fsm, now)) {
+    if (may_have_missed_adverts(fsm, now)) {
         set_backup_timeout(fsm, VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW, fsm->takeover_reason, now);
         return 0;
     }
     if (vrrp_conditions_may_take_over(&fsm->conditions))
         return become_active(fsm, fsm->takeover_reason, now) | VRRP_ANNOUNCE_ADDRESSES;
-    reset_active_router(fsm);
+    forget_active_router(fsm);
     fsm->deadline = MONOTIME_NEVER;
     return 0;
 }
 
-static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
-                                        const struct vrrp_election_conditions *conditions,
-                                        struct monotime now)
+static void handle_new_conditions_in_backup(struct vrrp_fsm *fsm,
+                                            const struct vrrp_election_conditions *conditions,
+                                            struct monotime now)
 {
     const bool was_address_owner = vrrp_conditions_is_address_owner(&fsm->conditions);
 
@@ -432,11 +439,13 @@ static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
     if (fsm->active_router_address.family == 0)
         fsm->active_advert_interval_ns = conditions->advert_interval_ns;
     if (fsm->deadline.ns != MONOTIME_NEVER.ns)
-        set_backup_timeout(fsm, fsm->wait_kind, fsm->takeover_reason, fsm->wait_started_at);
+        set_backup_timeout(fsm, fsm->backup_timeout_kind, fsm->takeover_reason,
+                           fsm->backup_timeout_started_at);
     else if (vrrp_conditions_may_take_over(&fsm->conditions))
         set_backup_timeout(fsm, VRRP_WAIT_SKEW_TIME, VRRP_REASON_ACTIVE_TIMED_OUT, now);
     if (vrrp_conditions_is_address_owner(&fsm->conditions) && !was_address_owner &&
-        fsm->wait_kind != VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW && !is_link_delay_running(fsm, now)) {
+        fsm->backup_timeout_kind != VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW &&
+        !is_link_up_delay_running(fsm, now)) {
         fsm->takeover_reason = VRRP_REASON_PREEMPTING;
         fsm->deadline = now;
     }
@@ -450,23 +459,24 @@ static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
  */
 static unsigned finish_stepping_down(struct vrrp_fsm *fsm)
 {
-    const bool should_send = fsm->is_stepping_down && fsm->active_router_address.family != 0 &&
-                             fsm->active_priority >= fsm->conditions.priority;
+    const bool should_send_advert = fsm->is_stepping_down &&
+                                    fsm->active_router_address.family != 0 &&
+                                    fsm->active_router_priority >= fsm->conditions.priority;
 
     fsm->is_stepping_down = false;
-    return should_send ? VRRP_SEND_ADVERT : 0;
+    return should_send_advert ? VRRP_SEND_ADVERT : 0;
 }
 
 /* Handles an event in the Backup state (RFC 9568 section 6.4.2). */
-static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *event,
-                                 struct monotime now)
+static unsigned handle_event_in_backup_state(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                                             struct monotime now)
 {
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
-    case VRRP_EVENT_PEER_TOOK_OVER:
+    case VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE:
         return 0;
     case VRRP_EVENT_SHUTDOWN:
-        become_initialize(fsm, event->reason, now);
+        enter_initialize_state(fsm, event->reason, now);
         return VRRP_REMOVE_ADDRESSES;
     case VRRP_EVENT_TIMER:
         return handle_timer_in_backup(fsm, now);
@@ -476,7 +486,7 @@ static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *
         handle_advert_in_backup(fsm, &event->advert, now);
         return 0;
     case VRRP_EVENT_CONDITIONS_CHANGED:
-        handle_conditions_in_backup(fsm, &event->conditions, now);
+        handle_new_conditions_in_backup(fsm, &event->conditions, now);
         return 0;
     case VRRP_EVENT_ADDRESSES_REMOVED:
         return finish_stepping_down(fsm);
@@ -484,7 +494,7 @@ static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *
     return 0;
 }
 
-static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+static bool does_sender_outrank_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     if (advert->priority != fsm->conditions.priority)
         return advert->priority > fsm->conditions.priority;
@@ -512,14 +522,14 @@ static unsigned step_down_for_sender(struct vrrp_fsm *fsm, const struct vrrp_adv
 static unsigned handle_advert_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                         struct monotime now)
 {
-    if (advert->priority != 0 && outranks_us(fsm, advert))
+    if (advert->priority != 0 && does_sender_outrank_us(fsm, advert))
         return step_down_for_sender(fsm, advert, now);
     if (fsm->is_handing_over)
         return 0;
-    const struct vrrp_advert_response reply = choose_reply(
+    const struct vrrp_advert_response reply = choose_reply_to_advert(
         &fsm->reply_limits, fsm->conditions.advert_interval_ns, advert->priority == 0, now);
-    const unsigned announce_action = reply.send_announcement ? VRRP_ANNOUNCE_ADDRESSES : 0;
-    if (!reply.send_advert)
+    const unsigned announce_action = reply.should_announce_addresses ? VRRP_ANNOUNCE_ADDRESSES : 0;
+    if (!reply.should_send_advert)
         return announce_action;
     if (advert->priority == 0)
         return send_advert_now(fsm, now) | announce_action;
@@ -529,7 +539,7 @@ static unsigned handle_advert_in_active(struct vrrp_fsm *fsm, const struct vrrp_
      */
     fsm->reply_advert_count +=
         monotime_since(fsm->changed_at, now) >= fsm->conditions.advert_interval_ns;
-    fsm->last_sent_at = now; /* Reply with an advert, without restarting the Adver_Timer. */
+    fsm->last_advert_sent_at = now; /* Reply with an advert, without restarting the Adver_Timer. */
     return VRRP_SEND_ADVERT | announce_action;
 }
 
@@ -541,7 +551,7 @@ static unsigned handle_timer_in_active(struct vrrp_fsm *fsm, struct monotime now
 {
     const unsigned advert_action = send_periodic_advert(fsm, now);
 
-    return consume_final_announcement(&fsm->reply_limits, now)
+    return check_and_clear_final_announcement(&fsm->reply_limits, now)
                ? advert_action | VRRP_ANNOUNCE_ADDRESSES
                : advert_action;
 }
@@ -549,8 +559,8 @@ static unsigned handle_timer_in_active(struct vrrp_fsm *fsm, struct monotime now
 static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
 {
     become_backup(fsm,
-                  fsm->conditions.has_address_failure ? VRRP_REASON_CANNOT_ADD_ADDRESSES
-                                                      : VRRP_REASON_NOT_ELIGIBLE,
+                  fsm->conditions.has_failed_to_add_addresses ? VRRP_REASON_CANNOT_ADD_ADDRESSES
+                                                              : VRRP_REASON_NOT_ELIGIBLE,
                   now);
     return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
 }
@@ -564,23 +574,23 @@ static unsigned begin_handover(struct vrrp_fsm *fsm, struct monotime now)
 {
     if (!fsm->is_handing_over)
         fsm->deadline = monotime_add(now, fsm->conditions.advert_interval_ns /
-                                              HANDOVER_TIMEOUT_INTERVAL_DIVISOR);
+                                              HANDOVER_TIMEOUT_ADVERT_INTERVAL_DIVISOR);
     fsm->is_handing_over = true;
     return VRRP_REMOVE_ADDRESSES;
 }
 
-static unsigned handle_conditions_in_active(struct vrrp_fsm *fsm,
-                                            const struct vrrp_election_conditions *conditions,
-                                            struct monotime now)
+static unsigned handle_new_conditions_in_active(struct vrrp_fsm *fsm,
+                                                const struct vrrp_election_conditions *conditions,
+                                                struct monotime now)
 {
     const struct vrrp_election_conditions previous_conditions = fsm->conditions;
 
     fsm->conditions = *conditions;
     fsm->active_advert_interval_ns = conditions->advert_interval_ns;
-    if (conditions->has_address_failure ||
-        (!conditions->is_candidate && !conditions->is_graceful_handover))
+    if (conditions->has_failed_to_add_addresses ||
+        (!conditions->is_allowed_to_be_active && !conditions->should_hand_over_gracefully))
         return resign(fsm, now);
-    if (!conditions->is_candidate)
+    if (!conditions->is_allowed_to_be_active)
         return begin_handover(fsm, now);
     if (fsm->is_handing_over) {
         fsm->is_handing_over = false;
@@ -594,14 +604,14 @@ static unsigned handle_conditions_in_active(struct vrrp_fsm *fsm,
         return send_advert_now(fsm, now);
     if (conditions->priority == previous_conditions.priority)
         return 0;
-    fsm->last_sent_at = now;
+    fsm->last_advert_sent_at = now;
     return VRRP_SEND_ADVERT;
 }
 
 /* Whether the process stalled for so long that a peer may have taken over. */
-static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
+static bool has_process_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 {
-    return monotime_since(fsm->last_sent_at, now) >=
+    return monotime_since(fsm->last_advert_sent_at, now) >=
            vrrp_params_min_active_down_ns(fsm->conditions.advert_interval_ns);
 }
 
@@ -619,8 +629,8 @@ static bool may_step_down_after_stall(const struct vrrp_fsm *fsm,
     const int64_t tolerance_ns = fsm->conditions.advert_interval_ns / ADVERT_TIME_TOLERANCE_DIVISOR;
 
     return !fsm->conditions.preempt_mode && !vrrp_conditions_is_address_owner(&fsm->conditions) &&
-           fsm->last_sent_at.ns == fsm->last_periodic_advert_at.ns &&
-           last_advert_delivered_at.ns >= fsm->last_sent_at.ns - tolerance_ns;
+           fsm->last_advert_sent_at.ns == fsm->last_periodic_advert_at.ns &&
+           last_advert_delivered_at.ns >= fsm->last_advert_sent_at.ns - tolerance_ns;
 }
 
 /*
@@ -634,32 +644,32 @@ static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event
     set_backup_timeout(fsm, VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW, VRRP_REASON_ACTIVE_TIMED_OUT, now);
     /* The result can be ignored, because a Backup that only listens has no further actions. */
     if (event->kind != VRRP_EVENT_TIMER)
-        (void)handle_in_backup(fsm, event, now);
+        (void)handle_event_in_backup_state(fsm, event, now);
     return VRRP_REMOVE_ADDRESSES;
 }
 
 /* Handles an event in the Active state (RFC 9568 section 6.4.3). */
-static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *event,
-                                 struct monotime now)
+static unsigned handle_event_in_active_state(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                                             struct monotime now)
 {
-    if (has_stalled(fsm, now) && event->kind != VRRP_EVENT_SHUTDOWN)
+    if (has_process_stalled(fsm, now) && event->kind != VRRP_EVENT_SHUTDOWN)
         return recover_from_stall(fsm, event, now);
 
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
         return 0;
     case VRRP_EVENT_SHUTDOWN:
-        become_initialize(fsm, event->reason, now);
+        enter_initialize_state(fsm, event->reason, now);
         return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
     case VRRP_EVENT_TIMER:
         return fsm->is_handing_over ? resign(fsm, now) : handle_timer_in_active(fsm, now);
     case VRRP_EVENT_ADVERT:
         return handle_advert_in_active(fsm, &event->advert, now);
     case VRRP_EVENT_CONDITIONS_CHANGED:
-        return handle_conditions_in_active(fsm, &event->conditions, now);
+        return handle_new_conditions_in_active(fsm, &event->conditions, now);
     case VRRP_EVENT_ADDRESSES_REMOVED:
         return fsm->is_handing_over ? resign(fsm, now) : 0;
-    case VRRP_EVENT_PEER_TOOK_OVER:
+    case VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE:
         return may_step_down_after_stall(fsm, event->last_advert_delivered_at)
                    ? recover_from_stall(fsm, event, now)
                    : 0;
@@ -675,11 +685,11 @@ unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *ev
 
     switch (fsm->state) {
     case VRRP_INITIALIZE:
-        return handle_in_initialize(fsm, event, now);
+        return handle_event_in_initialize_state(fsm, event, now);
     case VRRP_BACKUP:
-        return handle_in_backup(fsm, event, now);
+        return handle_event_in_backup_state(fsm, event, now);
     case VRRP_ACTIVE:
-        return handle_in_active(fsm, event, now);
+        return handle_event_in_active_state(fsm, event, now);
     case VRRP_STATE_COUNT:
         break;
     }

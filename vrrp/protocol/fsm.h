@@ -59,7 +59,7 @@ struct vrrp_reply_rate_limits {
 };
 
 struct vrrp_advert_response {
-    bool send_advert, send_announcement;
+    bool should_send_advert, should_announce_addresses;
 };
 
 enum vrrp_event_kind {
@@ -70,7 +70,7 @@ enum vrrp_event_kind {
     VRRP_EVENT_CONDITIONS_CHANGED,
     VRRP_EVENT_ADDRESSES_REMOVED, /* The kernel has removed the addresses. */
     /* This machine was paused (as a VM can be), and a peer has become Active in the meantime. */
-    VRRP_EVENT_PEER_TOOK_OVER,
+    VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE,
 };
 
 struct vrrp_event {
@@ -79,7 +79,7 @@ struct vrrp_event {
      * For VRRP_EVENT_STARTUP: this node was Active just before a restart and still has the
      * addresses.
      */
-    bool should_resume_active;
+    bool should_resume_as_active;
     enum vrrp_transition_reason reason;         /* Valid for VRRP_EVENT_SHUTDOWN. */
     struct vrrp_advert advert;                  /* Valid for VRRP_EVENT_ADVERT. */
     struct vrrp_election_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS_CHANGED. */
@@ -118,10 +118,10 @@ struct vrrp_fsm {
     struct monotime changed_at;         /* Time of the last state change. */
     int64_t active_advert_interval_ns;  /* Learned from the Active router's adverts. */
     struct monotime deadline;           /* When VRRP_EVENT_TIMER is due. */
-    enum vrrp_backup_timeout wait_kind;
+    enum vrrp_backup_timeout backup_timeout_kind;
     /* Reason to report for the state change if the Backup's timeout expires. */
     enum vrrp_transition_reason takeover_reason;
-    struct monotime wait_started_at;
+    struct monotime backup_timeout_started_at;
     /* End of preempt_delay; MONOTIME_NEVER until a lower-priority Active router is seen. */
     struct monotime preempt_at;
     /*
@@ -134,18 +134,18 @@ struct vrrp_fsm {
     bool is_stepping_down;
     struct vrrp_reply_rate_limits
         reply_limits; /* Rate limits for replies to other Active routers. */
-    struct monotime last_sent_at;
+    struct monotime last_advert_sent_at;
     struct monotime
         last_periodic_advert_at; /* Time of the last advert triggered by the Adver_Timer. */
     /* When the last advert from the current or previous Active router arrived; 0 means never. */
-    struct monotime last_received_at;
+    struct monotime last_advert_received_at;
     /* Address of the Active router that this Backup tracks; family 0 if none was seen. */
     struct address active_router_address;
-    uint8_t active_priority;
+    uint8_t active_router_priority;
     /* Number of adverts sent in reply to another Active router that loses the election. */
     uint64_t reply_advert_count;
     /* Number of adverts with priority 0 from routers other than the tracked Active router. */
-    uint64_t resignations_ignored;
+    uint64_t ignored_resignation_count;
 };
 
 void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_election_conditions *conditions);

@@ -19,27 +19,27 @@
 #include "vrrp/protocol/stall.h"
 
 /* Encoded size of a heartbeat frame with all arrays full. */
-#define VRRP_HEARTBEAT_ENCODED_BYTES                                                               \
+#define VRRP_HEARTBEAT_ENCODED_BYTES_MAX                                                           \
     (WIRE_HEADER_BYTES + 5 * 8 + 2 + 4 + 1 + 4 * VRRP_PEER_ROUTERS_MAX + 2 +                       \
      VRRP_PEER_STATUS_BLOB_BYTES + 4 * 8)
 /* Size limit for received heartbeat frames. It leaves space for fields that later versions add. */
 #define VRRP_HEARTBEAT_RECEIVE_BYTES_MAX 2048
 
 struct vrrp_heartbeat {
-    uint64_t sender_incarnation; /* Random ID of the sending process (its incarnation). */
+    uint64_t sender_instance_id; /* Random ID of the sending process (its incarnation). */
     uint64_t
-        receiver_incarnation; /* Random ID of the receiving process, as last learned; 0 if unknown. */
+        receiver_instance_id; /* Random ID of the receiving process, as last learned; 0 if unknown. */
     uint64_t sequence;        /* The sender's frame sequence number. */
     /*
      * Nonce that the receiver must echo to prove that its heartbeats are not replayed; 0 means
      * none.
      */
-    uint64_t challenge_nonce;
+    uint64_t nonce_to_echo;
     /* Echo of the `challenge_nonce` that the receiver sent earlier; 0 means none. */
     uint64_t echoed_nonce;
     bool is_shutting_down; /* The sender is shutting down and sends no further heartbeats. */
     bool
-        unused_witness_flag; /* Unused and always false; kept because older versions expect the field. */
+        unused_legacy_flag; /* Unused and always false; kept because older versions expect the field. */
     uint32_t next_heartbeat_in_us; /* Time until the sender's next heartbeat. */
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS_MAX];
@@ -63,19 +63,19 @@ struct vrrp_peer {
      * Random ID of the node's process that echoed our nonce, proving that its heartbeats are not
      * replayed; 0 if none has yet.
      */
-    uint64_t incarnation;
-    uint64_t last_sequence;   /* Sequence number of the last accepted heartbeat. */
-    uint64_t challenge_nonce; /* The nonce that the node has yet to echo; 0 means none. */
+    uint64_t process_instance_id;
+    uint64_t last_sequence; /* Sequence number of the last accepted heartbeat. */
+    uint64_t nonce_to_echo; /* The nonce that the node has yet to echo; 0 means none. */
     bool is_shutting_down;
     struct monotime last_seen_at; /* Time of the last accepted heartbeat; 0 means never. */
     struct vrrp_liveness liveness;
     uint64_t accepted_count;
-    uint64_t rejected_counts[VRRP_HEARTBEAT_DROP_COUNT];
+    uint64_t rejected_counts[VRRP_HEARTBEAT_DROP_REASON_COUNT];
 };
 
 /* The local node's values that the heartbeat protocol needs. */
 struct vrrp_heartbeat_local_state {
-    uint64_t incarnation; /* Random ID of this process; never 0. */
+    uint64_t process_instance_id; /* Random ID of this process; never 0. */
     /* Unpredictable value for a peer to echo as replay protection; fresh for each call, never 0. */
     uint64_t fresh_nonce;
     int64_t heartbeat_interval_ns;
@@ -97,14 +97,14 @@ vrrp_heartbeat_validate(struct vrrp_peer *peer, const struct vrrp_heartbeat *hea
  * Fills in the heartbeat's process IDs, replay protection nonce and time until the next heartbeat.
  * The caller fills in the other fields.
  */
-void vrrp_heartbeat_prepare(struct vrrp_peer *peer,
-                            const struct vrrp_heartbeat_local_state *local_state,
-                            struct vrrp_heartbeat *heartbeat);
+void vrrp_heartbeat_fill_header(struct vrrp_peer *peer,
+                                const struct vrrp_heartbeat_local_state *local_state,
+                                struct vrrp_heartbeat *heartbeat);
 
 /* Like vrrp_heartbeat_prepare(), for a reply to `request`. */
-void vrrp_heartbeat_prepare_reply(struct vrrp_peer *peer,
-                                  const struct vrrp_heartbeat_local_state *local_state,
-                                  const struct vrrp_heartbeat *request,
-                                  struct vrrp_heartbeat *heartbeat);
+void vrrp_heartbeat_fill_reply_header(struct vrrp_peer *peer,
+                                      const struct vrrp_heartbeat_local_state *local_state,
+                                      const struct vrrp_heartbeat *request,
+                                      struct vrrp_heartbeat *heartbeat);
 
 #endif

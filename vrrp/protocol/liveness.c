@@ -6,9 +6,9 @@
 #include "base/macro.h"
 
 /* A heartbeat or advert counts as late 1.25 intervals after the previous one. */
-#define LATE_AFTER_QUARTER_INTERVALS 5
+#define PACKET_LATE_IN_QUARTER_INTERVALS 5
 /* Adverts time out after 3.25 intervals, when three in a row are missing. */
-#define ADVERT_TIMEOUT_QUARTER_INTERVALS 13
+#define ADVERT_TIMEOUT_IN_QUARTER_INTERVALS 13
 /*
  * A heartbeat counts as late only if it is overdue by at least this much. The usual margin, a
  * quarter of the announced interval, is too small for normal jitter if that interval is very short.
@@ -32,8 +32,9 @@ static struct monotime heartbeat_late_at(const struct vrrp_liveness *liveness)
 {
     const struct monotime earliest_late_at =
         monotime_add(heartbeat_due_at(liveness), HEARTBEAT_LATE_MARGIN_MIN_NS);
-    const struct monotime late_at = add_quarter_intervals(
-        liveness->last_heartbeat_at, liveness->heartbeat_interval_ns, LATE_AFTER_QUARTER_INTERVALS);
+    const struct monotime late_at =
+        add_quarter_intervals(liveness->last_heartbeat_at, liveness->heartbeat_interval_ns,
+                              PACKET_LATE_IN_QUARTER_INTERVALS);
 
     return late_at.ns < earliest_late_at.ns ? earliest_late_at : late_at;
 }
@@ -46,7 +47,7 @@ static struct monotime advert_due_at(const struct vrrp_liveness *liveness)
 static struct monotime advert_late_at(const struct vrrp_liveness *liveness)
 {
     return add_quarter_intervals(liveness->last_advert_at, liveness->advert_interval_ns,
-                                 LATE_AFTER_QUARTER_INTERVALS);
+                                 PACKET_LATE_IN_QUARTER_INTERVALS);
 }
 
 void vrrp_liveness_record_heartbeat(struct vrrp_liveness *liveness, int64_t next_heartbeat_in_ns,
@@ -80,7 +81,7 @@ static struct monotime heartbeat_timeout_at(const struct vrrp_liveness *liveness
 static struct monotime advert_timeout_at(const struct vrrp_liveness *liveness)
 {
     return add_quarter_intervals(liveness->last_advert_at, liveness->advert_interval_ns,
-                                 ADVERT_TIMEOUT_QUARTER_INTERVALS);
+                                 ADVERT_TIMEOUT_IN_QUARTER_INTERVALS);
 }
 
 struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
@@ -94,28 +95,30 @@ struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *l
      */
     const bool adverts_timed_out = monotime_is_deadline_reached(advert_timeout_at(liveness), now) &&
                                    liveness->last_heartbeat_at.ns < advert_due_at(liveness).ns;
-    struct monotime missed_at = MONOTIME_NEVER;
+    struct monotime missed_packet_due_at = MONOTIME_NEVER;
 
     if (monotime_is_deadline_reached(heartbeat_late_at(liveness), now))
-        missed_at = heartbeat_due_at(liveness);
+        missed_packet_due_at = heartbeat_due_at(liveness);
     if (monotime_is_deadline_reached(advert_late_at(liveness), now))
-        missed_at = monotime_min(missed_at, advert_due_at(liveness));
+        missed_packet_due_at = monotime_min(missed_packet_due_at, advert_due_at(liveness));
     return (struct vrrp_liveness_result){
-        .missed_packet_due_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
+        .missed_packet_due_at.ns =
+            missed_packet_due_at.ns == MONOTIME_NEVER.ns ? 0 : missed_packet_due_at.ns,
         .is_reachable = liveness->last_heartbeat_at.ns != 0 && !heartbeats_timed_out,
-        .is_silent = heartbeats_timed_out || adverts_timed_out,
+        .is_presumed_down = heartbeats_timed_out || adverts_timed_out,
     };
 }
 
-struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now)
+struct monotime vrrp_liveness_next_change_time(const struct vrrp_liveness *liveness,
+                                               struct monotime now)
 {
-    const struct monotime change_times[] = {heartbeat_late_at(liveness),
-                                            heartbeat_timeout_at(liveness),
-                                            advert_late_at(liveness), advert_timeout_at(liveness)};
+    const struct monotime state_change_times[] = {
+        heartbeat_late_at(liveness), heartbeat_timeout_at(liveness), advert_late_at(liveness),
+        advert_timeout_at(liveness)};
     struct monotime next_change_at = MONOTIME_NEVER;
 
-    for (size_t i = 0; i < ARRAY_SIZE(change_times); i++)
-        if (!monotime_is_deadline_reached(change_times[i], now))
-            next_change_at = monotime_min(next_change_at, change_times[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(state_change_times); i++)
+        if (!monotime_is_deadline_reached(state_change_times[i], now))
+            next_change_at = monotime_min(next_change_at, state_change_times[i]);
     return next_change_at;
 }

@@ -40,7 +40,7 @@ struct vrrp_liveness_result {
      * The heartbeats have timed out, or three adverts are missing and no heartbeat has arrived
      * since.
      */
-    bool is_silent;
+    bool is_presumed_down;
 };
 
 /*
@@ -64,6 +64,7 @@ struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *l
  * Returns when the result of vrrp_liveness_evaluate() will change if no packet arrives, or
  * MONOTIME_NEVER.
  */
-struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now);
+struct monotime vrrp_liveness_next_change_time(const struct vrrp_liveness *liveness,
+                                               struct monotime now);
 
 #endif

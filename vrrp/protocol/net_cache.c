@@ -7,7 +7,7 @@
 void vrrp_net_cache_fini(struct vrrp_net_cache *cache)
 {
     free(cache->links);
-    free(cache->statuses);
+    free(cache->address_statuses);
     *cache = (struct vrrp_net_cache){0};
 }
 
@@ -33,25 +33,27 @@ int vrrp_net_cache_store_link(struct vrrp_net_cache *cache, const struct kernel_
     return 0;
 }
 
-int vrrp_net_cache_store_status(struct vrrp_net_cache *cache, const struct kernel_status *status)
+int vrrp_net_cache_store_address_status(struct vrrp_net_cache *cache,
+                                        const struct kernel_status *status)
 {
-    for (size_t i = 0; i < cache->status_count; i++)
-        if (is_same_router(&cache->statuses[i], status->interface, status->vrid, status->family)) {
-            cache->statuses[i] = *status;
+    for (size_t i = 0; i < cache->address_status_count; i++)
+        if (is_same_router(&cache->address_statuses[i], status->interface, status->vrid,
+                           status->family)) {
+            cache->address_statuses[i] = *status;
             return 0;
         }
-    struct kernel_status *statuses =
-        reallocarray(cache->statuses, cache->status_count + 1, sizeof(*statuses));
-    if (!statuses)
+    struct kernel_status *address_statuses = reallocarray(
+        cache->address_statuses, cache->address_status_count + 1, sizeof(*address_statuses));
+    if (!address_statuses)
         return -ENOMEM;
-    cache->statuses = statuses;
-    cache->statuses[cache->status_count++] = *status;
+    cache->address_statuses = address_statuses;
+    cache->address_statuses[cache->address_status_count++] = *status;
     return 0;
 }
 
-void vrrp_net_cache_clear_statuses(struct vrrp_net_cache *cache)
+void vrrp_net_cache_clear_address_statuses(struct vrrp_net_cache *cache)
 {
-    cache->status_count = 0;
+    cache->address_status_count = 0;
 }
 
 const struct kernel_link *vrrp_net_cache_find_link(const struct vrrp_net_cache *cache,
@@ -63,16 +65,17 @@ const struct kernel_link *vrrp_net_cache_find_link(const struct vrrp_net_cache *
     return NULL;
 }
 
-const struct kernel_status *vrrp_net_cache_find_status(const struct vrrp_net_cache *cache,
-                                                       const struct vrrp_params *params)
+const struct kernel_status *vrrp_net_cache_find_address_status(const struct vrrp_net_cache *cache,
+                                                               const struct vrrp_params *params)
 {
-    for (size_t i = 0; i < cache->status_count; i++)
-        if (is_same_router(&cache->statuses[i], params->interface, params->vrid, params->family))
-            return &cache->statuses[i];
+    for (size_t i = 0; i < cache->address_status_count; i++)
+        if (is_same_router(&cache->address_statuses[i], params->interface, params->vrid,
+                           params->family))
+            return &cache->address_statuses[i];
     return NULL;
 }
 
-static bool is_present(const struct kernel_status *status, const struct address *address)
+static bool is_address_present(const struct kernel_status *status, const struct address *address)
 {
     for (size_t i = 0; i < status->address_count; i++)
         if (address_is_same(&status->addresses[i], address))
@@ -84,12 +87,12 @@ bool vrrp_net_cache_has_all_addresses(const struct vrrp_net_cache *cache,
                                       const struct vrrp_params *params)
 {
     const struct kernel_link *link = vrrp_net_cache_find_link(cache, params->interface);
-    const struct kernel_status *status = vrrp_net_cache_find_status(cache, params);
+    const struct kernel_status *status = vrrp_net_cache_find_address_status(cache, params);
 
     if (!link || !link->is_up || !status || !status->should_own)
         return false;
     for (size_t i = 0; i < params->address_count; i++)
-        if (!is_present(status, &params->addresses[i]))
+        if (!is_address_present(status, &params->addresses[i]))
             return false;
     return true;
 }
@@ -97,10 +100,10 @@ bool vrrp_net_cache_has_all_addresses(const struct vrrp_net_cache *cache,
 bool vrrp_net_cache_has_any_address(const struct vrrp_net_cache *cache,
                                     const struct vrrp_params *params)
 {
-    const struct kernel_status *status = vrrp_net_cache_find_status(cache, params);
+    const struct kernel_status *status = vrrp_net_cache_find_address_status(cache, params);
 
     for (size_t i = 0; status && i < params->address_count; i++)
-        if (is_present(status, &params->addresses[i]))
+        if (is_address_present(status, &params->addresses[i]))
             return true;
     return false;
 }
@@ -108,7 +111,7 @@ bool vrrp_net_cache_has_any_address(const struct vrrp_net_cache *cache,
 bool vrrp_net_cache_are_addresses_removed(const struct vrrp_net_cache *cache,
                                           const struct vrrp_params *params)
 {
-    const struct kernel_status *status = vrrp_net_cache_find_status(cache, params);
+    const struct kernel_status *status = vrrp_net_cache_find_address_status(cache, params);
 
     return !status || (!status->should_own && status->is_converged);
 }

@@ -17,8 +17,8 @@
 struct vrrp_net_cache {
     struct kernel_link *links;
     size_t link_count;
-    struct kernel_status *statuses;
-    size_t status_count;
+    struct kernel_status *address_statuses;
+    size_t address_status_count;
 };
 
 void vrrp_net_cache_fini(struct vrrp_net_cache *cache);
@@ -28,13 +28,14 @@ void vrrp_net_cache_fini(struct vrrp_net_cache *cache);
  * -ENOMEM.
  */
 int vrrp_net_cache_store_link(struct vrrp_net_cache *cache, const struct kernel_link *link);
-int vrrp_net_cache_store_status(struct vrrp_net_cache *cache, const struct kernel_status *status);
+int vrrp_net_cache_store_address_status(struct vrrp_net_cache *cache,
+                                        const struct kernel_status *status);
 
 /*
  * Discards the address statuses after the connection to regha-net is lost. Links are kept until
  * they are reported again.
  */
-void vrrp_net_cache_clear_statuses(struct vrrp_net_cache *cache);
+void vrrp_net_cache_clear_address_statuses(struct vrrp_net_cache *cache);
 
 /*
  * Return regha-net's latest report on a link or on a router's addresses; NULL if there is no report
@@ -42,8 +43,8 @@ void vrrp_net_cache_clear_statuses(struct vrrp_net_cache *cache);
  */
 const struct kernel_link *vrrp_net_cache_find_link(const struct vrrp_net_cache *cache,
                                                    const char *interface);
-const struct kernel_status *vrrp_net_cache_find_status(const struct vrrp_net_cache *cache,
-                                                       const struct vrrp_params *params);
+const struct kernel_status *vrrp_net_cache_find_address_status(const struct vrrp_net_cache *cache,
+                                                               const struct vrrp_params *params);
 
 /* Whether the link is up and regha-net has added every virtual address of `params`. */
 bool vrrp_net_cache_has_all_addresses(const struct vrrp_net_cache *cache,

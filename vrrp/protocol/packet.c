@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/protocol/packet.h"
 
-#define IP_VERSION             4
-#define IP_WORD_BYTES          4
-#define IP_HEADER_BYTES_MIN    20
-#define IP_TOTAL_LENGTH_OFFSET 2
-#define IP_TTL_OFFSET          8
-#define IP_PROTOCOL_OFFSET     9
-#define IP_SOURCE_OFFSET       12
-#define IP_DESTINATION_OFFSET  16
-#define VERSION_2              2
-#define VERSION_3              3
-#define TYPE_ADVERTISEMENT     1
-#define HEADER_BYTES           8
-#define ADDRESS_COUNT_OFFSET   3
-#define INTERVAL_OFFSET        4
-#define CHECKSUM_OFFSET        6
-#define INTERVAL_MASK          0x0fff
-#define V2_AUTH_TYPE_OFFSET    4
-#define V2_INTERVAL_OFFSET     5 /* The version 2 interval field is in whole seconds. */
-#define V2_AUTH_NONE           0
-#define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
+#define IP_VERSION                  4
+#define IP_HEADER_LENGTH_UNIT_BYTES 4
+#define IP_HEADER_BYTES_MIN         20
+#define IP_TOTAL_LENGTH_OFFSET      2
+#define IP_TTL_OFFSET               8
+#define IP_PROTOCOL_OFFSET          9
+#define IP_SOURCE_OFFSET            12
+#define IP_DESTINATION_OFFSET       16
+#define VERSION_2                   2
+#define VERSION_3                   3
+#define TYPE_ADVERTISEMENT          1
+#define HEADER_BYTES                8
+#define ADDRESS_COUNT_OFFSET        3
+#define INTERVAL_OFFSET             4
+#define CHECKSUM_OFFSET             6
+#define INTERVAL_MASK               0x0fff
+#define V2_AUTH_TYPE_OFFSET         4
+#define V2_INTERVAL_OFFSET          5 /* The version 2 interval field is in whole seconds. */
+#define V2_AUTH_NONE                0
+#define V2_AUTH_PASSWORD            1 /* RFC 2338 section 5.3.6 */
 #define CARP_PACKET_BYTES                                                                          \
     36 /* CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always CARP_AUTH_LENGTH_WORDS. */
-#define CARP_AUTH_LENGTH_WORDS      7
-#define RFC9568_CHECKSUM_STREAK_MIN 3
+#define CARP_AUTH_LENGTH_WORDS            7
+#define CONSECUTIVE_RFC9568_CHECKSUMS_MIN 3
 
 static uint16_t read_be16(const uint8_t *bytes)
 {
@@ -50,10 +50,10 @@ enum vrrp_drop_reason vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t
     if (length_bytes < IP_HEADER_BYTES_MIN || bytes[0] >> 4 != IP_VERSION)
         return VRRP_DROP_BAD_IP_HEADER;
 
-    const size_t header_bytes = (size_t)(bytes[0] & 0x0f) * IP_WORD_BYTES;
+    const size_t header_bytes = (size_t)(bytes[0] & 0x0f) * IP_HEADER_LENGTH_UNIT_BYTES;
     const size_t total_bytes = read_be16(bytes + IP_TOTAL_LENGTH_OFFSET);
     if (header_bytes < IP_HEADER_BYTES_MIN || total_bytes < header_bytes ||
-        total_bytes > length_bytes || bytes[IP_PROTOCOL_OFFSET] != VRRP_PACKET_PROTOCOL)
+        total_bytes > length_bytes || bytes[IP_PROTOCOL_OFFSET] != VRRP_PACKET_IP_PROTOCOL)
         return VRRP_DROP_BAD_IP_HEADER;
 
     /* Bytes beyond the total length are the padding of a short Ethernet frame. */
@@ -123,7 +123,7 @@ static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
 {
     sum = add_checksum_words(sum, source->bytes, address_size_bytes(source));
     sum = add_checksum_words(sum, destination->bytes, address_size_bytes(destination));
-    return sum + VRRP_PACKET_PROTOCOL + (uint32_t)length_bytes;
+    return sum + VRRP_PACKET_IP_PROTOCOL + (uint32_t)length_bytes;
 }
 
 static bool is_valid_checksum(uint32_t sum)
@@ -196,8 +196,8 @@ static bool is_unicast_to_this_host(const struct vrrp_datagram *datagram,
  * nodes change the transport one at a time. Rejecting either form would leave two nodes Active
  * during the change.
  */
-static enum vrrp_drop_reason check_endpoints(const struct vrrp_datagram *datagram,
-                                             const struct vrrp_params *params)
+static enum vrrp_drop_reason check_source_and_destination(const struct vrrp_datagram *datagram,
+                                                          const struct vrrp_params *params)
 {
     const struct address multicast_group = vrrp_packet_multicast_group(params->family);
     const bool is_to_multicast_group = address_is_same(&datagram->destination, &multicast_group);
@@ -223,17 +223,17 @@ static size_t address_size(uint8_t family)
 
 /* Whether the advert's addresses differ from ours, ignoring our first `skip_count` addresses. */
 static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *params,
-                             size_t skip_count)
+                             size_t skipped_address_count)
 {
     const size_t count = bytes[ADDRESS_COUNT_OFFSET],
                  bytes_per_address = address_size(params->family);
 
-    if (count + skip_count != params->address_count)
+    if (count + skipped_address_count != params->address_count)
         return true;
     for (size_t i = 0; i < count; i++) {
         const struct address address =
             address_from_bytes(params->family, bytes + HEADER_BYTES + i * bytes_per_address);
-        if (!contains_address(params->addresses + skip_count, count, &address))
+        if (!contains_address(params->addresses + skipped_address_count, count, &address))
             return true;
     }
     return false;
@@ -289,8 +289,8 @@ static enum vrrp_drop_reason check_format(const struct vrrp_datagram *datagram,
  * type 0 ignores the authentication data. The interval must equal ours, because a version 2 Backup
  * does not learn it.
  */
-static enum vrrp_drop_reason check_version_2(const struct vrrp_datagram *datagram,
-                                             const struct vrrp_params *params)
+static enum vrrp_drop_reason check_version_2_fields(const struct vrrp_datagram *datagram,
+                                                    const struct vrrp_params *params)
 {
     const uint8_t *bytes = datagram->bytes;
     const uint8_t auth_type = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
@@ -303,16 +303,16 @@ static enum vrrp_drop_reason check_version_2(const struct vrrp_datagram *datagra
         return VRRP_DROP_AUTHENTICATION;
     if (read_interval_ns(bytes, params) != params->advert_interval_ns)
         return VRRP_DROP_INTERVAL_MISMATCH;
-    if (bytes[2] != VRRP_PRIORITY_OWNER && addresses_differ(bytes, params, 0))
+    if (bytes[2] != VRRP_PRIORITY_ADDRESS_OWNER && addresses_differ(bytes, params, 0))
         return VRRP_DROP_ADDRESS_MISMATCH;
     return VRRP_ACCEPTED;
 }
 
-static enum vrrp_drop_reason check_content(const struct vrrp_datagram *datagram,
-                                           const struct vrrp_params *params)
+static enum vrrp_drop_reason check_version_specific_fields(const struct vrrp_datagram *datagram,
+                                                           const struct vrrp_params *params)
 {
     if (params->version == VERSION_2)
-        return check_version_2(datagram, params);
+        return check_version_2_fields(datagram, params);
     const struct address first_address =
         address_from_bytes(params->family, datagram->bytes + HEADER_BYTES);
     /*
@@ -335,28 +335,28 @@ enum vrrp_drop_reason vrrp_packet_decode(const struct vrrp_datagram *datagram,
                                          struct vrrp_advert *ret_advert)
 {
     const uint8_t *bytes = datagram->bytes;
-    enum vrrp_drop_reason drop = check_format(datagram, params);
+    enum vrrp_drop_reason drop_reason = check_format(datagram, params);
 
     /*
      * Count a version mismatch from an unknown sender as a foreign source, because it does not
      * indicate an error in our configuration.
      */
-    if (drop == VRRP_DROP_VERSION_MISMATCH &&
-        check_endpoints(datagram, params) == VRRP_DROP_UNKNOWN_SOURCE)
+    if (drop_reason == VRRP_DROP_VERSION_MISMATCH &&
+        check_source_and_destination(datagram, params) == VRRP_DROP_UNKNOWN_SOURCE)
         return VRRP_DROP_UNKNOWN_SOURCE;
-    if (drop == VRRP_ACCEPTED)
-        drop = check_endpoints(datagram, params);
-    if (drop == VRRP_ACCEPTED)
-        drop = check_content(datagram, params);
-    if (drop != VRRP_ACCEPTED)
-        return drop;
+    if (drop_reason == VRRP_ACCEPTED)
+        drop_reason = check_source_and_destination(datagram, params);
+    if (drop_reason == VRRP_ACCEPTED)
+        drop_reason = check_version_specific_fields(datagram, params);
+    if (drop_reason != VRRP_ACCEPTED)
+        return drop_reason;
 
     *ret_advert = (struct vrrp_advert){
         .sender = datagram->source,
         .received_at = datagram->received_at,
         .priority = bytes[2],
         .advert_interval_ns = read_interval_ns(bytes, params),
-        .checksum = detect_checksum_form(datagram),
+        .checksum_form = detect_checksum_form(datagram),
         .has_greater_sender_address =
             memcmp(datagram->source.bytes, params->source.bytes, address_size(params->family)) > 0,
         .is_sender_configured = is_known_sender(datagram, params),
@@ -384,14 +384,14 @@ static bool has_pseudo_header(const struct vrrp_params *params, const struct vrr
 {
     if (params->version == VERSION_2)
         return false;
-    return params->family == AF_INET6 || advert->checksum != VRRP_CHECKSUM_RFC9568;
+    return params->family == AF_INET6 || advert->checksum_form != VRRP_CHECKSUM_RFC9568;
 }
 
 size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_advert *advert,
-                          const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES])
+                          const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES_MAX])
 {
     const size_t bytes_per_address = address_size(params->family);
-    const size_t first_index =
+    const size_t first_address_index =
         advert->omits_link_local_address && params->address_count > 1 ? 1 : 0;
     size_t length_bytes = HEADER_BYTES;
     uint32_t sum = 0;
@@ -399,10 +399,11 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
     bytes[0] = (uint8_t)(params->version << 4 | TYPE_ADVERTISEMENT);
     bytes[1] = params->vrid;
     bytes[2] = advert->priority;
-    bytes[ADDRESS_COUNT_OFFSET] = (uint8_t)(params->address_count - first_index);
+    bytes[ADDRESS_COUNT_OFFSET] = (uint8_t)(params->address_count - first_address_index);
     write_interval(params, bytes);
     write_be16(bytes + CHECKSUM_OFFSET, 0);
-    for (size_t i = first_index; i < params->address_count; i++, length_bytes += bytes_per_address)
+    for (size_t i = first_address_index; i < params->address_count;
+         i++, length_bytes += bytes_per_address)
         memcpy(bytes + length_bytes, params->addresses[i].bytes, bytes_per_address);
     memcpy(bytes + length_bytes, params->password,
            auth_data_bytes(params)); /* All zero if there is no password. */
@@ -414,13 +415,14 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
     return length_bytes;
 }
 
-void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert)
+void vrrp_packet_update_peer_quirks(struct vrrp_peer_quirks *quirks,
+                                    const struct vrrp_advert *advert)
 {
     quirks->omits_link_local_address = advert->omits_link_local_address;
-    if (advert->checksum != VRRP_CHECKSUM_RFC9568)
-        quirks->rfc9568_checksum_streak = 0;
-    else if (quirks->rfc9568_checksum_streak < RFC9568_CHECKSUM_STREAK_MIN)
-        quirks->rfc9568_checksum_streak++;
+    if (advert->checksum_form != VRRP_CHECKSUM_RFC9568)
+        quirks->consecutive_rfc9568_checksums = 0;
+    else if (quirks->consecutive_rfc9568_checksums < CONSECUTIVE_RFC9568_CHECKSUMS_MIN)
+        quirks->consecutive_rfc9568_checksums++;
 }
 
 enum vrrp_checksum_mode vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
@@ -428,6 +430,7 @@ enum vrrp_checksum_mode vrrp_packet_choose_checksum(const struct vrrp_peer_quirk
 {
     if (configured_form != VRRP_CHECKSUM_AUTO)
         return configured_form;
-    return quirks->rfc9568_checksum_streak >= RFC9568_CHECKSUM_STREAK_MIN ? VRRP_CHECKSUM_RFC9568
-                                                                          : VRRP_CHECKSUM_RFC5798;
+    return quirks->consecutive_rfc9568_checksums >= CONSECUTIVE_RFC9568_CHECKSUMS_MIN
+               ? VRRP_CHECKSUM_RFC9568
+               : VRRP_CHECKSUM_RFC5798;
 }

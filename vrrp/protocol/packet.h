@@ -18,10 +18,10 @@
 
 #include "vrrp/message.h"
 
-#define VRRP_PACKET_PROTOCOL 112
-#define VRRP_PACKET_TTL      255
+#define VRRP_PACKET_IP_PROTOCOL 112
+#define VRRP_PACKET_TTL         255
 /* Size of the largest packet we send: the header and all addresses. */
-#define VRRP_PACKET_BYTES (8 + VRRP_PARAMS_ADDRESSES_MAX * ADDRESS_IPV6_BYTES)
+#define VRRP_PACKET_BYTES_MAX (8 + VRRP_PARAMS_ADDRESSES_MAX * ADDRESS_IPV6_BYTES)
 
 /* A packet without its IP header, and the parts of that header which the receive checks need. */
 struct vrrp_datagram {
@@ -53,7 +53,7 @@ struct vrrp_advert {
      * The checksum form used. It is VRRP_CHECKSUM_RFC5798 for version 2 and IPv6, which have only
      * one form.
      */
-    enum vrrp_checksum_mode checksum;
+    enum vrrp_checksum_mode checksum_form;
     /* The interval differs from ours; this is logged, but the advert is accepted. */
     bool interval_differs;
     bool addresses_differ;
@@ -90,7 +90,7 @@ enum vrrp_drop_reason vrrp_packet_decode(const struct vrrp_datagram *datagram,
 
 /* Encodes an advert from `params->source` into `bytes` and returns its length. */
 size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_advert *advert,
-                          const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES]);
+                          const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES_MAX]);
 
 /*
  * Behaviour of other routers that our own adverts must match:
@@ -98,11 +98,13 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
  * - a keepalived without a link-local virtual address drops adverts that list one.
  */
 struct vrrp_peer_quirks {
-    uint8_t rfc9568_checksum_streak; /* Consecutive adverts received with the RFC 9568 checksum. */
+    uint8_t
+        consecutive_rfc9568_checksums; /* Consecutive adverts received with the RFC 9568 checksum. */
     bool omits_link_local_address;
 };
 
-void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert);
+void vrrp_packet_update_peer_quirks(struct vrrp_peer_quirks *quirks,
+                                    const struct vrrp_advert *advert);
 
 /*
  * Returns the checksum form to send. With VRRP_CHECKSUM_AUTO that is the RFC 5798 form, unless

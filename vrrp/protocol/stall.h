@@ -16,7 +16,7 @@
 
 /* The timestamps in a heartbeat that reveal a stopped clock; all zero if not provided. */
 struct vrrp_stall_timestamps {
-    int64_t clock_ns;        /* The sender's clock. */
+    int64_t sender_clock_ns; /* The sender's clock. */
     int64_t echoed_clock_ns; /* Echo of an earlier `clock_ns` that the receiver sent. */
     int64_t echo_delay_ns;   /* Time since the sender received the echoed timestamp. */
     /*
@@ -28,7 +28,7 @@ struct vrrp_stall_timestamps {
 
 struct vrrp_peer_clock_reading {
     /* ID of the process that sent the timestamp; another process may use a different clock. */
-    uint64_t incarnation;
+    uint64_t process_instance_id;
     int64_t clock_ns;
     struct monotime received_at;
 };
@@ -42,22 +42,22 @@ struct vrrp_stall_detector {
  * Records the sender's timestamp from an accepted heartbeat. `received_at`, here and in
  * vrrp_stall_clock_stopped_ns(), must be sampled after the heartbeat was read.
  */
-void vrrp_stall_record_peer_clock(struct vrrp_stall_detector *detector, uint64_t sender_incarnation,
+void vrrp_stall_record_peer_clock(struct vrrp_stall_detector *detector, uint64_t sender_instance_id,
                                   int64_t clock_ns, struct monotime received_at);
 
 /*
  * Returns a lower bound on how long this machine's clock was stopped; 0 if the timestamps show no
  * stall.
  */
-int64_t vrrp_stall_clock_stopped_ns(const struct vrrp_stall_timestamps *timestamps,
-                                    struct monotime received_at);
+int64_t vrrp_stall_measure_clock_pause_ns(const struct vrrp_stall_timestamps *timestamps,
+                                          struct monotime received_at);
 
 /*
  * Returns the timestamps for a heartbeat to the process with the ID `receiver_incarnation`.
  * `last_advert_at` is when this node last received an advert before it became Active, or 0.
  */
 struct vrrp_stall_timestamps vrrp_stall_build_timestamps(struct vrrp_stall_detector *detector,
-                                                         uint64_t receiver_incarnation,
+                                                         uint64_t receiver_instance_id,
                                                          struct monotime last_advert_at,
                                                          struct monotime now);
 

@@ -19,8 +19,9 @@
  * For a sender that is not in the configuration, the result is at most ten times our own interval.
  * An unknown sender thus cannot delay a failover for minutes.
  */
-int64_t vrrp_timers_learned_interval_ns(uint8_t version, int64_t own_interval_ns,
-                                        int64_t advertised_ns, bool is_sender_configured);
+int64_t vrrp_timers_active_advert_interval_ns(uint8_t version, int64_t own_interval_ns,
+                                              int64_t advertised_interval_ns,
+                                              bool is_sender_configured);
 
 /*
  * Returns when the next advert is due after an unscheduled advert sent `now`. The time is rounded
@@ -42,7 +43,7 @@ struct vrrp_advert_schedule {
  * midway between every two adverts. Peers then expect a packet twice per advert interval and detect
  * a dead host sooner.
  */
-struct monotime vrrp_timers_next_heartbeat_time(int64_t heartbeat_ns,
+struct monotime vrrp_timers_next_heartbeat_time(int64_t heartbeat_interval_ns,
                                                 const struct vrrp_advert_schedule *advert_schedule,
                                                 struct monotime now);
 

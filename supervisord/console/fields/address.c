@@ -163,7 +163,8 @@ const struct field_table address_field_table = {
 };
 
 FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_enabled, world_router,
-                           object->settings.params.guard_ns > 0 && object->has_address_status)
+                           object->settings.params.fencing_timeout_ns > 0 &&
+                               object->has_address_status)
 FIELD_DEFINE_NUMBER_GETTER(should_own_addresses, world_router,
                            object->has_address_status && object->address_status.should_own)
 FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_active, world_router,
@@ -173,7 +174,7 @@ static void write_fencing_inactive_reason(const struct field_context *ctx, FILE 
 {
     const struct world_router *router = ctx->object;
 
-    if (router->settings.params.guard_ns == 0)
+    if (router->settings.params.fencing_timeout_ns == 0)
         fputs("guard.enabled is false", out);
     else if (!router->has_address_status)
         fputs("regha-net has not reported", out);
@@ -192,8 +193,8 @@ static const struct field self_fencing_fields[] = {
      FIELD_GAUGE_METRIC("regha_guard_active",
                         .export_if = FIELD_IF_GETTER_NONZERO(is_self_fencing_enabled)),
      .help = "Whether the kernel drops traffic from the addresses when adverts stop."},
-    {"timeout_seconds", "TIMEOUT", ROUTER_FIELD(DURATION, settings.params.guard_ns),
-     .valid_if = FIELD_IF_MEMBER_NONZERO(world_router, settings.params.guard_ns),
+    {"timeout_seconds", "TIMEOUT", ROUTER_FIELD(DURATION, settings.params.fencing_timeout_ns),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_router, settings.params.fencing_timeout_ns),
      .help = "Time after the last advert until the kernel drops this traffic."},
     {"advert_interval_seconds", "ADVERTS EACH",
      ROUTER_FIELD(DURATION, settings.params.advert_interval_ns),

@@ -96,7 +96,7 @@ static const struct error_counter_group {
                    FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_node, rejected_heartbeat_counts,
                                             get_heartbeat_drop_reason_name,
                                             VRRP_HEARTBEAT_UNVERIFIED_SENDER + 1,
-                                            VRRP_HEARTBEAT_DROP_COUNT)}}},
+                                            VRRP_HEARTBEAT_DROP_REASON_COUNT)}}},
     {"process", &process_field_table,
      .counters = {{"restarted", FIELD_FROM_MEMBER(NUMBER, world_process, restart_count)},
                   {"stalled", FIELD_FROM_MEMBER(NUMBER, world_process, stats.loop_stall_count)}}},

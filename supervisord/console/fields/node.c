@@ -47,8 +47,8 @@ static void write_rejected_heartbeat_samples(const struct metric *metric,
 {
     const struct world_node *node = ctx->object;
 
-    for (int drop_reason = VRRP_HEARTBEAT_ACCEPTED + 1; drop_reason < VRRP_HEARTBEAT_DROP_COUNT;
-         drop_reason++)
+    for (int drop_reason = VRRP_HEARTBEAT_ACCEPTED + 1;
+         drop_reason < VRRP_HEARTBEAT_DROP_REASON_COUNT; drop_reason++)
         if (node->is_local == (drop_reason == VRRP_HEARTBEAT_UNKNOWN_SENDER))
             metric_write_integer_with_label(
                 metric, labels, "reason",

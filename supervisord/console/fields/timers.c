@@ -75,8 +75,8 @@ static void add_router_timer_rows(struct field_iterator *iterator, const struct 
                   router->has_vrrp_status ? router->status.active_down_interval_ns
                                           : timeout_without_skew_ns + skew_time_ns,
                   "without adverts until this node takes over");
-    if (params->guard_ns > 0)
-        add_timer_row(iterator, "guard", params->name, params->guard_ns,
+    if (params->fencing_timeout_ns > 0)
+        add_timer_row(iterator, "guard", params->name, params->fencing_timeout_ns,
                       "from the last advert until the kernel silences a node that stands still");
     add_timer_row(iterator, "takeover", params->name, get_worst_case_takeover_ns(settings, router),
                   "from the last advert until the last node that is left takes over");

@@ -141,10 +141,10 @@ static void check_duplicate_node_address(struct health_report *report,
 static void check_recent_vrrp_stall(struct health_report *report, const struct vrrp_status *status)
 {
     const int64_t time_since_stall_ns =
-        monotime_since((struct monotime){status->last_stall_ns}, report->now);
+        monotime_since((struct monotime){status->last_stall_at_ns}, report->now);
     char duration_text[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (status->last_stall_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
+    if (status->last_stall_at_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
         health_report_add_issue(
             report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
             "virtual router %s stood still %s ago: was this machine paused?", status->name,
@@ -162,7 +162,7 @@ static void check_for_missing_self_fencing(struct health_report *report,
     const struct kernel_status *status = &router->address_status;
 
     if (!router->has_address_status || !status->should_own || status->has_self_fencing ||
-        router->settings.params.guard_ns == 0 ||
+        router->settings.params.fencing_timeout_ns == 0 ||
         monotime_since((struct monotime){status->converged_ns}, report->now) <
             HEALTH_STATE_MISMATCH_GRACE_NS)
         return;

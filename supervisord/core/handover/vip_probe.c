@@ -54,7 +54,8 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
         if (world_sync_group_has_registry(router, world->registries[i]) && registry_router &&
             readiness_probe && count < FAILOVER_REGISTRIES_MAX &&
             probe_retarget_to_address(&readiness_probe->params,
-                                      vrrp_params_client_address(registry_router), &params[count]))
+                                      vrrp_params_client_facing_address(registry_router),
+                                      &params[count]))
             count++;
     }
     return count;

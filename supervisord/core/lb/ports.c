@@ -472,7 +472,7 @@ void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrr
 
     if (!lb_port)
         return;
-    lb_port->reset_connection_count = state->orphan_reset_count;
+    lb_port->reset_connection_count = state->reset_connection_count;
     for (size_t i = 0; i < state->node_count; i++) {
         struct world_lb_node *node = find_node(lb_port, state->nodes[i].id);
 

@@ -74,7 +74,7 @@ static void check_priorities(struct settings_checker *checker, const struct sett
                                        earlier_entry->node);
         else if (entry->node[0] && !is_node_name(checker->settings, entry->node))
             settings_check_add_finding(checker, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
-        if (entry->priority == VRRP_PRIORITY_OWNER)
+        if (entry->priority == VRRP_PRIORITY_ADDRESS_OWNER)
             settings_check_add_finding(checker, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority,
                                        NULL);
     }
@@ -112,7 +112,7 @@ static void warn_equal_priorities(struct settings_checker *checker,
         const struct settings_priority_override *entry = &router->priorities[i];
         const int *equal_priority = find_equal_priority(checker->settings, router, entry);
 
-        if (equal_priority && entry->priority > VRRP_PRIORITY_MIN &&
+        if (equal_priority && entry->priority > VRRP_PRIORITY_HEALTHY_MIN &&
             !find_earlier_priority_entry(router, i) &&
             is_node_name(checker->settings, entry->node)) {
             settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority,
@@ -335,7 +335,7 @@ static void check_node_vrrp_rules(struct settings_checker *checker,
                                        NULL);
     if (node->link_local.family != 0 && !address_is_link_local(&node->link_local))
         settings_check_add_finding(checker, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
-    if (node->priority == VRRP_PRIORITY_OWNER)
+    if (node->priority == VRRP_PRIORITY_ADDRESS_OWNER)
         settings_check_add_finding(checker, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
 }
 
@@ -419,7 +419,8 @@ static void check_node(struct settings_checker *checker, size_t node_index)
         check_node_address(checker, &node->addresses[j]);
     for (size_t earlier_index = 0; earlier_index < node_index; earlier_index++) {
         if (!node->is_witness && !nodes[earlier_index].is_witness &&
-            node->priority > VRRP_PRIORITY_MIN && nodes[earlier_index].priority == node->priority) {
+            node->priority > VRRP_PRIORITY_HEALTHY_MIN &&
+            nodes[earlier_index].priority == node->priority) {
             settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
                                        &nodes[earlier_index].priority);
             break;

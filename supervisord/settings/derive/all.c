@@ -47,7 +47,7 @@ static void set_default_node_priorities(struct defaults_context *defaults)
         const int priority = FIRST_NODE_DEFAULT_PRIORITY - DEFAULT_PRIORITY_STEP * (int)i;
         if (defaults_is_field_set(defaults, &node->priority) || node->priority != 0)
             continue;
-        node->priority = MAX(priority, VRRP_PRIORITY_MIN);
+        node->priority = MAX(priority, VRRP_PRIORITY_HEALTHY_MIN);
         defaults_record_origin(defaults, node, "priority", "the position in the list");
     }
 }

@@ -74,7 +74,7 @@ static void format_registry_vip(const struct endpoint_check_context *context,
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
         if (strcmp(params->name, context->registry->router_name) == 0 && params->address_count > 0)
-            (void)address_format_host(vrrp_params_client_address(params), text);
+            (void)address_format_host(vrrp_params_client_facing_address(params), text);
     }
 }
 

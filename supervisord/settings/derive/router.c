@@ -24,7 +24,8 @@ static void use_fallback_interface(struct defaults_context *defaults,
     report_config_warning(
         defaults, params->addresses,
         "no network of this host holds %s, so it is put on %s, where this node's address is",
-        address_format_host(vrrp_params_client_address(params), text), defaults->node_interface);
+        address_format_host(vrrp_params_client_facing_address(params), text),
+        defaults->node_interface);
 }
 
 /* Replaces an alternative interface name by the primary one, which all tools display. */
@@ -58,8 +59,9 @@ static void select_router_interface(struct defaults_context *defaults,
         memcpy(params->interface, local_node->interface, sizeof(params->interface));
         use_primary_interface_name(defaults, params->interface);
         defaults_record_origin(defaults, router, "interface", "the interface of this node");
-    } else if (defaults->host->find_interface_by_prefix(
-                   defaults->host->owner, vrrp_params_client_address(params), interface) == 0) {
+    } else if (defaults->host->find_interface_by_prefix(defaults->host->owner,
+                                                        vrrp_params_client_facing_address(params),
+                                                        interface) == 0) {
         snprintf(params->interface, sizeof(params->interface), "%s", interface);
         defaults_record_origin(defaults, router, "interface",
                                "the prefix that holds the first address");
@@ -166,7 +168,7 @@ void settings_router_fill_defaults(struct defaults_context *defaults,
     if (settings->self_index != SETTINGS_NO_NODE)
         params->priority = (uint8_t)*router_family_get_node_priority(
             router, &settings->nodes[settings->self_index]);
-    params->guard_ns = self_fencing_timeout_ns(&settings->guard, params);
+    params->fencing_timeout_ns = self_fencing_timeout_ns(&settings->guard, params);
     select_router_interface(defaults, router);
     warn_unknown_peer_address(defaults, router);
 }

@@ -67,7 +67,8 @@ static void add_vip_probe(struct defaults_context *defaults, struct settings_reg
     struct probe_params probe;
 
     if (!router || !readiness_probe ||
-        !probe_retarget_to_address(readiness_probe, vrrp_params_client_address(router), &probe))
+        !probe_retarget_to_address(readiness_probe, vrrp_params_client_facing_address(router),
+                                   &probe))
         return;
     memset(probe.name, 0, sizeof(probe.name));
     snprintf(probe.name, sizeof(probe.name), "%.*s%s", max_name_length, registry->params.name,

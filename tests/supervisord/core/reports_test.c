@@ -85,7 +85,7 @@ static struct vrrp_transition became_active(int64_t at_ns, int64_t last_advert_n
         .from_state = VRRP_BACKUP,
         .to_state = VRRP_ACTIVE,
         .reason = VRRP_REASON_ACTIVE_TIMED_OUT,
-        .at_ns = at_ns,
+        .occurred_at_ns = at_ns,
         .last_advert_ns = last_advert_ns,
     };
 }

@@ -269,8 +269,8 @@ static void test_priority_never_below_9(void **state)
     struct settings *settings = parse_settings(text, &fixture);
     assert_non_null(settings);
     assert_int_equal(settings->nodes[14].priority, 10);
-    assert_int_equal(settings->nodes[15].priority, VRRP_PRIORITY_MIN);
-    assert_int_equal(settings->nodes[19].priority, VRRP_PRIORITY_MIN);
+    assert_int_equal(settings->nodes[15].priority, VRRP_PRIORITY_HEALTHY_MIN);
+    assert_int_equal(settings->nodes[19].priority, VRRP_PRIORITY_HEALTHY_MIN);
     settings_free(settings);
 }
 

@@ -110,7 +110,7 @@ static void test_both_families_are_two_elections(void **state)
     assert_address(&router.params.addresses[0], "fe80::200:5eff:fe00:233"); /* RFC 9568 7.4 */
     assert_address(&router.params.addresses[1], "fd00::100");
     assert_int_equal(router.params.addresses[2].prefix_bits, 64);
-    assert_address(vrrp_params_client_address(&router.params), "fd00::100");
+    assert_address(vrrp_params_client_facing_address(&router.params), "fd00::100");
     assert_address(&router.params.source, "fe80::11");
     assert_int_equal(router.params.peer_count, 1);
     assert_address(&router.params.peers[0], "fe80::12");

@@ -3,8 +3,8 @@
  * goals - the IPC server for reghad: receives the desired state (goals) and reports the actual
  * state.
  */
-#ifndef VRRP_GOALS_H
-#define VRRP_GOALS_H
+#ifndef VRRP_GOAL_SERVER_H
+#define VRRP_GOAL_SERVER_H
 
 #include "base/ipc/channel.h"
 #include "vrrp/lb/forwarding_ring.h"
@@ -13,14 +13,14 @@
 struct vrrp_goal_server {
     struct vrrp_routers *routers;
     struct vrrp_peers *peers;
-    struct vrrp_forwarding_ring lb_ring;
+    struct vrrp_forwarding_ring forwarding_ring;
     struct channel_server *channel;
     /* The connection that last sent desired state; NULL if it has closed. */
     struct channel_peer *reghad_connection;
     struct loop_timer report_timer; /* Sends the counters to reghad once a second. */
     bool is_stopping; /* The process is shutting down and ignores new desired state. */
     /* Called after an update of the desired state from reghad has been applied. */
-    void (*on_applied)(void *owner, struct monotime now);
+    void (*on_goals_applied)(void *owner, struct monotime now);
     void *owner;
 };
 
@@ -35,11 +35,11 @@ struct vrrp_goal_socket_params {
  * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`, `on_applied` and
  * `owner`. Returns 0, or a negative errno with the reason in `err`.
  */
-int vrrp_goals_open(struct vrrp_goal_server *goals,
-                    const struct vrrp_goal_socket_params *socket_params, struct err *err);
-void vrrp_goals_close(struct vrrp_goal_server *goals);
+int vrrp_goal_server_open(struct vrrp_goal_server *server,
+                          const struct vrrp_goal_socket_params *socket_params, struct err *err);
+void vrrp_goal_server_close(struct vrrp_goal_server *server);
 
 /* Sends reghad the router and peer states that have changed since the last call. */
-void vrrp_goals_report_changes(struct vrrp_goal_server *goals);
+void vrrp_goal_server_report_changes(struct vrrp_goal_server *server);
 
 #endif
