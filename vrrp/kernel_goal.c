@@ -5,7 +5,7 @@
 #include <string.h>
 
 bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
-                           int64_t guard_ns)
+                           int64_t fencing_timeout_ns)
 {
     static_assert(sizeof(goal->name) == sizeof(params->name), "names of one length");
     static_assert(sizeof(goal->addresses) == sizeof(params->addresses), "as many addresses");
@@ -20,8 +20,8 @@ bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *p
     goal->family = params->family;
     goal->address_count = params->address_count;
     goal->announce_repeat_count = params->announce_repeat_count;
-    goal->announce_refresh_ns = params->announce_interval_ns;
-    goal->guard_ns = guard_ns;
+    goal->announce_interval_ns = params->announce_interval_ns;
+    goal->fencing_timeout_ns = fencing_timeout_ns;
     goal->virtual_mac = params->virtual_mac;
     return addresses_changed;
 }

@@ -17,6 +17,6 @@
  * changed.
  */
 bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
-                           int64_t guard_ns);
+                           int64_t fencing_timeout_ns);
 
 #endif

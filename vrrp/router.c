@@ -65,7 +65,7 @@ static bool is_self_fencing_active(const struct vrrp_router *router)
     const struct kernel_status *status =
         vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
 
-    return router->address_goal.guard_ns > 0 && (!status || status->has_self_fencing);
+    return router->address_goal.fencing_timeout_ns > 0 && (!status || status->has_self_fencing);
 }
 
 static void handle_send_error(void *owner, int error)
@@ -127,9 +127,9 @@ void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, s
     if (actions & VRRP_SEND_RESIGNATION)
         send_advert(router, 0, now);
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES))
-        router->address_goal.should_own = (actions & VRRP_ADD_ADDRESSES) != 0;
+        router->address_goal.should_own_addresses = (actions & VRRP_ADD_ADDRESSES) != 0;
     if (actions & VRRP_ANNOUNCE_ADDRESSES)
-        router->address_goal.announce_serial++;
+        router->address_goal.announce_request_counter++;
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES))
         mark_address_goal_dirty(router);
 }
@@ -360,7 +360,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
     if (!status || strcmp(status->device, status->interface) == 0)
         return VRRP_ROUTER_LINK_UNKNOWN;
     iface->interface = status->device;
-    iface->ifindex = status->device_index;
+    iface->ifindex = status->device_ifindex;
     iface->is_source_on_other_iface = true;
     return iface->ifindex == 0 ? VRRP_ROUTER_NO_SOCKET : VRRP_ROUTER_READY;
 }
@@ -466,7 +466,7 @@ void vrrp_router_start_sending_address_goal(struct vrrp_router *router, bool kee
     if (router->may_send_address_goal)
         return;
     router->may_send_address_goal = true;
-    router->address_goal.should_own = keep_addresses;
+    router->address_goal.should_own_addresses = keep_addresses;
     mark_address_goal_dirty(router);
 }
 
@@ -495,7 +495,7 @@ bool vrrp_router_may_resume_as_active(const struct vrrp_router *router, struct m
 
 void vrrp_router_release_addresses(struct vrrp_router *router)
 {
-    router->address_goal.should_own = false;
+    router->address_goal.should_own_addresses = false;
     mark_address_goal_dirty(router);
 }
 

@@ -37,14 +37,10 @@ const struct wire_layout *const reports_vrrp_message_layouts[] = {
     NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
-    &process_stats_layout,
-    &kernel_message_status,
-    &kernel_message_link,
-    &kernel_message_breaker_status,
-    &kernel_message_syn_hold_status,
-    &kernel_message_macs,
-    &kernel_message_lb_status,
-    NULL,
+    &process_stats_layout,           &kernel_message_address_status,
+    &kernel_message_link_status,     &kernel_message_breaker_status,
+    &kernel_message_syn_hold_status, &kernel_message_mac_addresses,
+    &kernel_message_lb_status,       NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
     &process_stats_layout,
@@ -250,10 +246,11 @@ static void log_address_status_change(struct world *world,
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, status->name, "",
                                         ""};
 
-    if (status->restored_count > previous_status->restored_count)
+    if (status->readded_address_count > previous_status->readded_address_count)
         journal_add(world, now, &entry, "an address was removed by somebody else on %s and is back",
                     status->interface);
-    if (previous_status->has_self_fencing && !status->has_self_fencing && status->should_own)
+    if (previous_status->has_self_fencing && !status->has_self_fencing &&
+        status->should_own_addresses)
         journal_add(world, now, &entry, "the addresses on %s are not guarded any more",
                     status->interface);
     if (status->fencing_rebuild_count > previous_status->fencing_rebuild_count)
@@ -291,7 +288,7 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
 
     if (message->layout == &process_stats_layout)
         handle_process_stats(core, WORLD_PROCESS_NET, message->value, now);
-    else if (message->layout == &kernel_message_status)
+    else if (message->layout == &kernel_message_address_status)
         handle_address_status(&core->world, message->value, now);
     else if (message->layout == &kernel_message_breaker_status)
         breakers_handle_kernel_status(core, message->value);
@@ -299,9 +296,9 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
         syn_hold_handle_status(core, message->value);
     else if (message->layout == &kernel_message_lb_status)
         lb_ports_handle_kernel_status(core, message->value, now);
-    else if (message->layout == &kernel_message_link)
+    else if (message->layout == &kernel_message_link_status)
         handle_link_status(&core->world, message->value);
-    else if (message->layout == &kernel_message_macs)
+    else if (message->layout == &kernel_message_mac_addresses)
         host_watch_schedule_network_scan(core, now);
 }
 

@@ -130,17 +130,17 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     SET_TEXT(router->address_status.name, name);
     SET_TEXT(router->address_status.interface, "eth0");
     SET_TEXT(router->address_status.device, "eth0");
-    router->address_status.device_index = 2;
+    router->address_status.device_ifindex = 2;
     router->address_status.vrid = vrid;
     router->address_status.family = AF_INET;
-    router->address_status.should_own = router->address_status.is_address_present[0] =
+    router->address_status.should_own_addresses = router->address_status.is_address_present[0] =
         state == VRRP_ACTIVE;
     router->address_status.address_count = 1;
     router->address_status.addresses[0] = parse_address(vip);
     router->address_status.is_converged = router->address_status.has_self_fencing = true;
     router->settings.params.fencing_timeout_ns = 300 * NS_PER_MS;
     router->settings.params.advert_interval_ns = 100 * NS_PER_MS;
-    router->address_status.converged_ns = AGO(192).ns;
+    router->address_status.converged_at_ns = AGO(192).ns;
 }
 
 static void init_routers(struct world_fixture *fixture)
@@ -155,7 +155,7 @@ static void init_routers(struct world_fixture *fixture)
     active->settings.required_probe_count = 1;
     SET_TEXT(active->settings.required_probes[0], "registry-read");
     active->address_status.announcement_count = 8;
-    active->address_status.restored_count = 1;
+    active->address_status.readded_address_count = 1;
     histogram_add(&active->failover_durations, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
@@ -290,7 +290,7 @@ static void init_lb(struct world_fixture *fixture)
 
     lb->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
     lb->router = &fixture->routers[0];
-    lb->status.state = KERNEL_LB_INSTALLED;
+    lb->status.state = KERNEL_LB_RULES_INSTALLED;
     for (size_t i = 0; i < fixture->world.node_count; i++) {
         fixture->peers[i].settings.lb_weight = 10;
         lb->nodes[lb->node_count++] = (struct world_lb_node){
@@ -338,7 +338,7 @@ static void init_breakers(struct world_fixture *fixture)
     view->peers[1].last_reply_at = AGO(75);
     view->peers[1].breaker_open_counts[BREAKER_REASON_HOST_SILENT] = 1;
     view->peers[1].kernel_status.socket_count = 0;
-    view->peers[1].kernel_status.destroyed_sockets = 6;
+    view->peers[1].kernel_status.destroyed_socket_count = 6;
 }
 
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,

@@ -70,7 +70,7 @@ static void net_handle_connected(void *owner, struct channel_peer *peer)
     const struct kernel_link link = {.interface = "none0"};
 
     (void)owner;
-    (void)channel_send(peer, &kernel_message_link, &link, -1);
+    (void)channel_send(peer, &kernel_message_link_status, &link, -1);
 }
 
 static void reghad_handle_state(void *owner, struct channel_message *state, struct monotime now)
@@ -133,7 +133,7 @@ static void run_until(struct fixture *fixture, bool (*done)(const struct fixture
 
 static void open_net(struct fixture *fixture)
 {
-    static const struct wire_layout *const goals[] = {&kernel_message_goal, NULL};
+    static const struct wire_layout *const goals[] = {&kernel_message_address_goal, NULL};
     const struct channel_server_params params = {
         .path = fixture->path[1],
         .group = (gid_t)-1,
@@ -295,7 +295,7 @@ static void test_sends_nothing_before_first_goals(void **state)
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
-    assert_false(fixture->sets[0].goals[0].should_own);
+    assert_false(fixture->sets[0].goals[0].should_own_addresses);
 }
 
 /* Goals that arrive before regha-net connects are kept for it. */
@@ -443,7 +443,7 @@ static void test_resigns_after_addresses_are_released(void **state)
             .interface = "none0",
             .vrid = 1,
             .family = AF_INET,
-            .should_own = rows[i].hold,
+            .should_own_addresses = rows[i].hold,
             .is_converged = rows[i].settled,
         };
 
@@ -456,7 +456,7 @@ static void test_resigns_after_addresses_are_released(void **state)
         router->group->election.fsm.last_advert_sent_at = monotime_now();
         router->election_member.has_joined_election = true;
         router->transition_count = router->reported_transition_count = 0;
-        channel_broadcast(fixture->net_server, &kernel_message_status, &status);
+        channel_broadcast(fixture->net_server, &kernel_message_address_status, &status);
         run_until(fixture, has_transition);
         assert_int_equal(router->transitions[0].reason, rows[i].reason);
     }

@@ -217,12 +217,12 @@ static void test_members_change_state_together(void **state)
 
     become_active(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
-    assert_true(router_of(fixture, 1)->address_goal.should_own &&
-                router_of(fixture, 2)->address_goal.should_own);
+    assert_true(router_of(fixture, 1)->address_goal.should_own_addresses &&
+                router_of(fixture, 2)->address_goal.should_own_addresses);
     receive_advert(fixture, 2, 200); /* Losing the election for one member loses it for all. */
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
-    assert_false(router_of(fixture, 1)->address_goal.should_own);
+    assert_false(router_of(fixture, 1)->address_goal.should_own_addresses);
 }
 
 static void test_new_member_joins_active_group(void **state)
@@ -235,7 +235,7 @@ static void test_new_member_joins_active_group(void **state)
     put_goal(fixture, 3, "lan", "edge");
     reload(fixture);
     assert_int_equal(state_of(fixture, 3), VRRP_ACTIVE);
-    assert_true(router_of(fixture, 3)->address_goal.should_own);
+    assert_true(router_of(fixture, 3)->address_goal.should_own_addresses);
     assert_int_equal(router_of(fixture, 3)->counters.adverts_sent, 1);
     assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.deadline.ns, deadline_ns);
@@ -259,7 +259,7 @@ static void test_new_member_without_link_is_ignored(void **state)
     put_goal(fixture, 3, "third", "edge");
     reload(fixture);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
-    assert_false(router_of(fixture, 3)->address_goal.should_own);
+    assert_false(router_of(fixture, 3)->address_goal.should_own_addresses);
     put_link(fixture, "wan", false);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
@@ -293,7 +293,7 @@ static void test_restart_remembers_unjoined_member(void **state)
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason,
                      VRRP_REASON_RESUMED_AFTER_RESTART);
-    assert_false(router_of(fixture, 3)->address_goal.should_own);
+    assert_false(router_of(fixture, 3)->address_goal.should_own_addresses);
     put_link(fixture, "third", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
@@ -324,7 +324,7 @@ static void test_runs_degraded_with_missing_link(void **state)
     advance_time(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, VRRP_PRIORITY_DEGRADED_MAX);
-    assert_false(router_of(fixture, 2)->address_goal.should_own);
+    assert_false(router_of(fixture, 2)->address_goal.should_own_addresses);
     put_link(fixture, "wan", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
@@ -360,7 +360,7 @@ static void test_member_leaves_without_resigning(void **state)
     /* No resignation, because peers that are not reloaded yet would apply it to the whole group. */
     vrrp_group_stop_router(router_of(fixture, 2), VRRP_REASON_ROUTER_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
-    assert_false(router_of(fixture, 2)->address_goal.should_own);
+    assert_false(router_of(fixture, 2)->address_goal.should_own_addresses);
     fixture->count = 1;
     reload(fixture);
     assert_null(fixture->routers.first_router->next);
@@ -422,7 +422,7 @@ static void test_joining_backup_group_resigns(void **state)
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
-    assert_false(router_of(fixture, 1)->address_goal.should_own);
+    assert_false(router_of(fixture, 1)->address_goal.should_own_addresses);
     assert_int_equal(router_of(fixture, 2)->transition_count, transitions);
 }
 
@@ -437,13 +437,13 @@ static void test_joining_active_group_cancels_handover(void **state)
     fixture->goals[1].is_handing_over = true;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    assert_false(router_of(fixture, 2)->address_goal.should_own);
+    assert_false(router_of(fixture, 2)->address_goal.should_own_addresses);
     memcpy(fixture->goals[1].params.group, "edge", sizeof("edge"));
     fixture->goals[1].may_be_active = true;
     fixture->goals[1].is_handing_over = false;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    assert_true(router_of(fixture, 2)->address_goal.should_own);
+    assert_true(router_of(fixture, 2)->address_goal.should_own_addresses);
 }
 
 /* One link that is down takes down all members, and each resigns on its own link. */
@@ -496,7 +496,7 @@ static void put_status(struct fixture *fixture, bool present)
 {
     struct kernel_status status = {.vrid = 1,
                                    .family = AF_INET,
-                                   .should_own = true,
+                                   .should_own_addresses = true,
                                    .is_converged = present,
                                    .address_count = 1};
 

@@ -43,7 +43,7 @@ static void test_detects_held_and_removed_addresses(void **state)
             .interface = "eth0",
             .vrid = row->vrid,
             .family = AF_INET,
-            .should_own = row->hold,
+            .should_own_addresses = row->hold,
             .is_converged = row->settled,
             .address_count = 2,
             /* In a different order than in the parameters. */

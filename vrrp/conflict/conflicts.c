@@ -74,7 +74,7 @@ static bool is_own_mac(const struct vrrp_conflict_monitor *monitor,
 
     if (memcmp(mac, zero_mac, sizeof(zero_mac)) == 0)
         return false;
-    kernel_message_virtual_mac(params->family, params->vrid, virtual_mac);
+    kernel_message_get_virtual_mac(params->family, params->vrid, virtual_mac);
     if (memcmp(mac, virtual_mac, sizeof(virtual_mac)) == 0)
         return true;
     for (size_t i = 0; i < monitor->local_macs.used_bytes; i += KERNEL_MAC_BYTES)
@@ -99,9 +99,9 @@ get_address_ownership(const struct vrrp_router *router, const struct address *ad
                                                         .is_owned_by_this_node = true};
     if (!ownership.is_owned_by_this_node)
         return ownership;
-    ownership.is_detection_enabled = status && status->should_own && status->is_converged;
-    if (ownership.is_detection_enabled && status->converged_ns > ownership.changed_at.ns)
-        ownership.changed_at.ns = status->converged_ns;
+    ownership.is_detection_enabled = status && status->should_own_addresses && status->is_converged;
+    if (ownership.is_detection_enabled && status->converged_at_ns > ownership.changed_at.ns)
+        ownership.changed_at.ns = status->converged_at_ns;
     return ownership;
 }
 
@@ -208,7 +208,7 @@ static void reannounce_address(struct vrrp_router *router, const struct address 
 {
     for (size_t i = 0; i < router->address_goal.address_count; i++)
         if (address_is_same(&router->address_goal.addresses[i], address))
-            router->address_goal.reannounce_serials[i]++;
+            router->address_goal.reannounce_counters[i]++;
     router->is_address_goal_dirty = true;
 }
 
@@ -273,10 +273,10 @@ static void probe_all_addresses(struct vrrp_conflict_monitor *monitor, struct vr
 static bool update_address_ownership(struct vrrp_router *router, struct monotime now)
 {
     struct vrrp_conflict_address_ownership *ownership = &router->conflict_detector.ownership;
-    const bool has_addresses = router->address_goal.should_own;
+    const bool has_addresses = router->address_goal.should_own_addresses;
     const bool is_watched = has_addresses || vrrp_router_is_backup_without_active(router);
 
-    ownership->fencing_timeout_ns = router->address_goal.guard_ns;
+    ownership->fencing_timeout_ns = router->address_goal.fencing_timeout_ns;
     if (is_watched == ownership->is_detection_enabled &&
         has_addresses == ownership->is_owned_by_this_node)
         return false;

@@ -12,7 +12,7 @@
 #include "vrrp/kernel/address/requester.h"
 #include "vrrp/kernel/address/state.h"
 #include "vrrp/kernel/clients/stale_clients.h"
-#include "vrrp/kernel/guard/guard.h"
+#include "vrrp/kernel/fencing/self_fencing.h"
 #include "vrrp/kernel/vmac/macvlan.h"
 
 /*
@@ -22,27 +22,27 @@
  * most once a second.
  */
 
-#define REPORT_LOG_INTERVAL_NS   NS_PER_S
-#define UNTAGGED_LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
+#define CHANGE_LOG_INTERVAL_NS      NS_PER_S
+#define MISSING_TAG_LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
 
 static struct kernel_status build_status(const struct kernel_state *state,
-                                         struct kernel_desired_router *goal, struct monotime now)
+                                         struct kernel_desired_router *router, struct monotime now)
 {
     struct kernel_status status;
     bool is_converged = true;
 
     /* Clear the padding too, because the status is compared with memcmp(). */
     memset(&status, 0, sizeof(status));
-    memcpy(status.name, goal->goal.name, sizeof(status.name));
-    memcpy(status.interface, goal->goal.interface, sizeof(status.interface));
-    status.vrid = goal->goal.vrid;
-    status.family = goal->goal.family;
-    status.should_own = goal->goal.should_own;
-    status.address_count = goal->goal.address_count;
-    memcpy(status.addresses, goal->goal.addresses, sizeof(status.addresses));
-    for (size_t i = 0; i < goal->goal.address_count; i++) {
+    memcpy(status.name, router->goal.name, sizeof(status.name));
+    memcpy(status.interface, router->goal.interface, sizeof(status.interface));
+    status.vrid = router->goal.vrid;
+    status.family = router->goal.family;
+    status.should_own_addresses = router->goal.should_own_addresses;
+    status.address_count = router->goal.address_count;
+    memcpy(status.addresses, router->goal.addresses, sizeof(status.addresses));
+    for (size_t i = 0; i < router->goal.address_count; i++) {
         const struct kernel_desired_address *desired_address =
-            &state->desired.addresses[goal->first_address_index + i];
+            &state->desired.addresses[router->first_address_index + i];
 
         status.is_address_present[i] =
             kernel_reconcile_is_address_present(&state->reconciler, desired_address);
@@ -50,22 +50,22 @@ static struct kernel_status build_status(const struct kernel_state *state,
         if (status.error == 0)
             status.error = desired_address->error;
     }
-    if (is_converged &&
-        (!goal->is_converged || goal->last_sent_status.should_own != status.should_own))
-        goal->converged_at = now;
-    goal->is_converged = is_converged;
+    if (is_converged && (!router->is_converged || router->last_sent_status.should_own_addresses !=
+                                                      status.should_own_addresses))
+        router->converged_at = now;
+    router->is_converged = is_converged;
     status.is_converged = is_converged;
-    status.announcement_count = goal->announcement_count;
-    status.restored_count = goal->restored_count;
-    status.removed_leftover_count = goal->removed_leftover_count;
-    status.has_self_fencing = goal->has_self_fencing;
-    status.fencing_rebuild_count = goal->fencing_rebuild_count;
-    status.converged_ns = goal->converged_at.ns;
+    status.announcement_count = router->announcement_count;
+    status.readded_address_count = router->readded_address_count;
+    status.removed_stale_address_count = router->removed_stale_address_count;
+    status.has_self_fencing = router->has_self_fencing;
+    status.fencing_rebuild_count = router->fencing_rebuild_count;
+    status.converged_at_ns = router->converged_at.ns;
     const struct kernel_link_entry *device =
-        kernel_link_find_by_index(&state->links, goal->device_ifindex);
+        kernel_link_find_by_index(&state->links, router->device_ifindex);
     if (device != NULL) {
         memcpy(status.device, device->link.name, sizeof(status.device));
-        status.device_index = device->link.ifindex;
+        status.device_ifindex = device->link.ifindex;
     }
     return status;
 }
@@ -74,36 +74,39 @@ static void log_status(const struct kernel_status *status,
                        const struct kernel_status *previous_status)
 {
     if (status->is_converged &&
-        (!previous_status->is_converged || previous_status->should_own != status->should_own))
-        log_info(status->should_own ? "the addresses are held" : "the addresses are not here",
+        (!previous_status->is_converged ||
+         previous_status->should_own_addresses != status->should_own_addresses))
+        log_info(status->should_own_addresses ? "the addresses are held"
+                                              : "the addresses are not here",
                  "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
                  status->interface, status->address_count);
     if (status->error != 0 && status->error != previous_status->error)
         log_err("the addresses are not as wanted",
                 "router=%s vrid=%u interface=%s hold=%d error=\"%s\"", status->name, status->vrid,
-                status->interface, status->should_own, strerror(status->error));
+                status->interface, status->should_own_addresses, strerror(status->error));
 }
 
-static void send_status(const struct kernel_status_reporter *report,
-                        const struct kernel_state *state, struct kernel_desired_router *goal,
+static void send_status(const struct kernel_status_reporter *reporter,
+                        const struct kernel_state *state, struct kernel_desired_router *router,
                         bool include_counters, struct monotime now)
 {
-    const struct kernel_status status = build_status(state, goal, now);
+    const struct kernel_status status = build_status(state, router, now);
     struct kernel_status status_to_compare = status;
 
     if (!include_counters)
-        status_to_compare.announcement_count = goal->last_sent_status.announcement_count;
-    if (goal->is_status_sent &&
-        memcmp(&status_to_compare, &goal->last_sent_status, sizeof(status_to_compare)) == 0)
+        status_to_compare.announcement_count = router->last_sent_status.announcement_count;
+    if (router->is_status_sent &&
+        memcmp(&status_to_compare, &router->last_sent_status, sizeof(status_to_compare)) == 0)
         return;
-    log_status(&status, &goal->last_sent_status);
-    goal->last_sent_status = status;
-    goal->is_status_sent = true;
-    report->sink.send(report->sink.owner, &kernel_message_status, &status);
+    log_status(&status, &router->last_sent_status);
+    router->last_sent_status = status;
+    router->is_status_sent = true;
+    reporter->sink.send(reporter->sink.owner, &kernel_message_address_status, &status);
 }
 
-static void send_link(const struct kernel_status_reporter *report, const struct kernel_state *state,
-                      struct kernel_desired_interface *interface)
+static void send_link_status(const struct kernel_status_reporter *reporter,
+                             const struct kernel_state *state,
+                             struct kernel_desired_interface *interface)
 {
     const struct kernel_link link =
         kernel_link_build_status(&state->links, interface->name, &state->reconciler);
@@ -116,10 +119,11 @@ static void send_link(const struct kernel_status_reporter *report, const struct 
              link.ipv4.family != 0 ? address_format(&link.ipv4, text) : "none");
     interface->last_sent_status = link;
     interface->is_status_sent = true;
-    report->sink.send(report->sink.owner, &kernel_message_link, &link);
+    reporter->sink.send(reporter->sink.owner, &kernel_message_link_status, &link);
 }
 
-static void send_macs(struct kernel_status_reporter *report, const struct kernel_links *links)
+static void send_mac_addresses(struct kernel_status_reporter *reporter,
+                               const struct kernel_links *links)
 {
     struct kernel_macs macs = {0};
 
@@ -127,53 +131,55 @@ static void send_macs(struct kernel_status_reporter *report, const struct kernel
         memcpy(macs.addresses + macs.used_bytes, links->entries[i].link.mac, KERNEL_MAC_BYTES);
         macs.used_bytes += KERNEL_MAC_BYTES;
     }
-    report->last_sent_macs = macs;
-    report->sink.send(report->sink.owner, &kernel_message_macs, &macs);
+    reporter->last_sent_macs = macs;
+    reporter->sink.send(reporter->sink.owner, &kernel_message_mac_addresses, &macs);
 }
 
 /*
  * Sends each status that changed. A change of only the announcement count is sent only if
  * `include_counters` is set.
  */
-static void send_changed_statuses(struct kernel_status_reporter *report, struct kernel_state *state,
-                                  bool include_counters, struct monotime now)
+static void send_changed_statuses(struct kernel_status_reporter *reporter,
+                                  struct kernel_state *state, bool include_counters,
+                                  struct monotime now)
 {
-    if (state->links.change_count != report->links_change_count)
-        send_macs(report, &state->links);
-    report->links_change_count = state->links.change_count;
+    if (state->links.change_count != reporter->links_change_count)
+        send_mac_addresses(reporter, &state->links);
+    reporter->links_change_count = state->links.change_count;
     for (size_t i = 0; i < state->desired.interface_count; i++)
-        send_link(report, state, &state->desired.interfaces[i]);
-    for (size_t i = 0; i < state->desired.goal_count; i++)
-        send_status(report, state, &state->desired.goals[i], include_counters, now);
+        send_link_status(reporter, state, &state->desired.interfaces[i]);
+    for (size_t i = 0; i < state->desired.router_count; i++)
+        send_status(reporter, state, &state->desired.routers[i], include_counters, now);
 }
 
 /* Sends the most recent status of every interface and virtual router to `listener`. */
-static void send_snapshot(const struct kernel_status_reporter *report,
-                          const struct kernel_state *state,
-                          const struct kernel_status_sink *listener)
+static void send_status_snapshot(const struct kernel_status_reporter *reporter,
+                                 const struct kernel_state *state,
+                                 const struct kernel_status_sink *status_sink)
 {
-    listener->send(listener->owner, &kernel_message_macs, &report->last_sent_macs);
+    status_sink->send(status_sink->owner, &kernel_message_mac_addresses, &reporter->last_sent_macs);
     for (size_t i = 0; i < state->desired.interface_count; i++)
-        listener->send(listener->owner, &kernel_message_link,
-                       &state->desired.interfaces[i].last_sent_status);
-    for (size_t i = 0; i < state->desired.goal_count; i++)
-        listener->send(listener->owner, &kernel_message_status,
-                       &state->desired.goals[i].last_sent_status);
+        status_sink->send(status_sink->owner, &kernel_message_link_status,
+                          &state->desired.interfaces[i].last_sent_status);
+    for (size_t i = 0; i < state->desired.router_count; i++)
+        status_sink->send(status_sink->owner, &kernel_message_address_status,
+                          &state->desired.routers[i].last_sent_status);
 }
 
 /*
  * Logs that an address was added repeatedly, but the kernel still reports it without the route
  * metric that identifies regha's addresses.
  */
-static void log_untagged_address(struct kernel_status_reporter *report,
-                                 const struct kernel_address_change *change, struct monotime now)
+static void log_address_without_regha_tag(struct kernel_status_reporter *reporter,
+                                          const struct kernel_address_change *change,
+                                          struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct utsname system_info;
     uint64_t suppressed_count;
 
     if (uname(&system_info) < 0 ||
-        !log_limit_allows(&report->untagged_log_limit, UNTAGGED_LOG_INTERVAL_NS, now,
+        !log_limit_allows(&reporter->missing_tag_log_limit, MISSING_TAG_LOG_INTERVAL_NS, now,
                           &suppressed_count))
         return;
     log_err("an address does not keep the mark of regha: another program sets it, too, or this "
@@ -186,7 +192,7 @@ static void log_untagged_address(struct kernel_status_reporter *report,
  * Logs an address change that failed, restored an address or removed a leftover one. `error` is 0
  * or an errno.
  */
-static void log_address_change(struct kernel_status_reporter *report,
+static void log_address_change(struct kernel_status_reporter *reporter,
                                const struct kernel_address_change *change,
                                enum kernel_address_change_result outcome, int error,
                                struct monotime now)
@@ -195,33 +201,33 @@ static void log_address_change(struct kernel_status_reporter *report,
     uint64_t suppressed_count;
 
     (void)address_format(&change->address, text);
-    if (outcome == KERNEL_ADDRESS_RESULT_FAILED &&
-        log_limit_allows(&report->failure_log_limit, REPORT_LOG_INTERVAL_NS, now,
+    if (outcome == KERNEL_ADDRESS_CHANGE_FAILED &&
+        log_limit_allows(&reporter->failure_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
         log_err("the kernel refused to change an address",
                 "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
-                change->kind == KERNEL_CHANGE_REMOVE ? "remove" : "add", strerror(error),
+                change->kind == KERNEL_CHANGE_REMOVE_ADDRESS ? "remove" : "add", strerror(error),
                 (unsigned long long)suppressed_count);
-    if (outcome == KERNEL_ADDRESS_RESULT_RESTORED &&
-        log_limit_allows(&report->restored_log_limit, REPORT_LOG_INTERVAL_NS, now,
+    if (outcome == KERNEL_ADDRESS_READDED_AFTER_LOSS &&
+        log_limit_allows(&reporter->readded_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
         log_warning("another program removed an address that is held here, it is restored" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
                     "address=%s index=%u suppressed=%llu", text, change->ifindex,
                     (unsigned long long)suppressed_count);
-    if (outcome == KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER &&
-        log_limit_allows(&report->leftover_log_limit, REPORT_LOG_INTERVAL_NS, now,
+    if (outcome == KERNEL_ADDRESS_LEFTOVER_REMOVED &&
+        log_limit_allows(&reporter->leftover_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
         log_info("a leftover address was removed", "address=%s index=%u suppressed=%llu", text,
                  change->ifindex, (unsigned long long)suppressed_count);
 }
 
 /* Logs that a netlink request could not be sent. */
-static void log_send_error(struct kernel_status_reporter *report, int error, struct monotime now)
+static void log_send_error(struct kernel_status_reporter *reporter, int error, struct monotime now)
 {
     uint64_t suppressed_count;
 
-    if (log_limit_allows(&report->send_error_log_limit, REPORT_LOG_INTERVAL_NS, now,
+    if (log_limit_allows(&reporter->send_error_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
         log_err("a request to the kernel cannot be sent, trying again" LOG_ID(
                     "the kernel cannot be asked, trying again"),
@@ -238,30 +244,30 @@ static void log_send_error(struct kernel_status_reporter *report, int error, str
  * Maximum number of address changes per callback. Further changes follow after other descriptors
  * were served.
  */
-#define CHANGES_PER_PASS_MAX 1024
+#define ADDRESS_CHANGES_PER_PASS_MAX 1024
 /* Minimum time between two rounds of address lifetime renewals. */
-#define RENEWAL_INTERVAL_MIN_NS (KERNEL_ADDRESS_RENEW_INTERVAL_NS / 2)
-#define REPLY_TIMEOUT_NS        (100 * NS_PER_MS)
-#define REPLY_POLL_INTERVAL_NS  (20 * NS_PER_MS)
-#define LOG_INTERVAL_NS         NS_PER_S
+#define LIFETIME_RENEWAL_INTERVAL_MIN_NS (KERNEL_ADDRESS_RENEW_INTERVAL_NS / 2)
+#define NETLINK_REPLY_TIMEOUT_NS         (100 * NS_PER_MS)
+#define NETLINK_POLL_INTERVAL_NS         (20 * NS_PER_MS)
+#define LOG_INTERVAL_NS                  NS_PER_S
 
-struct kernel_addresses {
+struct kernel_address_manager {
     struct loop *loop;
-    struct kernel_observer *observer;
-    struct kernel_address_requester *requester;
+    struct kernel_observer *netlink_observer;
+    struct kernel_address_requester *netlink_requester;
     struct kernel_announcer announcer;
-    struct kernel_guard *guard;
-    struct kernel_macvlan_manager *macvlan;
-    struct kernel_stale_clients *stale_clients;
+    struct kernel_self_fencing *self_fencing;
+    struct kernel_macvlan_manager *macvlan_manager;
+    struct kernel_stale_clients *stale_client_tracker;
     struct kernel_status_reporter reporter;
     struct kernel_state state;
     struct loop_timer reconcile_timer;
     struct loop_timer announce_timer;
-    uint32_t dump_generation; /* Generation number of the last full netlink dump. */
-    bool is_dumping;          /* A dump is being read. */
+    uint32_t dump_generation;     /* Generation number of the last full netlink dump. */
+    bool is_reading_netlink_dump; /* A dump is being read. */
     bool links_changed;
-    bool has_backlog;  /* More address changes are pending than fit in one callback. */
-    bool is_shut_down; /* Shutting down; events are ignored. */
+    bool has_change_backlog; /* More address changes are pending than fit in one callback. */
+    bool is_shut_down;       /* Shutting down; events are ignored. */
     bool
         has_unreported_changes; /* Something changed that may need to be reported to reghad and regha-vrrp. */
     /* Time since which netlink replies have been outstanding; 0 if none are. */
@@ -270,16 +276,16 @@ struct kernel_addresses {
     struct log_limit memory_log_limit;
 };
 
-static void run_reconcile_pass(struct kernel_addresses *addresses, struct monotime now);
+static void run_reconcile_pass(struct kernel_address_manager *addresses, struct monotime now);
 
 /* Handling of link and address events from the kernel. */
 
 /* Whether the event adds or changes an address. A lifetime renewal does not count as a change. */
-static bool has_entry_changed(const struct kernel_observed_address *known_entry,
-                              const struct kernel_observed_address *event)
+static bool has_address_changed(const struct kernel_observed_address *known_entry,
+                                const struct kernel_observed_address *event)
 {
-    return known_entry == NULL || known_entry->has_regha_tag != event->has_regha_tag ||
-           known_entry->is_usable_source != event->is_usable_source ||
+    return known_entry == NULL || known_entry->is_added_by_regha != event->is_added_by_regha ||
+           known_entry->is_usable_as_source != event->is_usable_as_source ||
            known_entry->scope != event->scope;
 }
 
@@ -290,52 +296,53 @@ static bool has_entry_changed(const struct kernel_observed_address *known_entry,
 static void handle_address_event(void *owner, const struct kernel_observed_address *event,
                                  bool is_removed)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
     struct kernel_observed_address entry = *event;
-    const struct kernel_observed_address *known_entry =
-        kernel_observed_find(&addresses->state.observed, event->ifindex, &event->address);
+    const struct kernel_observed_address *known_entry = kernel_observed_find_address(
+        &addresses->state.observed_addresses, event->ifindex, &event->address);
     uint64_t suppressed_count;
 
     /*
      * regha has so far only a local route for this address. Ignore another program's copy of the
      * address, because regha is about to replace it.
      */
-    if (known_entry != NULL && known_entry->is_placeholder_route && !event->has_regha_tag)
+    if (known_entry != NULL && known_entry->is_placeholder_route && !event->is_added_by_regha)
         return;
-    const bool has_changed = is_removed || has_entry_changed(known_entry, event);
+    const bool has_changed = is_removed || has_address_changed(known_entry, event);
     addresses->has_unreported_changes |= has_changed;
-    addresses->state.links.change_count += has_changed && !event->has_regha_tag;
+    addresses->state.links.change_count += has_changed && !event->is_added_by_regha;
     if (is_removed) {
-        kernel_observed_remove(&addresses->state.observed, event->ifindex, &event->address);
+        kernel_observed_remove_address(&addresses->state.observed_addresses, event->ifindex,
+                                       &event->address);
         return;
     }
-    if (event->address.family == AF_INET && !event->has_regha_tag)
+    if (event->address.family == AF_INET && !event->is_added_by_regha)
         kernel_link_mark_has_ipv4(&addresses->state.links, event->ifindex);
     entry.dump_generation = addresses->dump_generation;
-    if (addresses->is_dumping) {
+    if (addresses->is_reading_netlink_dump) {
         entry.last_event_at =
             known_entry != NULL ? known_entry->last_event_at : (struct monotime){0};
         entry.valid_lifetime_s =
             known_entry != NULL ? known_entry->valid_lifetime_s : event->valid_lifetime_s;
     }
-    if (!kernel_state_reserve_address(&addresses->state) &&
+    if (!kernel_state_reserve_address_slot(&addresses->state) &&
         log_limit_allows(&addresses->memory_log_limit, LOG_INTERVAL_NS, addresses->now,
                          &suppressed_count))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
-                addresses->state.observed.count);
+                addresses->state.observed_addresses.count);
     /* This fails only without memory, which was logged above. */
-    (void)kernel_observed_upsert(&addresses->state.observed, &entry);
+    (void)kernel_observed_upsert_address(&addresses->state.observed_addresses, &entry);
 }
 
 static void handle_link_event(void *owner, const struct kernel_link_info *link, bool is_removed)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
 
     addresses->has_unreported_changes = true;
     addresses->links_changed = true;
     if (is_removed) {
         kernel_link_remove(&addresses->state.links, link->ifindex);
-        kernel_observed_remove_link(&addresses->state.observed, link->ifindex);
+        kernel_observed_remove_link_addresses(&addresses->state.observed_addresses, link->ifindex);
         return;
     }
     const int needs_announce =
@@ -346,9 +353,9 @@ static void handle_link_event(void *owner, const struct kernel_link_info *link, 
         kernel_announce_restart_on_interface(&addresses->state, link->name, addresses->now);
 }
 
-static void handle_forwarding_event(void *owner, uint32_t ifindex, bool is_forwarding)
+static void handle_ipv6_forwarding_event(void *owner, uint32_t ifindex, bool is_forwarding)
 {
-    const struct kernel_addresses *addresses = owner;
+    const struct kernel_address_manager *addresses = owner;
     const struct kernel_link_entry *known_entry =
         kernel_link_find_by_index(&addresses->state.links, ifindex);
     struct kernel_link_info link;
@@ -362,19 +369,20 @@ static void handle_forwarding_event(void *owner, uint32_t ifindex, bool is_forwa
 
 static void handle_dump_begin(void *owner)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
 
     addresses->dump_generation++;
-    addresses->is_dumping = true;
+    addresses->is_reading_netlink_dump = true;
 }
 
 static void handle_dump_end(void *owner)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
 
-    kernel_observed_remove_missing(&addresses->state.observed, addresses->dump_generation);
+    kernel_observed_remove_missing_from_dump(&addresses->state.observed_addresses,
+                                             addresses->dump_generation);
     kernel_link_remove_missing(&addresses->state.links, addresses->dump_generation);
-    addresses->is_dumping = false;
+    addresses->is_reading_netlink_dump = false;
     addresses->links_changed = true;
     addresses->has_unreported_changes = true;
 }
@@ -384,14 +392,14 @@ static void handle_netlink_drained(void *owner, struct monotime now)
     run_reconcile_pass(owner, now);
 }
 
-static void read_events(void *owner)
+static void read_netlink_events(void *owner)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
 
-    (void)kernel_observer_read_events(addresses->observer, addresses->now);
+    (void)kernel_observer_read_events(addresses->netlink_observer, addresses->now);
     if (addresses->links_changed) {
         kernel_desired_resolve_devices(&addresses->state.desired, &addresses->state.links);
-        kernel_macvlan_mark_outdated(addresses->macvlan);
+        kernel_macvlan_request_reconcile(addresses->macvlan_manager);
     }
     addresses->links_changed = false;
 }
@@ -400,21 +408,21 @@ static void read_events(void *owner)
  * Sends the gratuitous ARP and Neighbor Advertisements that are due. While addresses remain to be
  * added, only the first announcement of each address is sent and the repeats are postponed.
  */
-static void send_announcements(struct kernel_addresses *addresses)
+static void send_announcements(struct kernel_address_manager *addresses)
 {
-    const struct monotime next =
-        addresses->has_backlog
+    const struct monotime next_run_at =
+        addresses->has_change_backlog
             ? kernel_announce_send_initial(&addresses->announcer, &addresses->state, addresses->now)
             : kernel_announce_send_all_due(&addresses->announcer, &addresses->state,
                                            addresses->now);
 
     /* On -ENOMEM, the next event sends the announcements. */
-    (void)loop_timer_set(addresses->loop, &addresses->announce_timer, next);
+    (void)loop_timer_set(addresses->loop, &addresses->announce_timer, next_run_at);
 }
 
 static void handle_announce_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct kernel_addresses *addresses = timer->owner;
+    struct kernel_address_manager *addresses = timer->owner;
 
     addresses->now = now;
     send_announcements(addresses);
@@ -425,56 +433,56 @@ static void handle_announce_timer(struct loop_timer *timer, struct monotime now)
 static void handle_netlink_reply(void *owner, const struct kernel_address_change *change, int error,
                                  struct monotime now)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
     /* Ignore an allocation failure here; it is logged when the address event arrives. */
-    (void)kernel_state_reserve_address(&addresses->state);
+    (void)kernel_state_reserve_address_slot(&addresses->state);
     const enum kernel_address_change_result outcome =
         kernel_reconcile_handle_reply(&addresses->state.reconciler, change, error, now);
 
-    if (outcome == KERNEL_ADDRESS_RESULT_RENEWED)
+    if (outcome == KERNEL_ADDRESS_LIFETIME_RENEWED)
         return;
     addresses->has_unreported_changes = true;
     log_address_change(&addresses->reporter, change, outcome, error, now);
-    if (outcome != KERNEL_ADDRESS_RESULT_FAILED)
-        kernel_stale_clients_record_address_move(addresses->stale_clients, &change->address,
-                                                 change->kind != KERNEL_CHANGE_REMOVE, now);
+    if (outcome != KERNEL_ADDRESS_CHANGE_FAILED)
+        kernel_stale_clients_record_address_move(addresses->stale_client_tracker, &change->address,
+                                                 change->kind != KERNEL_CHANGE_REMOVE_ADDRESS, now);
     if (change->desired_index == KERNEL_RECONCILE_NO_INDEX)
         return;
-    struct kernel_desired_router *goal =
+    struct kernel_desired_router *router =
         &addresses->state.desired
-             .goals[addresses->state.desired.goal_indexes[change->desired_index]];
+             .routers[addresses->state.desired.router_indexes[change->desired_index]];
     const struct kernel_desired_address *desired_address =
         &addresses->state.desired.addresses[change->desired_index];
-    if (outcome == KERNEL_ADDRESS_RESULT_RESTORED &&
-        desired_address->adds_in_window == KERNEL_ADDRESS_ADDS_PER_S_MAX &&
+    if (outcome == KERNEL_ADDRESS_READDED_AFTER_LOSS &&
+        desired_address->adds_in_rate_window == KERNEL_ADDRESS_ADDS_PER_SECOND_MAX &&
         !kernel_reconcile_is_in_desired_state(&addresses->state.reconciler, desired_address) &&
         kernel_reconcile_is_address_present(&addresses->state.reconciler, desired_address))
-        log_untagged_address(&addresses->reporter, change, now);
-    goal->restored_count += outcome == KERNEL_ADDRESS_RESULT_RESTORED;
-    goal->removed_leftover_count += outcome == KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER;
-    if (outcome == KERNEL_ADDRESS_RESULT_ADDED || outcome == KERNEL_ADDRESS_RESULT_RESTORED)
+        log_address_without_regha_tag(&addresses->reporter, change, now);
+    router->readded_address_count += outcome == KERNEL_ADDRESS_READDED_AFTER_LOSS;
+    router->removed_stale_address_count += outcome == KERNEL_ADDRESS_LEFTOVER_REMOVED;
+    if (outcome == KERNEL_ADDRESS_ADDED || outcome == KERNEL_ADDRESS_READDED_AFTER_LOSS)
         kernel_announce_rate_start_schedule(
             &addresses->state.desired.announce_schedules[change->desired_index],
-            goal->goal.announce_repeat_count, goal->goal.announce_refresh_ns, now);
+            router->goal.announce_repeat_count, router->goal.announce_interval_ns, now);
 }
 
 /*
  * Sends the address changes to the kernel in batches, and announces each batch as soon as it is
  * applied. Returns whether all changes were sent.
  */
-static bool apply_changes(struct kernel_addresses *addresses,
-                          const struct kernel_address_change *changes, size_t count)
+static bool apply_address_changes(struct kernel_address_manager *addresses,
+                                  const struct kernel_address_change *changes, size_t count)
 {
     for (size_t i = 0; i < count;) {
-        const int sent_count = kernel_address_requester_send(addresses->requester, changes + i,
-                                                             count - i, addresses->now);
+        const int sent_count = kernel_address_requester_send(
+            addresses->netlink_requester, changes + i, count - i, addresses->now);
 
         if (sent_count < 0) {
             log_send_error(&addresses->reporter, -sent_count, addresses->now);
             return false;
         }
         i += (size_t)sent_count;
-        read_events(addresses);
+        read_netlink_events(addresses);
         (void)kernel_announce_send_initial(&addresses->announcer, &addresses->state,
                                            addresses->now);
     }
@@ -485,21 +493,23 @@ static bool apply_changes(struct kernel_addresses *addresses,
  * Returns true if no netlink replies are outstanding. After a timeout the replies count as lost:
  * the function reads all addresses from the kernel again and returns true.
  */
-static bool check_netlink_replies(struct kernel_addresses *addresses)
+static bool check_netlink_replies(struct kernel_address_manager *addresses)
 {
-    if (kernel_address_requester_pending_count(addresses->requester) == 0) {
+    if (kernel_address_requester_pending_count(addresses->netlink_requester) == 0) {
         addresses->awaiting_replies_since = (struct monotime){0};
         return true;
     }
     if (addresses->awaiting_replies_since.ns == 0)
         addresses->awaiting_replies_since = addresses->now;
-    if (monotime_since(addresses->awaiting_replies_since, addresses->now) < REPLY_TIMEOUT_NS)
+    if (monotime_since(addresses->awaiting_replies_since, addresses->now) <
+        NETLINK_REPLY_TIMEOUT_NS)
         return false;
     log_warning("answers of the kernel were lost, all addresses are read again" LOG_ID(
                     "the kernel's answers were lost, everything is read again"),
-                "outstanding=%zu", kernel_address_requester_pending_count(addresses->requester));
-    kernel_address_requester_discard_pending(addresses->requester);
-    kernel_observer_resync(addresses->observer, addresses->now);
+                "outstanding=%zu",
+                kernel_address_requester_pending_count(addresses->netlink_requester));
+    kernel_address_requester_discard_pending(addresses->netlink_requester);
+    kernel_observer_resync(addresses->netlink_observer, addresses->now);
     addresses->awaiting_replies_since = (struct monotime){0};
     return true;
 }
@@ -508,44 +518,47 @@ static bool check_netlink_replies(struct kernel_addresses *addresses)
  * Applies the address changes that are needed to reach the desired state. Returns when to run
  * again.
  */
-static struct monotime converge_addresses(struct kernel_addresses *addresses)
+static struct monotime converge_addresses(struct kernel_address_manager *addresses)
 {
-    struct kernel_address_change changes[CHANGES_PER_PASS_MAX];
-    struct monotime next = MONOTIME_NEVER;
-    addresses->state.reconciler.had_only_renewals = !addresses->has_unreported_changes;
-    const size_t count = kernel_reconcile_diff(&addresses->state.reconciler, addresses->now,
-                                               changes, CHANGES_PER_PASS_MAX, &next);
+    struct kernel_address_change changes[ADDRESS_CHANGES_PER_PASS_MAX];
+    struct monotime next_run_at = MONOTIME_NEVER;
+    addresses->state.reconciler.were_all_events_renewals = !addresses->has_unreported_changes;
+    const size_t count =
+        kernel_reconcile_compute_changes(&addresses->state.reconciler, addresses->now, changes,
+                                         ADDRESS_CHANGES_PER_PASS_MAX, &next_run_at);
 
-    addresses->has_backlog = false;
+    addresses->has_change_backlog = false;
     if (count > 0 &&
-        (!apply_changes(addresses, changes, count) || !check_netlink_replies(addresses)))
-        return monotime_add(addresses->now, REPLY_POLL_INTERVAL_NS);
-    addresses->has_backlog = count == CHANGES_PER_PASS_MAX;
-    if (count > 0 && !addresses->has_backlog && !addresses->has_unreported_changes)
-        return monotime_min(next, monotime_add(addresses->now, RENEWAL_INTERVAL_MIN_NS));
-    return count > 0 ? addresses->now : next;
+        (!apply_address_changes(addresses, changes, count) || !check_netlink_replies(addresses)))
+        return monotime_add(addresses->now, NETLINK_POLL_INTERVAL_NS);
+    addresses->has_change_backlog = count == ADDRESS_CHANGES_PER_PASS_MAX;
+    if (count > 0 && !addresses->has_change_backlog && !addresses->has_unreported_changes)
+        return monotime_min(next_run_at,
+                            monotime_add(addresses->now, LIFETIME_RENEWAL_INTERVAL_MIN_NS));
+    return count > 0 ? addresses->now : next_run_at;
 }
 
 /*
  * Updates the self-fencing rules. Returns true if self-fencing started or stopped covering any
  * address, because covered addresses get a longer lifetime.
  */
-static bool update_self_fencing(struct kernel_addresses *addresses)
+static bool update_self_fencing(struct kernel_address_manager *addresses)
 {
     bool has_changed = false;
 
-    kernel_guard_update_table(addresses->guard, addresses->now);
-    for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {
-        struct kernel_desired_router *goal = &addresses->state.desired.goals[i];
-        const bool is_protected = kernel_guard_protects_router(addresses->guard, &goal->goal);
+    kernel_self_fencing_update_table(addresses->self_fencing, addresses->now);
+    for (size_t i = 0; i < addresses->state.desired.router_count; i++) {
+        struct kernel_desired_router *router = &addresses->state.desired.routers[i];
+        const bool has_fencing =
+            kernel_self_fencing_covers_router(addresses->self_fencing, &router->goal);
 
-        has_changed |= goal->has_self_fencing != is_protected;
-        goal->has_self_fencing = is_protected;
-        goal->fencing_rebuild_count =
-            is_protected ? kernel_guard_rebuild_count(addresses->guard) : 0;
-        for (size_t j = 0; j < goal->goal.address_count; j++)
-            addresses->state.desired.addresses[goal->first_address_index + j].has_self_fencing =
-                is_protected;
+        has_changed |= router->has_self_fencing != has_fencing;
+        router->has_self_fencing = has_fencing;
+        router->fencing_rebuild_count =
+            has_fencing ? kernel_self_fencing_table_restore_count(addresses->self_fencing) : 0;
+        for (size_t j = 0; j < router->goal.address_count; j++)
+            addresses->state.desired.addresses[router->first_address_index + j].has_self_fencing =
+                has_fencing;
     }
     addresses->has_unreported_changes |= has_changed;
     return has_changed;
@@ -553,7 +566,7 @@ static bool update_self_fencing(struct kernel_addresses *addresses)
 
 static void handle_self_fencing_change(void *owner, struct monotime now)
 {
-    struct kernel_addresses *addresses = owner;
+    struct kernel_address_manager *addresses = owner;
 
     addresses->has_unreported_changes = true;
     run_reconcile_pass(addresses, now);
@@ -563,29 +576,29 @@ static void handle_self_fencing_change(void *owner, struct monotime now)
  * Brings addresses, announcements and self-fencing rules up to date. It runs after every event;
  * addresses.h lists the steps.
  */
-static void run_reconcile_pass(struct kernel_addresses *addresses, struct monotime now)
+static void run_reconcile_pass(struct kernel_address_manager *addresses, struct monotime now)
 {
-    const bool had_backlog = addresses->has_backlog;
+    const bool had_change_backlog = addresses->has_change_backlog;
 
     if (addresses->is_shut_down)
         return;
     addresses->now = now;
-    read_events(addresses);
-    struct monotime next = kernel_macvlan_reconcile(addresses->macvlan, now);
-    next = monotime_min(next, check_netlink_replies(addresses)
-                                  ? converge_addresses(addresses)
-                                  : monotime_add(now, REPLY_POLL_INTERVAL_NS));
-    if (addresses->has_unreported_changes || had_backlog ||
+    read_netlink_events(addresses);
+    struct monotime next_run_at = kernel_macvlan_reconcile(addresses->macvlan_manager, now);
+    next_run_at = monotime_min(next_run_at, check_netlink_replies(addresses)
+                                                ? converge_addresses(addresses)
+                                                : monotime_add(now, NETLINK_POLL_INTERVAL_NS));
+    if (addresses->has_unreported_changes || had_change_backlog ||
         monotime_is_deadline_reached(addresses->announce_timer.deadline, now))
         send_announcements(addresses);
     if (update_self_fencing(addresses))
-        next = now;
+        next_run_at = now;
     if (addresses->has_unreported_changes)
         send_changed_statuses(&addresses->reporter, &addresses->state, false, now);
     addresses->state.reconciler.is_converged &= !addresses->has_unreported_changes;
     addresses->has_unreported_changes = false;
     /* If the timer cannot be set (-ENOMEM), the next event calls this function again. */
-    (void)loop_timer_set(addresses->loop, &addresses->reconcile_timer, next);
+    (void)loop_timer_set(addresses->loop, &addresses->reconcile_timer, next_run_at);
 }
 
 static void handle_reconcile_timer(struct loop_timer *timer, struct monotime now)
@@ -595,57 +608,62 @@ static void handle_reconcile_timer(struct loop_timer *timer, struct monotime now
 
 /* Initialization and public functions. */
 
-static int open_submodules(struct kernel_addresses *addresses, struct monotime now, struct err *err)
+static int open_submodules(struct kernel_address_manager *addresses, struct monotime now,
+                           struct err *err)
 {
     const struct kernel_address_requester_params request_params = {.owner = addresses,
                                                                    .on_reply = handle_netlink_reply,
-                                                                   .on_all_replied =
+                                                                   .on_all_replies_received =
                                                                        handle_netlink_drained};
     const struct kernel_observer_params observer_params = {
         .owner = addresses,
-        .on_link = handle_link_event,
-        .on_address = handle_address_event,
-        .on_forwarding_change = handle_forwarding_event,
+        .on_link_change = handle_link_event,
+        .on_address_change = handle_address_event,
+        .on_ipv6_forwarding_change = handle_ipv6_forwarding_event,
         .on_dump_begin = handle_dump_begin,
         .on_dump_end = handle_dump_end,
         .on_all_events_read = handle_netlink_drained,
     };
-    const struct kernel_guard_params guard_params = {
-        .state = &addresses->state, .owner = addresses, .on_change = handle_self_fencing_change};
+    const struct kernel_self_fencing_params fencing_params = {.state = &addresses->state,
+                                                              .owner = addresses,
+                                                              .on_table_change =
+                                                                  handle_self_fencing_change};
     const struct kernel_macvlan_params macvlan_params = {.state = &addresses->state,
                                                          .saved_sysctls_path = SAVED_SYSCTLS_PATH,
                                                          .owner = addresses,
-                                                         .read_events = read_events};
+                                                         .read_events = read_netlink_events};
     int r = kernel_announce_open(&addresses->announcer, err);
 
     if (r == 0)
-        r = kernel_address_requester_open(addresses->loop, &request_params, &addresses->requester,
-                                          err);
+        r = kernel_address_requester_open(addresses->loop, &request_params,
+                                          &addresses->netlink_requester, err);
     if (r == 0)
-        r = kernel_guard_open(addresses->loop, &guard_params, &addresses->guard, err);
+        r = kernel_self_fencing_open(addresses->loop, &fencing_params, &addresses->self_fencing,
+                                     err);
     if (r == 0)
-        r = kernel_macvlan_open(&macvlan_params, &addresses->macvlan, err);
+        r = kernel_macvlan_open(&macvlan_params, &addresses->macvlan_manager, err);
     if (r == 0)
         r = kernel_stale_clients_open(addresses->loop, &addresses->state.lb_ports,
-                                      &addresses->stale_clients, err);
+                                      &addresses->stale_client_tracker, err);
     if (r == 0)
-        r = kernel_observer_open(addresses->loop, &observer_params, now, &addresses->observer, err);
+        r = kernel_observer_open(addresses->loop, &observer_params, now,
+                                 &addresses->netlink_observer, err);
     return r;
 }
 
-int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *listener,
-                         struct monotime now, struct kernel_addresses **ret_addresses,
+int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *status_sink,
+                         struct monotime now, struct kernel_address_manager **ret_addresses,
                          struct err *err)
 {
-    struct kernel_addresses *addresses = calloc(1, sizeof(*addresses));
+    struct kernel_address_manager *addresses = calloc(1, sizeof(*addresses));
 
     if (addresses == NULL)
         return err_set(err, ENOMEM, "no memory to hold addresses");
-    addresses->reporter.sink = *listener;
+    addresses->reporter.sink = *status_sink;
     addresses->loop = loop;
     addresses->announcer.fd = -1;
     addresses->now = now;
-    addresses->state.reconciler.observed = &addresses->state.observed;
+    addresses->state.reconciler.observed = &addresses->state.observed_addresses;
     addresses->state.reconciler.keepalive_deadline =
         monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
     loop_timer_init(&addresses->reconcile_timer, "addresses", handle_reconcile_timer, addresses);
@@ -660,34 +678,34 @@ int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *lis
     return 0;
 }
 
-void kernel_addresses_free(struct kernel_addresses *addresses)
+void kernel_addresses_free(struct kernel_address_manager *addresses)
 {
     if (addresses == NULL)
         return;
     loop_timer_cancel(addresses->loop, &addresses->reconcile_timer);
     loop_timer_cancel(addresses->loop, &addresses->announce_timer);
-    kernel_observer_close(addresses->observer);
-    kernel_guard_close(addresses->guard);
-    kernel_macvlan_close(addresses->macvlan);
-    kernel_stale_clients_close(addresses->stale_clients);
-    kernel_address_requester_close(addresses->requester);
+    kernel_observer_close(addresses->netlink_observer);
+    kernel_self_fencing_close(addresses->self_fencing);
+    kernel_macvlan_close(addresses->macvlan_manager);
+    kernel_stale_clients_close(addresses->stale_client_tracker);
+    kernel_address_requester_close(addresses->netlink_requester);
     kernel_announce_close(&addresses->announcer);
     kernel_desired_fini(&addresses->state.desired);
-    kernel_link_fini(&addresses->state.links);
-    free(addresses->state.observed.entries);
+    kernel_link_free_table(&addresses->state.links);
+    free(addresses->state.observed_addresses.entries);
     free(addresses);
 }
 
-struct kernel_state *kernel_addresses_get_state(struct kernel_addresses *addresses)
+struct kernel_state *kernel_addresses_get_state(struct kernel_address_manager *addresses)
 {
     return &addresses->state;
 }
 
-int kernel_addresses_set_goals(struct kernel_addresses *addresses,
-                               const struct kernel_desired_update *set, struct monotime now,
+int kernel_addresses_set_goals(struct kernel_address_manager *addresses,
+                               const struct kernel_desired_update *update, struct monotime now,
                                struct err *err)
 {
-    const int r = kernel_desired_apply(&addresses->state.desired, set, err);
+    const int r = kernel_desired_apply_update(&addresses->state.desired, update, err);
 
     if (r < 0)
         return r;
@@ -695,18 +713,18 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
      * Discard outstanding netlink requests, because their replies would refer to the previous
      * desired state. Their effects still arrive as kernel events.
      */
-    kernel_address_requester_discard_pending(addresses->requester);
+    kernel_address_requester_discard_pending(addresses->netlink_requester);
     addresses->awaiting_replies_since = (struct monotime){0};
     addresses->now = now;
     addresses->state.reconciler.desired_addresses = addresses->state.desired.addresses;
-    addresses->state.reconciler.desired_count = addresses->state.desired.address_count;
-    addresses->state.reconciler.has_all_goals |= !set->is_partial;
+    addresses->state.reconciler.desired_address_count = addresses->state.desired.address_count;
+    addresses->state.reconciler.has_complete_desired_state |= !update->is_partial;
     addresses->state.reconciler.keepalive_deadline =
         monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
     addresses->has_unreported_changes = true;
-    kernel_macvlan_mark_outdated(addresses->macvlan);
+    kernel_macvlan_request_reconcile(addresses->macvlan_manager);
     kernel_desired_resolve_devices(&addresses->state.desired, &addresses->state.links);
-    kernel_announce_restart_requested(&addresses->state, now);
+    kernel_announce_restart_requested_schedules(&addresses->state, now);
     /*
      * Defer the work to the end of the loop iteration, because virtual routers that fail over
      * together arrive as many separate updates.
@@ -716,7 +734,8 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
     return 0;
 }
 
-void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struct monotime now)
+void kernel_addresses_record_keepalive(struct kernel_address_manager *addresses,
+                                       struct monotime now)
 {
     const bool was_keepalive_overdue =
         monotime_is_deadline_reached(addresses->state.reconciler.keepalive_deadline, now);
@@ -727,65 +746,66 @@ void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struc
         run_reconcile_pass(addresses, now);
 }
 
-void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now)
+void kernel_addresses_handle_disconnect(struct kernel_address_manager *addresses,
+                                        struct monotime now)
 {
     addresses->state.reconciler.keepalive_deadline =
         monotime_add(now, KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS);
     run_reconcile_pass(addresses, now);
 }
 
-void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
-                                    const struct kernel_status_sink *listener)
+void kernel_addresses_send_snapshot(struct kernel_address_manager *addresses,
+                                    const struct kernel_status_sink *status_sink)
 {
-    send_snapshot(&addresses->reporter, &addresses->state, listener);
+    send_status_snapshot(&addresses->reporter, &addresses->state, status_sink);
 }
 
-void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now)
+void kernel_addresses_report_counters(struct kernel_address_manager *addresses, struct monotime now)
 {
     send_changed_statuses(&addresses->reporter, &addresses->state, true, now);
 }
 
-size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now)
+size_t kernel_addresses_remove_all(struct kernel_address_manager *addresses, struct monotime now)
 {
-    struct kernel_address_change changes[CHANGES_PER_PASS_MAX];
-    struct monotime next;
+    struct kernel_address_change changes[ADDRESS_CHANGES_PER_PASS_MAX];
+    struct monotime next_run_at;
     size_t count;
 
-    kernel_address_requester_discard_pending(addresses->requester);
+    kernel_address_requester_discard_pending(addresses->netlink_requester);
     addresses->now = now;
     for (size_t i = 0; i < addresses->state.desired.address_count; i++)
-        addresses->state.desired.addresses[i].should_own = false;
+        addresses->state.desired.addresses[i].should_be_present = false;
     /*
      * Treat the desired state as complete, so that addresses left by a previous regha-net are
      * removed too.
      */
-    addresses->state.reconciler.has_all_goals = true;
+    addresses->state.reconciler.has_complete_desired_state = true;
     addresses->state.reconciler.keepalive_deadline = MONOTIME_NEVER;
     do {
-        count = kernel_reconcile_diff(&addresses->state.reconciler, now, changes,
-                                      CHANGES_PER_PASS_MAX, &next);
-        if (!apply_changes(addresses, changes, count))
+        count = kernel_reconcile_compute_changes(&addresses->state.reconciler, now, changes,
+                                                 ADDRESS_CHANGES_PER_PASS_MAX, &next_run_at);
+        if (!apply_address_changes(addresses, changes, count))
             break;
     } while (count > 0);
-    kernel_macvlan_remove_all(addresses->macvlan);
-    kernel_guard_remove_table(addresses->guard);
+    kernel_macvlan_remove_all(addresses->macvlan_manager);
+    kernel_self_fencing_remove_table(addresses->self_fencing);
     addresses->is_shut_down = true;
-    return kernel_observed_count_added_by_regha(&addresses->state.observed);
+    return kernel_observed_count_added_by_regha(&addresses->state.observed_addresses);
 }
 
-struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_addresses *addresses,
-                                                         struct monotime now)
+struct kernel_addresses_summary
+kernel_addresses_summary(const struct kernel_address_manager *addresses, struct monotime now)
 {
     struct kernel_addresses_summary totals = {
-        .router_count = addresses->state.desired.goal_count,
-        .address_count = kernel_observed_count_added_by_regha(&addresses->state.observed),
+        .router_count = addresses->state.desired.router_count,
+        .address_count = kernel_observed_count_added_by_regha(&addresses->state.observed_addresses),
         .is_keepalive_overdue =
             monotime_is_deadline_reached(addresses->state.reconciler.keepalive_deadline, now),
     };
 
-    for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {
-        totals.active_router_count += addresses->state.desired.goals[i].goal.should_own;
-        totals.unconverged_router_count += !addresses->state.desired.goals[i].is_converged;
+    for (size_t i = 0; i < addresses->state.desired.router_count; i++) {
+        totals.active_router_count += addresses->state.desired.routers[i].goal.should_own_addresses;
+        totals.unconverged_router_count += !addresses->state.desired.routers[i].is_converged;
     }
     return totals;
 }

@@ -44,11 +44,11 @@ struct kernel_status_reporter {
     /* The MAC address list that was last sent, and the link table's change count at that time. */
     struct kernel_macs last_sent_macs;
     uint32_t links_change_count;
-    struct log_limit failure_log_limit, restored_log_limit, leftover_log_limit,
-        send_error_log_limit, untagged_log_limit;
+    struct log_limit failure_log_limit, readded_log_limit, leftover_log_limit, send_error_log_limit,
+        missing_tag_log_limit;
 };
 
-struct kernel_addresses;
+struct kernel_address_manager;
 
 /* Summary for the status line that systemctl shows. */
 struct kernel_addresses_summary {
@@ -60,44 +60,47 @@ struct kernel_addresses_summary {
     size_t unconverged_router_count;
 };
 
-int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *listener,
-                         struct monotime now, struct kernel_addresses **ret_addresses,
+int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *status_sink,
+                         struct monotime now, struct kernel_address_manager **ret_addresses,
                          struct err *err);
 /* Frees memory only; the addresses and rules stay in the kernel. */
-void kernel_addresses_free(struct kernel_addresses *addresses);
+void kernel_addresses_free(struct kernel_address_manager *addresses);
 
-struct kernel_state *kernel_addresses_get_state(struct kernel_addresses *addresses);
+struct kernel_state *kernel_addresses_get_state(struct kernel_address_manager *addresses);
 
 /* Applies a new desired state from regha-vrrp and schedules the resulting address changes. */
-int kernel_addresses_set_goals(struct kernel_addresses *addresses,
-                               const struct kernel_desired_update *set, struct monotime now,
+int kernel_addresses_set_goals(struct kernel_address_manager *addresses,
+                               const struct kernel_desired_update *update, struct monotime now,
                                struct err *err);
 
 /*
  * Records a keepalive from regha-vrrp. After 3 s without one, the addresses' lifetimes are no
  * longer renewed, so the kernel removes them.
  */
-void kernel_addresses_record_keepalive(struct kernel_addresses *addresses, struct monotime now);
+void kernel_addresses_record_keepalive(struct kernel_address_manager *addresses,
+                                       struct monotime now);
 
 /* Call when regha-vrrp has disconnected. */
-void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now);
+void kernel_addresses_handle_disconnect(struct kernel_address_manager *addresses,
+                                        struct monotime now);
 
 /*
  * Sends the most recent status of every interface and virtual router to `listener`, for a newly
  * connected client.
  */
-void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
-                                    const struct kernel_status_sink *listener);
+void kernel_addresses_send_snapshot(struct kernel_address_manager *addresses,
+                                    const struct kernel_status_sink *status_sink);
 
 /* Reports changed counters. Call it once a second. */
-void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now);
+void kernel_addresses_report_counters(struct kernel_address_manager *addresses,
+                                      struct monotime now);
 
 /*
  * Removes all virtual IP addresses for an orderly shutdown. Returns how many could not be removed.
  */
-size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now);
+size_t kernel_addresses_remove_all(struct kernel_address_manager *addresses, struct monotime now);
 
-struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_addresses *addresses,
-                                                         struct monotime now);
+struct kernel_addresses_summary
+kernel_addresses_summary(const struct kernel_address_manager *addresses, struct monotime now);
 
 #endif

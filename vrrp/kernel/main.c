@@ -22,7 +22,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
-#include "vrrp/kernel/goals.h"
+#include "vrrp/kernel/goal_server.h"
 
 /*
  * A callback that runs longer than this, usually waiting for a kernel lock, is counted as a stall.
@@ -37,7 +37,7 @@
 struct program {
     struct loop *loop;
     struct kernel_goal_server *goal_server;
-    struct systemd_notifier service;
+    struct systemd_notifier systemd_notifier;
 };
 
 static void handle_signal(void *owner, int signal, struct monotime now)
@@ -46,13 +46,13 @@ static void handle_signal(void *owner, int signal, struct monotime now)
 
     log_info("stopping, the addresses are removed" LOG_ID("stopping, the addresses go"),
              "signal=%d", signal);
-    systemd_notify_stopping(&program->service);
-    kernel_goals_stop(program->goal_server, now);
+    systemd_notify_stopping(&program->systemd_notifier);
+    kernel_goal_server_stop(program->goal_server, now);
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
 /* Users are looked up before privileges are dropped; no file is read afterwards. */
-static int lookup_users(struct kernel_goals_params *params, struct err *err)
+static int lookup_users(struct kernel_goal_server_params *params, struct err *err)
 {
     gid_t group;
     uid_t user;
@@ -84,9 +84,9 @@ static int drop_privileges(bool keep_cap_net_raw, struct err *err)
 static int start_program(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
-    struct kernel_goals_params params = {
+    struct kernel_goal_server_params params = {
         .socket_path = PROCESS_NET_DAEMON_SOCKET,
-        .service = &program->service,
+        .systemd_notifier = &program->systemd_notifier,
     };
     int r = lookup_users(&params, err);
 
@@ -98,8 +98,8 @@ static int start_program(struct program *program, struct err *err)
         r = loop_new(LOOP_STALL_THRESHOLD_NS, &program->loop, err);
     if (r < 0)
         return r;
-    systemd_notify_init(&program->service, program->loop);
-    r = kernel_goals_open(program->loop, &params, monotime_now(), &program->goal_server, err);
+    systemd_notify_init(&program->systemd_notifier, program->loop);
+    r = kernel_goal_server_open(program->loop, &params, monotime_now(), &program->goal_server, err);
     if (r == 0)
         r = drop_privileges(false, err);
     if (r < 0)
@@ -124,11 +124,11 @@ int main(int argc, char **argv)
         log_err("regha-net cannot start", "reason=\"%s\"", err.text);
         status = EXIT_FAILURE;
     } else {
-        systemd_notify_ready(&program.service);
+        systemd_notify_ready(&program.systemd_notifier);
         log_info("regha-net is ready", "version=%s", REGHA_VERSION);
         status = loop_run(program.loop);
     }
-    kernel_goals_close(program.goal_server);
+    kernel_goal_server_close(program.goal_server);
     if (program.loop != NULL)
         loop_free(program.loop);
     return status;

@@ -9,46 +9,46 @@
         WIRE_BYTES_FIELD(struct_tag, name.bytes)
 
 /* One element of an array of booleans. */
-static const struct wire_field bool_fields[] = {
+static const struct wire_field bool_element_fields[] = {
     {WIRE_KIND_BOOL, 0, sizeof(bool), 1, 0, NULL},
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field goal_fields[] = {
+static const struct wire_field address_goal_fields[] = {
     WIRE_TEXT_FIELD(kernel_goal, name),
     WIRE_TEXT_FIELD(kernel_goal, interface),
     WIRE_INT_FIELD(kernel_goal, vrid),
     WIRE_BOUNDED_INT_FIELD(kernel_goal, family, AF_INET6),
-    WIRE_BOOL_FIELD(kernel_goal, should_own),
+    WIRE_BOOL_FIELD(kernel_goal, should_own_addresses),
     WIRE_ARRAY_FIELD(kernel_goal, addresses, address_count, wire_address_fields),
     WIRE_INT_FIELD(kernel_goal, announce_repeat_count),
-    WIRE_BOUNDED_INT_FIELD(kernel_goal, announce_refresh_ns, INT64_MAX),
-    WIRE_INT_FIELD(kernel_goal, announce_serial),
-    WIRE_BOUNDED_INT_FIELD(kernel_goal, guard_ns, INT64_MAX),
-    WIRE_BYTES_FIELD(kernel_goal, reannounce_serials),
+    WIRE_BOUNDED_INT_FIELD(kernel_goal, announce_interval_ns, INT64_MAX),
+    WIRE_INT_FIELD(kernel_goal, announce_request_counter),
+    WIRE_BOUNDED_INT_FIELD(kernel_goal, fencing_timeout_ns, INT64_MAX),
+    WIRE_BYTES_FIELD(kernel_goal, reannounce_counters),
     WIRE_BOOL_FIELD(kernel_goal, virtual_mac),
     WIRE_END_OF_FIELDS,
 };
 
 /* `is_address_present` has as many elements as `addresses`, so both arrays use `address_count`. */
-static const struct wire_field status_fields[] = {
+static const struct wire_field address_status_fields[] = {
     WIRE_TEXT_FIELD(kernel_status, name),
     WIRE_TEXT_FIELD(kernel_status, interface),
     WIRE_INT_FIELD(kernel_status, vrid),
     WIRE_BOUNDED_INT_FIELD(kernel_status, family, AF_INET6),
-    WIRE_BOOL_FIELD(kernel_status, should_own),
+    WIRE_BOOL_FIELD(kernel_status, should_own_addresses),
     WIRE_ARRAY_FIELD(kernel_status, addresses, address_count, wire_address_fields),
-    WIRE_ARRAY_FIELD(kernel_status, is_address_present, address_count, bool_fields),
+    WIRE_ARRAY_FIELD(kernel_status, is_address_present, address_count, bool_element_fields),
     WIRE_BOOL_FIELD(kernel_status, is_converged),
     WIRE_INT_FIELD(kernel_status, error),
     WIRE_INT_FIELD(kernel_status, announcement_count),
-    WIRE_INT_FIELD(kernel_status, restored_count),
-    WIRE_INT_FIELD(kernel_status, removed_leftover_count),
+    WIRE_INT_FIELD(kernel_status, readded_address_count),
+    WIRE_INT_FIELD(kernel_status, removed_stale_address_count),
     WIRE_BOOL_FIELD(kernel_status, has_self_fencing),
     WIRE_INT_FIELD(kernel_status, fencing_rebuild_count),
-    WIRE_BOUNDED_INT_FIELD(kernel_status, converged_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(kernel_status, converged_at_ns, INT64_MAX),
     WIRE_TEXT_FIELD(kernel_status, device),
-    WIRE_INT_FIELD(kernel_status, device_index),
+    WIRE_INT_FIELD(kernel_status, device_ifindex),
     WIRE_END_OF_FIELDS,
 };
 
@@ -59,7 +59,7 @@ static const struct wire_field link_fields[] = {
     ADDRESS_FIELDS(kernel_link, ipv6),       WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field macs_fields[] = {
+static const struct wire_field mac_list_fields[] = {
     WIRE_VARIABLE_BYTES_FIELD(kernel_macs, addresses, used_bytes),
     WIRE_END_OF_FIELDS,
 };
@@ -82,7 +82,7 @@ static const struct wire_field breaker_peer_status_fields[] = {
     WIRE_BOOL_FIELD(kernel_breaker_peer_status, is_breaker_open),
     WIRE_INT_FIELD(kernel_breaker_peer_status, socket_count),
     WIRE_BOOL_FIELD(kernel_breaker_peer_status, has_forwarded_traffic),
-    WIRE_INT_FIELD(kernel_breaker_peer_status, destroyed_sockets),
+    WIRE_INT_FIELD(kernel_breaker_peer_status, destroyed_socket_count),
     WIRE_END_OF_FIELDS,
 };
 
@@ -147,20 +147,31 @@ static const struct wire_field lb_status_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout kernel_message_goal = {
-    KERNEL_MESSAGE_GOAL, 5, sizeof(struct kernel_goal), goal_fields, "kernel_goal",
+const struct wire_layout kernel_message_address_goal = {
+    KERNEL_MESSAGE_ADDRESS_DESIRED_STATE,
+    5,
+    sizeof(struct kernel_goal),
+    address_goal_fields,
+    "kernel_goal",
 };
-const struct wire_layout kernel_message_status = {
-    KERNEL_MESSAGE_STATUS, 3, sizeof(struct kernel_status), status_fields, "kernel_status",
+const struct wire_layout kernel_message_address_status = {
+    KERNEL_MESSAGE_ADDRESS_STATUS,
+    3,
+    sizeof(struct kernel_status),
+    address_status_fields,
+    "kernel_status",
 };
-const struct wire_layout kernel_message_link = {
-    KERNEL_MESSAGE_LINK, 1, sizeof(struct kernel_link), link_fields, "kernel_link",
+const struct wire_layout kernel_message_link_status = {
+    KERNEL_MESSAGE_LINK_STATUS, 1, sizeof(struct kernel_link), link_fields, "kernel_link",
 };
-const struct wire_layout kernel_message_macs = {
-    KERNEL_MESSAGE_MACS, 1, sizeof(struct kernel_macs), macs_fields, "kernel_macs",
+const struct wire_layout kernel_message_mac_addresses = {
+    KERNEL_MESSAGE_MAC_ADDRESSES, 1, sizeof(struct kernel_macs), mac_list_fields, "kernel_macs",
 };
 const struct wire_layout kernel_message_breaker_goal = {
-    KERNEL_MESSAGE_BREAKER_GOAL, 1, sizeof(struct kernel_breaker_goal), breaker_goal_fields,
+    KERNEL_MESSAGE_BREAKER_DESIRED_STATE,
+    1,
+    sizeof(struct kernel_breaker_goal),
+    breaker_goal_fields,
     "kernel_breaker_goal",
 };
 const struct wire_layout kernel_message_breaker_status = {
@@ -168,7 +179,10 @@ const struct wire_layout kernel_message_breaker_status = {
     "kernel_breaker_status",
 };
 const struct wire_layout kernel_message_syn_hold_goal = {
-    KERNEL_MESSAGE_SYN_HOLD_GOAL, 1, sizeof(struct kernel_syn_hold_goal), syn_hold_goal_fields,
+    KERNEL_MESSAGE_SYN_HOLD_DESIRED_STATE,
+    1,
+    sizeof(struct kernel_syn_hold_goal),
+    syn_hold_goal_fields,
     "kernel_hold_goal",
 };
 const struct wire_layout kernel_message_syn_hold_status = {
@@ -179,7 +193,11 @@ const struct wire_layout kernel_message_syn_hold_status = {
     "kernel_hold_status",
 };
 const struct wire_layout kernel_message_lb_goal = {
-    KERNEL_MESSAGE_LB_GOAL, 1, sizeof(struct kernel_lb_goal), lb_goal_fields, "kernel_share_goal",
+    KERNEL_MESSAGE_LB_DESIRED_STATE,
+    1,
+    sizeof(struct kernel_lb_goal),
+    lb_goal_fields,
+    "kernel_share_goal",
 };
 const struct wire_layout kernel_message_lb_status = {
     KERNEL_MESSAGE_LB_STATUS, 1, sizeof(struct kernel_lb_status), lb_status_fields,
@@ -209,23 +227,24 @@ static bool is_lb_goal_valid(const struct kernel_lb_goal *goal)
     return is_valid;
 }
 
-bool kernel_message_extract_lb_goals(const struct channel_goals *set,
+bool kernel_message_extract_lb_goals(const struct channel_desired_state *received_goals,
                                      struct kernel_lb_goals *ret_goals)
 {
     bool has_lb_goal = false;
 
     ret_goals->count = 0;
-    for (size_t i = 0; i < set->count; i++) {
-        if (set->messages[i].layout != &kernel_message_lb_goal)
+    for (size_t i = 0; i < received_goals->count; i++) {
+        if (received_goals->messages[i].layout != &kernel_message_lb_goal)
             continue;
         has_lb_goal = true;
-        if (ret_goals->count < KERNEL_LB_PORTS_MAX && is_lb_goal_valid(set->messages[i].value))
-            ret_goals->items[ret_goals->count++] = set->messages[i].value;
+        if (ret_goals->count < KERNEL_LB_PORTS_MAX &&
+            is_lb_goal_valid(received_goals->messages[i].value))
+            ret_goals->items[ret_goals->count++] = received_goals->messages[i].value;
     }
     return has_lb_goal;
 }
 
-void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES])
+void kernel_message_get_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES])
 {
     const uint8_t virtual_mac[KERNEL_MAC_BYTES] = {
         0x00, 0x00, 0x5e, 0x00, family == AF_INET6 ? 0x02 : 0x01, vrid};

@@ -33,14 +33,14 @@
  * Firewall mark of packets that the load-balancing rules copy to the loopback device, where
  * regha-vrrp reads them.
  */
-#define KERNEL_LB_MARK_CAPTURED 0x72000400
+#define KERNEL_LB_FWMARK_COPIED_TO_LOOPBACK 0x72000400
 /*
  * Firewall mark of load-balanced packets that this node delivers locally, even if another node has
  * the virtual IP address.
  */
-#define KERNEL_LB_MARK_DELIVER_LOCALLY 0x72000401
+#define KERNEL_LB_FWMARK_DELIVER_LOCALLY 0x72000401
 /* Firewall mark of replies from a load-balanced port. The self-fencing rules let them pass. */
-#define KERNEL_LB_MARK_REPLY 0x72000402
+#define KERNEL_LB_FWMARK_REPLY 0x72000402
 
 /*
  * Test packets check that load-balanced traffic can reach a node. A test packet is a TCP reset to
@@ -49,10 +49,10 @@
  * - The acknowledgement number is the ID of the tested node.
  * - The source port marks the packet as a request or a reply.
  */
-#define KERNEL_LB_TEST_SOURCE_IPV4  "192.0.0.8"
-#define KERNEL_LB_TEST_SOURCE_IPV6  "100:0:0:1::8"
-#define KERNEL_LB_TEST_REQUEST_PORT 1
-#define KERNEL_LB_TEST_REPLY_PORT   2
+#define KERNEL_LB_PATH_TEST_SOURCE_IPV4  "192.0.0.8"
+#define KERNEL_LB_PATH_TEST_SOURCE_IPV6  "100:0:0:1::8"
+#define KERNEL_LB_PATH_TEST_REQUEST_PORT 1
+#define KERNEL_LB_PATH_TEST_REPLY_PORT   2
 
 struct kernel_lb_node {
     uint32_t id; /* Node ID; all nodes compute the same ID for a given node. */
@@ -97,7 +97,7 @@ struct kernel_lb_goals {
 
 enum kernel_lb_state {
     KERNEL_LB_WAITING_FOR_NODES, /* Waiting until reghad has seen all nodes and sends a final node list. */
-    KERNEL_LB_INSTALLED,
+    KERNEL_LB_RULES_INSTALLED,
     /* The interface has no non-virtual address from which the clients can be reached. */
     KERNEL_LB_NO_NODE_ADDRESS,
     KERNEL_LB_ROUTES_REJECTED, /* The kernel rejected the routes. */
@@ -172,25 +172,25 @@ struct kernel_goal {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool should_own; /* Whether this host should have the addresses and announce them. */
+    bool should_own_addresses; /* Whether this host should have the addresses and announce them. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
     /* Number of gratuitous ARP packets or Neighbor Advertisements per address in each burst. */
     uint8_t announce_repeat_count;
     /* Interval of the periodic gratuitous ARP that follows the initial bursts; 0 means none. */
-    int64_t announce_refresh_ns;
+    int64_t announce_interval_ns;
     /* regha-vrrp increments this to have all addresses announced again. */
-    uint32_t announce_serial;
+    uint32_t announce_request_counter;
     /*
      * Self-fencing timeout: traffic of the addresses is blocked this long after the last advert. 0
      * disables self-fencing.
      */
-    int64_t guard_ns;
+    int64_t fencing_timeout_ns;
     /*
      * One counter per address. After an address conflict, regha-vrrp increments it to have that
      * address announced once more.
      */
-    uint8_t reannounce_serials[KERNEL_ADDRESSES_MAX];
+    uint8_t reannounce_counters[KERNEL_ADDRESSES_MAX];
     /* Put the addresses on a macvlan device that has the virtual router's MAC address. */
     bool virtual_mac;
 };
@@ -200,24 +200,25 @@ struct kernel_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool should_own; /* Whether this host should have the addresses; copied from the kernel_goal. */
+    bool
+        should_own_addresses; /* Whether this host should have the addresses; copied from the kernel_goal. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
     bool is_address_present
-        [KERNEL_ADDRESSES_MAX];  /* The kernel has the address, whichever program added it. */
-    bool is_converged;           /* The addresses in the kernel match the desired state. */
-    int32_t error;               /* errno of the last failed change, or 0. */
-    uint64_t announcement_count; /* Number of announcements sent. */
-    uint64_t restored_count;     /* Addresses added back after another program removed them. */
+        [KERNEL_ADDRESSES_MAX];     /* The kernel has the address, whichever program added it. */
+    bool is_converged;              /* The addresses in the kernel match the desired state. */
+    int32_t error;                  /* errno of the last failed change, or 0. */
+    uint64_t announcement_count;    /* Number of announcements sent. */
+    uint64_t readded_address_count; /* Addresses added back after another program removed them. */
     uint64_t
-        removed_leftover_count; /* Leftover addresses of a previous regha-net that were removed. */
-    bool has_self_fencing;      /* The self-fencing rules are installed. */
+        removed_stale_address_count; /* Leftover addresses of a previous regha-net that were removed. */
+    bool has_self_fencing;           /* The self-fencing rules are installed. */
     /* Number of times that another program removed the self-fencing rules. */
     uint64_t fencing_rebuild_count;
-    int64_t converged_ns; /* CLOCK_MONOTONIC time at which `is_converged` last became true. */
+    int64_t converged_at_ns; /* CLOCK_MONOTONIC time at which `is_converged` last became true. */
     /* Device that carries the addresses: the interface, or a macvlan on it. */
     char device[IFNAMSIZ];
-    uint32_t device_index; /* 0 if the device does not exist. */
+    uint32_t device_ifindex; /* 0 if the device does not exist. */
 };
 
 struct kernel_link {
@@ -281,7 +282,7 @@ struct kernel_breaker_peer_status {
     /* Sockets connected to the peer in this network namespace, at the last count. */
     uint16_t socket_count;
     bool has_forwarded_traffic; /* Other hosts are known to reach the peer through this host. */
-    uint64_t destroyed_sockets; /* Sockets destroyed since regha-net started. */
+    uint64_t destroyed_socket_count; /* Sockets destroyed since regha-net started. */
 };
 
 struct kernel_breaker_status {
@@ -321,23 +322,23 @@ struct kernel_syn_hold_status {
 };
 
 enum kernel_message_type {
-    KERNEL_MESSAGE_GOAL = 32,
-    KERNEL_MESSAGE_STATUS,
-    KERNEL_MESSAGE_LINK,
-    KERNEL_MESSAGE_BREAKER_GOAL,
+    KERNEL_MESSAGE_ADDRESS_DESIRED_STATE = 32,
+    KERNEL_MESSAGE_ADDRESS_STATUS,
+    KERNEL_MESSAGE_LINK_STATUS,
+    KERNEL_MESSAGE_BREAKER_DESIRED_STATE,
     KERNEL_MESSAGE_BREAKER_STATUS,
-    KERNEL_MESSAGE_MACS,
-    KERNEL_MESSAGE_SYN_HOLD_GOAL,
+    KERNEL_MESSAGE_MAC_ADDRESSES,
+    KERNEL_MESSAGE_SYN_HOLD_DESIRED_STATE,
     KERNEL_MESSAGE_SYN_HOLD_STATUS,
     KERNEL_MESSAGE_LB_STATUS,
     /* Also sent to regha-vrrp, so the value must differ from its message types. */
-    KERNEL_MESSAGE_LB_GOAL = 64,
+    KERNEL_MESSAGE_LB_DESIRED_STATE = 64,
 };
 
-extern const struct wire_layout kernel_message_goal;
-extern const struct wire_layout kernel_message_status;
-extern const struct wire_layout kernel_message_link;
-extern const struct wire_layout kernel_message_macs;
+extern const struct wire_layout kernel_message_address_goal;
+extern const struct wire_layout kernel_message_address_status;
+extern const struct wire_layout kernel_message_link_status;
+extern const struct wire_layout kernel_message_mac_addresses;
 extern const struct wire_layout kernel_message_breaker_goal;
 extern const struct wire_layout kernel_message_breaker_status;
 extern const struct wire_layout kernel_message_syn_hold_goal;
@@ -347,13 +348,14 @@ extern const struct wire_layout kernel_message_lb_goal, kernel_message_lb_status
 /*
  * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).
  */
-void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES]);
+void kernel_message_get_virtual_mac(uint8_t family, uint8_t vrid,
+                                    uint8_t ret_mac[KERNEL_MAC_BYTES]);
 
 /*
  * Returns true if `set` contains kernel_lb_goal messages, and stores the valid ones in `ret_goals`.
  */
 struct channel_desired_state;
-bool kernel_message_extract_lb_goals(const struct channel_desired_state *set,
+bool kernel_message_extract_lb_goals(const struct channel_desired_state *received_goals,
                                      struct kernel_lb_goals *ret_goals);
 
 #endif

@@ -29,8 +29,9 @@ static struct address get_test_source_address(uint8_t family)
 {
     struct address address = {0};
 
-    (void)address_parse(
-        family == AF_INET6 ? KERNEL_LB_TEST_SOURCE_IPV6 : KERNEL_LB_TEST_SOURCE_IPV4, &address);
+    (void)address_parse(family == AF_INET6 ? KERNEL_LB_PATH_TEST_SOURCE_IPV6
+                                           : KERNEL_LB_PATH_TEST_SOURCE_IPV4,
+                        &address);
     return address;
 }
 
@@ -149,7 +150,7 @@ static int open_capture_socket(void)
 {
     struct sock_filter bpf_program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_LB_MARK_CAPTURED, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_LB_FWMARK_COPIED_TO_LOOPBACK, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, TCP_SEGMENT_PARSED_BYTES_MAX),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
@@ -210,7 +211,7 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
          * address yet.
          */
         .to = goal->addresses[ring->path_test_round_count % goal->address_count],
-        .from_port = KERNEL_LB_TEST_REQUEST_PORT,
+        .from_port = KERNEL_LB_PATH_TEST_REQUEST_PORT,
         .to_port = goal->port,
         .sequence_number = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,

@@ -89,7 +89,7 @@ bool vrrp_net_cache_has_all_addresses(const struct vrrp_net_cache *cache,
     const struct kernel_link *link = vrrp_net_cache_find_link(cache, params->interface);
     const struct kernel_status *status = vrrp_net_cache_find_address_status(cache, params);
 
-    if (!link || !link->is_up || !status || !status->should_own)
+    if (!link || !link->is_up || !status || !status->should_own_addresses)
         return false;
     for (size_t i = 0; i < params->address_count; i++)
         if (!is_address_present(status, &params->addresses[i]))
@@ -113,5 +113,5 @@ bool vrrp_net_cache_are_addresses_removed(const struct vrrp_net_cache *cache,
 {
     const struct kernel_status *status = vrrp_net_cache_find_address_status(cache, params);
 
-    return !status || (!status->should_own && status->is_converged);
+    return !status || (!status->should_own_addresses && status->is_converged);
 }

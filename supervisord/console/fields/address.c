@@ -103,26 +103,26 @@ static const struct field address_fields[] = {
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_GAUGE_METRIC("regha_vip_present", "vip", .add_labels = add_address_labels),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
-    {"wanted", "WANTED", ROUTER_FIELD(FLAG, address_status.should_own),
+    {"wanted", "WANTED", ROUTER_FIELD(FLAG, address_status.should_own_addresses),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Whether this node is to hold the address."},
     {"settled", "SETTLED", ROUTER_FIELD(FLAG, address_status.is_converged),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_GAUGE_METRIC("regha_vip_settled",
                         .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Whether the kernel's addresses are those that this node is to hold."},
-    {"settled_seconds", "FOR", ROUTER_FIELD(ELAPSED, address_status.converged_ns),
+    {"settled_seconds", "FOR", ROUTER_FIELD(ELAPSED, address_status.converged_at_ns),
      .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Time since the kernel's addresses last settled."},
     {"announcements", "ANNOUNCED", ROUTER_FIELD(NUMBER, address_status.announcement_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_announcements_sent_total",
                           .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
-    {"restored", "RESTORED", ROUTER_FIELD(NUMBER, address_status.restored_count),
+    {"restored", "RESTORED", ROUTER_FIELD(NUMBER, address_status.readded_address_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_address_restored_total",
                           .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
      .help = "Virtual addresses added again after another program had removed them."},
-    {"strays_removed", NULL, ROUTER_FIELD(NUMBER, address_status.removed_leftover_count),
+    {"strays_removed", NULL, ROUTER_FIELD(NUMBER, address_status.removed_stale_address_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_address_strays_removed_total",
                           .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
@@ -166,7 +166,8 @@ FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_enabled, world_router,
                            object->settings.params.fencing_timeout_ns > 0 &&
                                object->has_address_status)
 FIELD_DEFINE_NUMBER_GETTER(should_own_addresses, world_router,
-                           object->has_address_status && object->address_status.should_own)
+                           object->has_address_status &&
+                               object->address_status.should_own_addresses)
 FIELD_DEFINE_NUMBER_GETTER(is_self_fencing_active, world_router,
                            object->has_address_status && object->address_status.has_self_fencing)
 

@@ -107,7 +107,7 @@ static const struct field breaker_fields[] = {
      FIELD_COUNTER_METRIC("regha_breaker_opened_total", "reason"),
      .help = "Times that the storage peer was cut off, by reason."},
     {"destroyed", NULL,
-     FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.destroyed_sockets),
+     FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.destroyed_socket_count),
      .help = "Connections closed because the peer was cut off."},
     {.help = NULL},
 };

@@ -66,7 +66,7 @@ static const struct error_counter_group {
                   {"adverts late", FIELD_FROM_MEMBER(NUMBER, world_router, counters.adverts_late)},
                   {"send errors", FIELD_FROM_MEMBER(NUMBER, world_router, counters.send_errors)},
                   {"addresses restored",
-                   FIELD_FROM_MEMBER(NUMBER, world_router, address_status.restored_count)}}},
+                   FIELD_FROM_MEMBER(NUMBER, world_router, address_status.readded_address_count)}}},
     {"interface", &interface_field_table,
      .counters = {{"discarded",
                    FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, vrrp_unmatched_counters, discarded,

@@ -132,14 +132,15 @@ void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out)
     const struct world_router *router = ctx->object;
     uint8_t mac[KERNEL_MAC_BYTES];
 
-    kernel_message_virtual_mac(router->settings.params.family, router->settings.params.vrid, mac);
+    kernel_message_get_virtual_mac(router->settings.params.family, router->settings.params.vrid,
+                                   mac);
     fields_router_write_mac_address(mac, out);
 }
 
 /* True if the virtual router uses a virtual MAC address and its device exists. */
 FIELD_DEFINE_NUMBER_GETTER(has_virtual_mac_device, world_router,
                            object->settings.params.virtual_mac && object->has_address_status &&
-                               object->address_status.device_index != 0)
+                               object->address_status.device_ifindex != 0)
 
 static void add_labels_with_device(const struct field_context *ctx, struct metric_labels *labels)
 {

@@ -19,7 +19,8 @@ static void format_mismatched_addresses(const struct kernel_status *status, char
     for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES_MAX; i++) {
         char address[ADDRESS_TEXT_BYTES];
 
-        if (status->is_address_present[i] == status->should_own || used_bytes >= size_bytes)
+        if (status->is_address_present[i] == status->should_own_addresses ||
+            used_bytes >= size_bytes)
             continue;
         used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
                                        used_bytes ? ", " : "",
@@ -33,13 +34,13 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
     char addresses[256], hint[64];
 
     if (!router->has_address_status || status->is_converged ||
-        monotime_since((struct monotime){status->converged_ns}, report->now) <
+        monotime_since((struct monotime){status->converged_at_ns}, report->now) <
             HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
     format_mismatched_addresses(status, addresses, sizeof(addresses));
     snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
              status->interface);
-    if (status->should_own)
+    if (status->should_own_addresses)
         health_report_add_issue(report, HEALTH_DOWN, hint,
                                 "virtual router %s is to hold %s on %s, but cannot: %s",
                                 status->name, addresses, status->interface,
@@ -100,7 +101,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
-    for (int i = 0; router->has_address_status && router->address_status.should_own &&
+    for (int i = 0; router->has_address_status && router->address_status.should_own_addresses &&
                     i < router->address_status.address_count;
          i++) {
         const struct address *own_address = &router->address_status.addresses[i];
@@ -161,9 +162,9 @@ static void check_for_missing_self_fencing(struct health_report *report,
 {
     const struct kernel_status *status = &router->address_status;
 
-    if (!router->has_address_status || !status->should_own || status->has_self_fencing ||
+    if (!router->has_address_status || !status->should_own_addresses || status->has_self_fencing ||
         router->settings.params.fencing_timeout_ns == 0 ||
-        monotime_since((struct monotime){status->converged_ns}, report->now) <
+        monotime_since((struct monotime){status->converged_at_ns}, report->now) <
             HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
     health_report_add_issue(

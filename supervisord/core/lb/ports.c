@@ -117,14 +117,14 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
     return (struct peer_status_lb_port){
         .id = lb_port->id,
         .is_serving =
-            lb_port->status.state == KERNEL_LB_INSTALLED && lb_port->router->link.is_up &&
+            lb_port->status.state == KERNEL_LB_RULES_INSTALLED && lb_port->router->link.is_up &&
             (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
                                               REGHA_NET_RESTART_DURATION_MAX_NS) &&
             world->overrides.mode == OPERATOR_MODE_READY &&
             can_accept_connections(world, lb_port) &&
             monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, now),
-        .address = lb_port->status.state <= KERNEL_LB_INSTALLED ? lb_port->status.address
-                                                                : (struct address){0},
+        .address = lb_port->status.state <= KERNEL_LB_RULES_INSTALLED ? lb_port->status.address
+                                                                      : (struct address){0},
         .is_fallback_only = should_be_last_resort_lb_node(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
         .orphaned_connection_reset_count = lb_port->reset_connection_count,
@@ -506,7 +506,7 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
         }
         lb_port->drain_state.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
-            lb_port->status.state <= KERNEL_LB_INSTALLED && !world->is_override_forced &&
+            lb_port->status.state <= KERNEL_LB_RULES_INSTALLED && !world->is_override_forced &&
             !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain_state), now);
         if (lb_port->is_finishing_connections)
             schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain_state));
@@ -639,7 +639,7 @@ bool lb_ports_keep_connections_on_handover(const struct world *world,
 
         if (lb_port->registry != registry)
             continue;
-        if (lb_port->status.state != KERNEL_LB_INSTALLED ||
+        if (lb_port->status.state != KERNEL_LB_RULES_INSTALLED ||
             !lb_is_forwarding_target(lb_port->nodes[node].state))
             return false;
         has_lb_port = true;

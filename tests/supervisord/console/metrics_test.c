@@ -130,8 +130,8 @@ DEFINE_CHANGE(failover, histogram_add(&ROUTER.failover_durations, 200 * NS_PER_M
 DEFINE_CHANGE(present, ROUTER.address_status.is_address_present[0] = false)
 DEFINE_CHANGE(settled, ROUTER.address_status.is_converged = false)
 DEFINE_CHANGE(announced, ROUTER.address_status.announcement_count++)
-DEFINE_CHANGE(restored, ROUTER.address_status.restored_count++)
-DEFINE_CHANGE(strays_removed, ROUTER.address_status.removed_leftover_count++)
+DEFINE_CHANGE(restored, ROUTER.address_status.readded_address_count++)
+DEFINE_CHANGE(strays_removed, ROUTER.address_status.removed_stale_address_count++)
 DEFINE_CHANGE(conflict, ROUTER.conflicts[0].last_report = ((struct vrrp_address_conflict){
                             .address = ROUTER.address_status.addresses[0], .count = 3}))
 DEFINE_CHANGE(unguarded, ROUTER.address_status.has_self_fencing = false)

@@ -162,8 +162,9 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
 static void net_disconnect_invalidates_address_status(void **test_state)
 {
     struct fixture *fixture = *test_state;
-    const struct kernel_status status = {.name = "registry", .family = AF_INET, .should_own = true};
-    struct channel_message message = {&kernel_message_status, &status, -1};
+    const struct kernel_status status = {
+        .name = "registry", .family = AF_INET, .should_own_addresses = true};
+    struct channel_message message = {&kernel_message_address_status, &status, -1};
 
     reports_handle_net_message(&fixture->core, &message, now);
     assert_true(fixture->router.has_address_status);
@@ -355,7 +356,7 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
 
 static void report_from_net(struct fixture *fixture, const struct kernel_status *status)
 {
-    struct channel_message message = {&kernel_message_status, status, -1};
+    struct channel_message message = {&kernel_message_address_status, status, -1};
 
     reports_handle_net_message(&fixture->core, &message, now);
 }
@@ -364,11 +365,11 @@ static void restored_address_is_logged(void **test_state)
 {
     struct fixture *fixture = *test_state;
     struct kernel_status status = {
-        .name = "registry", .interface = "eth0", .family = AF_INET, .restored_count = 3};
+        .name = "registry", .interface = "eth0", .family = AF_INET, .readded_address_count = 3};
 
     report_from_net(fixture, &status); /* The first report only sets the baseline. */
     assert_int_equal(fixture->core.world.event_count, 0);
-    status.restored_count = 4;
+    status.readded_address_count = 4;
     report_from_net(fixture, &status);
     assert_int_equal(fixture->core.world.event_count, 1);
     assert_non_null(strstr(last_event(fixture)->text, "is back"));

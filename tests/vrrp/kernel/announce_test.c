@@ -20,7 +20,7 @@
 #define FIRST_DEVICE_INDEX 100 /* Interface index of the first virtual MAC device. */
 #define INTERFACES         2
 #define TOTAL_ADDRESSES    (ROUTERS * KERNEL_ADDRESSES_MAX)
-#define MAX_BURST          (KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES + 1)
+#define MAX_BURST          (KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES + 1)
 
 static const struct monotime now = {1000 * NS_PER_S};
 
@@ -53,7 +53,7 @@ static void put_device(struct kernel_state *state, const struct kernel_goal *goa
     };
 
     assert_true(kernel_vmac_device_format_name(goal->family, goal->vrid, parent, device.name));
-    kernel_message_virtual_mac(goal->family, goal->vrid, device.mac);
+    kernel_message_get_virtual_mac(goal->family, goal->vrid, device.mac);
     put_link(state, &device);
 }
 
@@ -61,7 +61,7 @@ static void write_goal(struct kernel_goal *goal, const struct row *row, uint8_t 
 {
     *goal = (struct kernel_goal){.vrid = vrid,
                                  .family = AF_INET,
-                                 .should_own = true,
+                                 .should_own_addresses = true,
                                  .address_count = KERNEL_ADDRESSES_MAX,
                                  .announce_repeat_count = 1,
                                  .virtual_mac = row->virtual_mac};
@@ -91,19 +91,19 @@ static void set_up(struct kernel_state *state, const struct row *row)
         if (row->virtual_mac)
             put_device(state, &goals[i], 1U + (i + 1U) % row->interfaces);
     }
-    assert_int_equal(kernel_desired_apply(&state->desired, &set, &err), 0);
+    assert_int_equal(kernel_desired_apply_update(&state->desired, &set, &err), 0);
     kernel_desired_resolve_devices(&state->desired, &state->links);
     for (size_t i = 0; i < TOTAL_ADDRESSES; i++) {
         const struct kernel_desired_address *want = &state->desired.addresses[i];
         const struct kernel_observed_address entry = {.ifindex = want->ifindex,
                                                       .address = want->address,
-                                                      .has_regha_tag = true,
-                                                      .is_usable_source = true};
+                                                      .is_added_by_regha = true,
+                                                      .is_usable_as_source = true};
 
-        assert_true(kernel_state_reserve_address(state));
-        assert_non_null(kernel_observed_upsert(&state->observed, &entry));
+        assert_true(kernel_state_reserve_address_slot(state));
+        assert_non_null(kernel_observed_upsert_address(&state->observed_addresses, &entry));
     }
-    state->reconciler.observed = &state->observed;
+    state->reconciler.observed = &state->observed_addresses;
 }
 
 static void test_burst_limit_is_per_interface(void **unused)
@@ -117,15 +117,15 @@ static void test_burst_limit_is_per_interface(void **unused)
 
         print_message("%s\n", rows[i].description);
         set_up(&state, &rows[i]);
-        kernel_announce_restart_requested(&state, now);
+        kernel_announce_restart_requested_schedules(&state, now);
         (void)kernel_announce_send_initial(&announce, &state, now);
         for (size_t j = 0; j < TOTAL_ADDRESSES; j++)
             sent += state.desired.announce_schedules[j].sent_count;
-        assert_in_range(sent, rows[i].interfaces * KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES,
+        assert_in_range(sent, rows[i].interfaces * KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES,
                         rows[i].interfaces * MAX_BURST);
         kernel_desired_fini(&state.desired);
-        kernel_link_fini(&state.links);
-        free(state.observed.entries);
+        kernel_link_free_table(&state.links);
+        free(state.observed_addresses.entries);
     }
 }
 

@@ -156,9 +156,9 @@ static void blocks_only_routable_unicast_peers(void **state)
         const struct kernel_breaker_peer endpoint = peer(rows[i].address, rows[i].port);
 
         print_message("%s\n", rows[i].address);
-        assert_int_equal(kernel_breaker_rules_can_block(&endpoint), rows[i].may_block);
+        assert_int_equal(kernel_breaker_rules_can_block_peer(&endpoint), rows[i].may_block);
     }
-    assert_false(kernel_breaker_rules_can_block(&no_address));
+    assert_false(kernel_breaker_rules_can_block_peer(&no_address));
 }
 
 /* An address that must not be blocked is never added to a set, regardless of the goal. */
@@ -247,25 +247,26 @@ static void parses_forwarded_connections(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct kernel_breaker_peer peer = {.port = rows[i].port};
-        struct kernel_challenge_ack_target paths[3];
+        struct kernel_challenge_ack_connection paths[3];
 
         print_message("%s\n", rows[i].description);
         assert_int_equal(address_parse(rows[i].peer, &peer.address), 0);
-        assert_int_equal(kernel_breaker_rules_parse_forwarded(rows[i].nft_output, &peer, paths, 3),
-                         rows[i].count);
+        assert_int_equal(
+            kernel_breaker_rules_parse_connections(rows[i].nft_output, &peer, paths, 3),
+            rows[i].count);
     }
 }
 
 static void parses_both_connection_endpoints(void **state)
 {
     struct kernel_breaker_peer peer = {.port = 9000};
-    struct kernel_challenge_ack_target path;
+    struct kernel_challenge_ack_connection path;
     char text[ADDRESS_TEXT_BYTES];
 
     (void)state;
     assert_int_equal(address_parse("192.0.2.11", &peer.address), 0);
-    assert_int_equal(kernel_breaker_rules_parse_forwarded(ELEMENTS CONNECTION END, &peer, &path, 1),
-                     1);
+    assert_int_equal(
+        kernel_breaker_rules_parse_connections(ELEMENTS CONNECTION END, &peer, &path, 1), 1);
     assert_string_equal(address_format_host(&path.target, text), "10.88.0.2");
     assert_string_equal(address_format_host(&path.peer, text), "192.0.2.11");
     assert_int_equal(path.target_port, 40000);

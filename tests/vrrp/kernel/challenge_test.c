@@ -37,8 +37,8 @@ static void segments_match_reference_bytes(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct kernel_challenge_ack_target path = {.target_port = rows[i].client_port,
-                                                   .peer_port = rows[i].peer_port};
+        struct kernel_challenge_ack_connection path = {.target_port = rows[i].client_port,
+                                                       .peer_port = rows[i].peer_port};
         uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX];
 
         print_message("%s\n", rows[i].description);

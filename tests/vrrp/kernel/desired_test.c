@@ -13,7 +13,8 @@
 
 static struct kernel_goal goal(const char *name, const char *interface, uint8_t addresses)
 {
-    struct kernel_goal goal = {.family = AF_INET, .should_own = true, .address_count = addresses};
+    struct kernel_goal goal = {
+        .family = AF_INET, .should_own_addresses = true, .address_count = addresses};
 
     memcpy(goal.name, name, strlen(name));
     memcpy(goal.interface, interface, strlen(interface));
@@ -22,35 +23,35 @@ static struct kernel_goal goal(const char *name, const char *interface, uint8_t 
     return goal;
 }
 
-static void apply_goals(struct kernel_desired *wanted, const struct kernel_goal *first,
+static void apply_goals(struct kernel_desired_state *wanted, const struct kernel_goal *first,
                         const struct kernel_goal *second, bool partial)
 {
     const struct kernel_goal *goals[] = {first, second};
     const struct kernel_desired_update set = {goals, second != NULL ? 2 : first != NULL, partial};
     struct err err;
 
-    assert_int_equal(kernel_desired_apply(wanted, &set, &err), 0);
+    assert_int_equal(kernel_desired_apply_update(wanted, &set, &err), 0);
 }
 
 static void full_set_replaces_all_goals(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth1", 3);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
-    assert_int_equal(wanted.goal_count, 2);
+    assert_int_equal(wanted.router_count, 2);
     assert_int_equal(wanted.address_count, 5);
     assert_int_equal(wanted.interface_count, 2);
-    assert_int_equal(wanted.goals[1].first_address_index, 2);
-    assert_int_equal(wanted.goal_indexes[4], 1);
+    assert_int_equal(wanted.routers[1].first_address_index, 2);
+    assert_int_equal(wanted.router_indexes[4], 1);
     apply_goals(&wanted, &b, NULL, false);
-    assert_int_equal(wanted.goal_count, 1);
+    assert_int_equal(wanted.router_count, 1);
     assert_int_equal(wanted.address_count, 3);
     assert_int_equal(wanted.interface_count, 1);
-    assert_string_equal(wanted.goals[0].goal.name, "b");
+    assert_string_equal(wanted.routers[0].goal.name, "b");
     apply_goals(&wanted, NULL, NULL, false);
-    assert_int_equal(wanted.goal_count, 0);
+    assert_int_equal(wanted.router_count, 0);
     assert_int_equal(wanted.address_count, 0);
     kernel_desired_fini(&wanted);
 }
@@ -59,18 +60,18 @@ static void partial_set_replaces_only_listed_goals(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 3), c = goal("c", "eth0", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
-    a.should_own = false;
+    a.should_own_addresses = false;
     apply_goals(&wanted, &a, &c, true);
-    assert_int_equal(wanted.goal_count, 3);
+    assert_int_equal(wanted.router_count, 3);
     assert_int_equal(wanted.address_count, 6);
-    assert_string_equal(wanted.goals[0].goal.name, "a");
-    assert_false(wanted.addresses[0].should_own);
-    assert_true(wanted.addresses[2].should_own);
-    assert_string_equal(wanted.goals[2].goal.name, "c");
+    assert_string_equal(wanted.routers[0].goal.name, "a");
+    assert_false(wanted.addresses[0].should_be_present);
+    assert_true(wanted.addresses[2].should_be_present);
+    assert_string_equal(wanted.routers[2].goal.name, "c");
     assert_int_equal(wanted.interface_count, 1);
     kernel_desired_fini(&wanted);
 }
@@ -79,24 +80,24 @@ static void unchanged_addresses_keep_their_state(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);
-    wanted.goals[0].restored_count = 7;
+    wanted.routers[0].readded_address_count = 7;
     wanted.addresses[1].was_present = true;
     wanted.addresses[1].ifindex = 4;
     wanted.announce_schedules[1].is_running = true;
     a.address_count = 1;
     a.addresses[0] = a.addresses[1]; /* Remove the first address and keep the second. */
-    a.announce_serial++;
+    a.announce_request_counter++;
     apply_goals(&wanted, &b, &a, false);
-    assert_int_equal(wanted.goals[1].restored_count, 7);
-    assert_true(wanted.goals[1].needs_announce);
+    assert_int_equal(wanted.routers[1].readded_address_count, 7);
+    assert_true(wanted.routers[1].needs_announce);
     assert_true(wanted.addresses[1].was_present);
     assert_true(wanted.announce_schedules[1].is_running);
-    assert_int_equal(wanted.goals[0].restored_count, 0);
-    assert_false(wanted.goals[0].needs_announce);
+    assert_int_equal(wanted.routers[0].readded_address_count, 0);
+    assert_false(wanted.routers[0].needs_announce);
     assert_false(wanted.addresses[0].was_present);
     kernel_desired_fini(&wanted);
 }
@@ -104,7 +105,7 @@ static void unchanged_addresses_keep_their_state(void **state)
 static void interface_change_resets_address_state(void **state)
 {
     const struct kernel_goal on_eth0 = goal("a", "eth0", 1), on_eth1 = goal("a", "eth1", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &on_eth0, NULL, false);
@@ -122,7 +123,7 @@ static void interface_change_resets_address_state(void **state)
 static void failover_updates_entries_in_place(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth0", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
@@ -130,22 +131,22 @@ static void failover_updates_entries_in_place(void **state)
     wanted.addresses[2].was_present = true;
     wanted.addresses[2].ifindex = 4;
     wanted.announce_schedules[2].is_running = true;
-    b.should_own = false;
-    b.announce_serial++;
+    b.should_own_addresses = false;
+    b.announce_request_counter++;
     b.announce_repeat_count = 3;
     apply_goals(&wanted, &b, NULL, true);
     assert_ptr_equal(wanted.addresses, wants);
-    assert_int_equal(wanted.goals[1].goal.announce_repeat_count, 3);
-    assert_true(wanted.goals[1].needs_announce);
-    assert_false(wanted.goals[0].needs_announce);
-    assert_true(wanted.addresses[0].should_own && wanted.addresses[1].should_own);
-    assert_false(wanted.addresses[2].should_own);
+    assert_int_equal(wanted.routers[1].goal.announce_repeat_count, 3);
+    assert_true(wanted.routers[1].needs_announce);
+    assert_false(wanted.routers[0].needs_announce);
+    assert_true(wanted.addresses[0].should_be_present && wanted.addresses[1].should_be_present);
+    assert_false(wanted.addresses[2].should_be_present);
     assert_true(wanted.addresses[2].was_present && wanted.announce_schedules[2].is_running);
     assert_int_equal(wanted.addresses[2].ifindex, 4);
-    a.should_own = false;
+    a.should_own_addresses = false;
     apply_goals(&wanted, &a, &b, true);
-    assert_false(wanted.goals[1].needs_announce); /* The request to announce applies only once. */
-    assert_false(wanted.addresses[1].should_own);
+    assert_false(wanted.routers[1].needs_announce); /* The request to announce applies only once. */
+    assert_false(wanted.addresses[1].should_be_present);
     kernel_desired_fini(&wanted);
 }
 
@@ -154,16 +155,16 @@ static void hold_change_does_not_rebuild_guard(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
     const uint32_t shape = wanted.generation;
-    a.should_own = false;
-    a.announce_serial++;
+    a.should_own_addresses = false;
+    a.announce_request_counter++;
     apply_goals(&wanted, &a, NULL, true);
     assert_int_equal(wanted.generation, shape);
-    a.guard_ns = 1;
+    a.fencing_timeout_ns = 1;
     apply_goals(&wanted, &a, NULL, true);
     assert_int_not_equal(wanted.generation, shape);
     const uint32_t with_b = wanted.generation;
@@ -177,14 +178,14 @@ static void families_are_separate_goals(void **state)
 {
     const struct kernel_goal ipv4_goal = goal("a", "eth0", 1);
     struct kernel_goal ipv6_goal = goal("a", "eth0", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     ipv6_goal.family = AF_INET6;
     ipv6_goal.addresses[0].family = AF_INET6;
     ipv6_goal.addresses[0].prefix_bits = 128;
     apply_goals(&wanted, &ipv4_goal, &ipv6_goal, false);
-    assert_int_equal(wanted.goal_count, 2);
+    assert_int_equal(wanted.router_count, 2);
     kernel_desired_fini(&wanted);
 }
 
@@ -193,7 +194,7 @@ static void interfaces_are_resolved(void **state)
     const struct kernel_goal a = goal("a", "eth0", 1);
     struct kernel_link_info eth0 = {.ifindex = 4, .name = "eth0"};
     struct kernel_links links = {0};
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);
@@ -214,27 +215,27 @@ static void interfaces_are_resolved(void **state)
     assert_int_equal(wanted.addresses[0].ifindex, 5);
     assert_false(wanted.addresses[0].was_present);
     assert_int_not_equal(wanted.generation, shape);
-    kernel_link_fini(&links);
+    kernel_link_free_table(&links);
     kernel_desired_fini(&wanted);
 }
 
-static void assert_rejected(struct kernel_desired *wanted, const struct kernel_goal *first,
+static void assert_rejected(struct kernel_desired_state *wanted, const struct kernel_goal *first,
                             const struct kernel_goal *second)
 {
     const struct kernel_goal *goals[] = {first, second};
     const struct kernel_desired_update set = {goals, 2, false};
     struct err err = {""};
 
-    assert_int_equal(kernel_desired_apply(wanted, &set, &err), -EINVAL);
+    assert_int_equal(kernel_desired_apply_update(wanted, &set, &err), -EINVAL);
     assert_string_not_equal(err.text, "");
-    assert_int_equal(wanted->goal_count, 1);
+    assert_int_equal(wanted->router_count, 1);
 }
 
 static void invalid_set_changes_nothing(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 1);
     struct kernel_goal bad = goal("b", "eth0", 1);
-    struct kernel_desired wanted = {0};
+    struct kernel_desired_state wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);

@@ -39,35 +39,35 @@ struct row {
 
 static const struct row rows[] = {
     {"the first one",
-     {{IFINDEX, .address = IPV4(9), .is_usable_source = true},
-      {IFINDEX, .address = IPV4(2), .is_usable_source = true}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_as_source = true},
+      {IFINDEX, .address = IPV4(2), .is_usable_as_source = true}},
      "10.0.0.9/24",
      ""},
     {"not one of ours",
-     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .has_regha_tag = true},
-      {IFINDEX, .address = IPV4(2), .is_usable_source = true}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_as_source = true, .is_added_by_regha = true},
+      {IFINDEX, .address = IPV4(2), .is_usable_as_source = true}},
      "10.0.0.2/24",
      ""},
     {"not one of another interface",
-     {{IFINDEX + 1, .address = IPV4(9), .is_usable_source = true}},
+     {{IFINDEX + 1, .address = IPV4(9), .is_usable_as_source = true}},
      "",
      ""},
     {"the widest scope",
-     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .scope = RT_SCOPE_LINK},
-      {IFINDEX, .address = IPV4(2), .is_usable_source = true}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_as_source = true, .scope = RT_SCOPE_LINK},
+      {IFINDEX, .address = IPV4(2), .is_usable_as_source = true}},
      "10.0.0.2/24",
      ""},
     {"link scope is better than none",
-     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .scope = RT_SCOPE_LINK}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_as_source = true, .scope = RT_SCOPE_LINK}},
      "10.0.0.9/24",
      ""},
     {"not one of this host only",
-     {{IFINDEX, .address = IPV4(9), .is_usable_source = true, .scope = RT_SCOPE_HOST}},
+     {{IFINDEX, .address = IPV4(9), .is_usable_as_source = true, .scope = RT_SCOPE_HOST}},
      "",
      ""},
     {"IPv6: link-local",
-     {{IFINDEX, .address = IPV6(0xfd, 0), .is_usable_source = true},
-      {IFINDEX, .address = IPV6(0xfe, 0x80), .is_usable_source = true, .scope = RT_SCOPE_LINK}},
+     {{IFINDEX, .address = IPV6(0xfd, 0), .is_usable_as_source = true},
+      {IFINDEX, .address = IPV6(0xfe, 0x80), .is_usable_as_source = true, .scope = RT_SCOPE_LINK}},
      "",
      "fe80::1/64"},
     {"IPv6: not while tentative", {{IFINDEX, .address = IPV6(0xfe, 0x80)}}, "", ""},
@@ -85,10 +85,10 @@ static void selects_primary_address(void **state)
             .ifindex = IFINDEX, .name = "eth0", .is_oper_up = true, .mtu = 1500};
         char text[ADDRESS_TEXT_BYTES];
 
-        kernel_observed_rehash(&observed, memory, 16);
+        kernel_observed_rehash_table(&observed, memory, 16);
         for (size_t j = 0; j < 3; j++)
             if (rows[i].entries[j].ifindex != 0)
-                kernel_observed_upsert(&observed, &rows[i].entries[j]);
+                kernel_observed_upsert_address(&observed, &rows[i].entries[j]);
         assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 1);
         const struct kernel_link link = kernel_link_build_status(&links, "eth0", &reconcile);
         assert_int_equal(link.ifindex, IFINDEX);
@@ -97,7 +97,7 @@ static void selects_primary_address(void **state)
             fail_msg("%s: IPv4 is %s", rows[i].description, link.ipv4.family ? text : "none");
         if (strcmp(link.ipv6.family ? address_format(&link.ipv6, text) : "", rows[i].ipv6) != 0)
             fail_msg("%s: IPv6 is %s", rows[i].description, link.ipv6.family ? text : "none");
-        kernel_link_fini(&links);
+        kernel_link_free_table(&links);
     }
 }
 
@@ -133,7 +133,7 @@ static void link_changes_restart_announcements(void **state)
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 1);
     assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     assert_int_equal(links.count, 1);
-    kernel_link_fini(&links);
+    kernel_link_free_table(&links);
 }
 
 /*
@@ -157,7 +157,7 @@ static void forgets_routes_after_link_down(void **state)
     kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
     assert_false(kernel_link_find_by_index(&links, IFINDEX)->has_link_local_route);
-    kernel_link_fini(&links);
+    kernel_link_free_table(&links);
 }
 
 static void full_dump_removes_stale_links(void **state)
@@ -176,7 +176,7 @@ static void full_dump_removes_stale_links(void **state)
     assert_non_null(kernel_link_find_by_index(&links, 39));
     kernel_link_remove(&links, 39);
     assert_null(kernel_link_find_by_index(&links, 39));
-    kernel_link_fini(&links);
+    kernel_link_free_table(&links);
 }
 
 /*
@@ -193,22 +193,22 @@ static void only_topology_changes_rebuild_guard(void **state)
     link.is_oper_up = link.is_admin_up = link.is_ipv6_router = true;
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 1);
     kernel_link_remove_missing(&links, 1);
-    assert_int_equal(links.ipv4_links_generation, 0);
+    assert_int_equal(links.ipv4_link_change_count, 0);
     kernel_link_mark_has_ipv4(&links, IFINDEX);
     kernel_link_mark_has_ipv4(&links, IFINDEX);
     assert_int_equal(links.ipv4_link_count, 1);
     link.mtu = 9000;
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_int_equal(links.ipv4_links_generation, 0);
+    assert_int_equal(links.ipv4_link_change_count, 0);
     link.uses_arp = false; /* The link became a port of another device. */
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_int_equal(links.ipv4_links_generation, 1);
+    assert_int_equal(links.ipv4_link_change_count, 1);
     memcpy(link.name, "eth1", 4);
     assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
-    assert_int_equal(links.ipv4_links_generation, 2);
+    assert_int_equal(links.ipv4_link_change_count, 2);
     kernel_link_remove(&links, IFINDEX);
-    assert_int_equal(links.ipv4_links_generation, 3);
-    kernel_link_fini(&links);
+    assert_int_equal(links.ipv4_link_change_count, 3);
+    kernel_link_free_table(&links);
 }
 
 int main(void)

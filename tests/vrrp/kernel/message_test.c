@@ -22,11 +22,11 @@ static struct kernel_goal full_goal(void)
         .interface = "eth0",
         .vrid = 255,
         .family = AF_INET,
-        .should_own = true,
+        .should_own_addresses = true,
         .address_count = KERNEL_ADDRESSES_MAX,
         .announce_repeat_count = 5,
-        .announce_refresh_ns = 60 * INT64_C(1000000000),
-        .announce_serial = 0xfedcba98,
+        .announce_interval_ns = 60 * INT64_C(1000000000),
+        .announce_request_counter = 0xfedcba98,
         .virtual_mac = true,
     };
 
@@ -40,21 +40,22 @@ static void goal_survives_round_trip(void **state)
     const struct kernel_goal goal = full_goal();
     struct kernel_goal decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length = wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes));
+    const int length = wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes));
 
     (void)state;
     assert_true(length > 0);
     assert_int_equal(
-        wire_decode(&kernel_message_goal, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+        wire_decode(&kernel_message_address_goal, bytes, (size_t)length, &decoded, sizeof(decoded)),
+        0);
     assert_string_equal(decoded.name, goal.name);
     assert_string_equal(decoded.interface, goal.interface);
     assert_int_equal(decoded.vrid, goal.vrid);
-    assert_true(decoded.should_own);
+    assert_true(decoded.should_own_addresses);
     assert_true(decoded.virtual_mac);
     assert_int_equal(decoded.address_count, goal.address_count);
     assert_memory_equal(decoded.addresses, goal.addresses, sizeof(goal.addresses));
-    assert_int_equal(decoded.announce_refresh_ns, goal.announce_refresh_ns);
-    assert_int_equal(decoded.announce_serial, goal.announce_serial);
+    assert_int_equal(decoded.announce_interval_ns, goal.announce_interval_ns);
+    assert_int_equal(decoded.announce_request_counter, goal.announce_request_counter);
 }
 
 static void status_survives_round_trip(void **state)
@@ -66,8 +67,8 @@ static void status_survives_round_trip(void **state)
         .is_address_present = {true, false, true},
         .is_converged = true,
         .error = ENODEV,
-        .restored_count = UINT64_MAX,
-        .converged_ns = INT64_MAX,
+        .readded_address_count = UINT64_MAX,
+        .converged_at_ns = INT64_MAX,
     };
     struct kernel_status decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
@@ -75,17 +76,18 @@ static void status_survives_round_trip(void **state)
     (void)state;
     for (uint8_t i = 0; i < status.address_count; i++)
         status.addresses[i] = ipv4(i);
-    const int length = wire_encode(&kernel_message_status, &status, bytes, sizeof(bytes));
+    const int length = wire_encode(&kernel_message_address_status, &status, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(
-        wire_decode(&kernel_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_int_equal(wire_decode(&kernel_message_address_status, bytes, (size_t)length, &decoded,
+                                 sizeof(decoded)),
+                     0);
     assert_int_equal(decoded.address_count, 3);
     assert_true(decoded.is_address_present[0]);
     assert_false(decoded.is_address_present[1]);
     assert_true(decoded.is_address_present[2]);
     assert_int_equal(decoded.error, ENODEV);
-    assert_true(decoded.restored_count == UINT64_MAX);
-    assert_true(decoded.converged_ns == INT64_MAX);
+    assert_true(decoded.readded_address_count == UINT64_MAX);
+    assert_true(decoded.converged_at_ns == INT64_MAX);
 }
 
 static void link_survives_round_trip(void **state)
@@ -100,12 +102,13 @@ static void link_survives_round_trip(void **state)
     };
     struct kernel_link decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length = wire_encode(&kernel_message_link, &link, bytes, sizeof(bytes));
+    const int length = wire_encode(&kernel_message_link_status, &link, bytes, sizeof(bytes));
 
     (void)state;
     assert_true(length > 0);
     assert_int_equal(
-        wire_decode(&kernel_message_link, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+        wire_decode(&kernel_message_link_status, bytes, (size_t)length, &decoded, sizeof(decoded)),
+        0);
     assert_string_equal(decoded.interface, link.interface);
     assert_true(decoded.is_up);
     assert_memory_equal(decoded.mac, link.mac, sizeof(link.mac));
@@ -119,12 +122,12 @@ static void rejects_truncated_message(void **state)
     const struct kernel_goal goal = full_goal();
     struct kernel_goal decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length = wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes));
+    const int length = wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes));
 
     (void)state;
     for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++)
-        assert_int_equal(wire_decode(&kernel_message_goal, bytes, (size_t)truncated_bytes, &decoded,
-                                     sizeof(decoded)),
+        assert_int_equal(wire_decode(&kernel_message_address_goal, bytes, (size_t)truncated_bytes,
+                                     &decoded, sizeof(decoded)),
                          -EPROTO);
 }
 
@@ -135,13 +138,16 @@ static void rejects_out_of_range_values(void **state)
 
     (void)state;
     goal.address_count = KERNEL_ADDRESSES_MAX + 1;
-    assert_int_equal(wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes)), -EINVAL);
+    assert_int_equal(wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes)),
+                     -EINVAL);
     goal = full_goal();
     goal.addresses[7].prefix_bits = 129;
-    assert_int_equal(wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes)), -EINVAL);
+    assert_int_equal(wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes)),
+                     -EINVAL);
     goal = full_goal();
-    goal.announce_refresh_ns = -1;
-    assert_int_equal(wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes)), -EINVAL);
+    goal.announce_interval_ns = -1;
+    assert_int_equal(wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes)),
+                     -EINVAL);
 }
 
 /*
@@ -152,7 +158,7 @@ static void rejects_mismatched_array_counts(void **state)
     const size_t second_count_offset = WIRE_HEADER_BYTES + 2 + 1 + 2 + 1 + 3 + 1 + 3 * 18;
     struct kernel_status status = {.name = "r", .interface = "i", .address_count = 3}, decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    int length = wire_encode(&kernel_message_status, &status, bytes, sizeof(bytes));
+    int length = wire_encode(&kernel_message_address_status, &status, bytes, sizeof(bytes));
 
     (void)state;
     assert_int_equal(bytes[second_count_offset], 3);
@@ -161,9 +167,9 @@ static void rejects_mismatched_array_counts(void **state)
     length--;
     bytes[second_count_offset] = 2;
     bytes[2]--;
-    assert_int_equal(
-        wire_decode(&kernel_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)),
-        -EPROTO);
+    assert_int_equal(wire_decode(&kernel_message_address_status, bytes, (size_t)length, &decoded,
+                                 sizeof(decoded)),
+                     -EPROTO);
 }
 
 int main(void)

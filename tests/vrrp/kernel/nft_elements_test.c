@@ -31,13 +31,13 @@ static void test_ipv4_batch_matches_nft(void **state)
         /* NFNL_MSG_BATCH_END */
         20, 0, 0, 0, 0x11, 0, 1, 0, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 10};
     const struct address address = {.family = AF_INET, .bytes = {192, 0, 2, 11}};
-    struct kernel_nft_element element = {.set = "cut_4", .timeout_ms = 900};
+    struct kernel_nft_element element = {.set_name = "cut_4", .timeout_ms = 900};
     const struct kernel_nft_set_update change = {NFPROTO_INET, "t", sets, 1, &element, 1};
     size_t length;
 
     (void)state;
     kernel_nft_elements_set_key(&element, &address, 9000);
-    uint8_t *bytes = kernel_nft_elements_encode(&change, 7, &length);
+    uint8_t *bytes = kernel_nft_elements_encode_transaction(&change, 7, &length);
     assert_non_null(bytes);
     assert_int_equal(length, 20 + 40 + 76 + 20);
     /* Ignore the sender's netlink port ID, which the kernel assigns. */

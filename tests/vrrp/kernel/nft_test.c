@@ -39,7 +39,7 @@ static void logs_repeated_error_once(void **state)
 {
     const struct kernel_nft_params params = {.family = NFPROTO_NETDEV,
                                              .table = "regha_test",
-                                             .rejection_message = "it is refused",
+                                             .rejection_log_message = "it is refused",
                                              .on_table_lost = ignore_table_loss};
     struct monotime now = monotime_now();
     struct loop *loop;
@@ -59,7 +59,7 @@ static void logs_repeated_error_once(void **state)
     for (int hour = 0; hour < 4; hour++, now = monotime_add(now, HOUR_NS))
         assert_int_not_equal(kernel_nft_run(nft, INVALID_RULE, now), 0);
     const int before = count_error_lines(log);
-    kernel_nft_reset_rejection_log(nft);
+    kernel_nft_rearm_rejection_logging(nft);
     assert_int_not_equal(kernel_nft_run(nft, INVALID_RULE, now), 0);
     const int after = count_error_lines(log);
     dup2(saved_stderr, STDERR_FILENO);

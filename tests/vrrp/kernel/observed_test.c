@@ -28,24 +28,25 @@ static void put_find_remove(void **state)
     const struct kernel_observed_address elsewhere = make_entry(2, 1, 32);
 
     (void)state;
-    assert_null(kernel_observed_find(&observed, 1, &one.address));
-    kernel_observed_rehash(&observed, memory, SIZE);
-    assert_non_null(kernel_observed_upsert(&observed, &one));
-    assert_non_null(kernel_observed_upsert(&observed, &other));
-    assert_non_null(kernel_observed_upsert(&observed, &elsewhere));
+    assert_null(kernel_observed_find_address(&observed, 1, &one.address));
+    kernel_observed_rehash_table(&observed, memory, SIZE);
+    assert_non_null(kernel_observed_upsert_address(&observed, &one));
+    assert_non_null(kernel_observed_upsert_address(&observed, &other));
+    assert_non_null(kernel_observed_upsert_address(&observed, &elsewhere));
     assert_int_equal(observed.count, 3);
 
     /* Finds both prefix lengths of the address, but not the entry of another interface. */
-    struct kernel_observed_address *found = kernel_observed_next(&observed, 1, &one.address, NULL);
+    struct kernel_observed_address *found =
+        kernel_observed_find_next_address(&observed, 1, &one.address, NULL);
     assert_non_null(found);
-    found = kernel_observed_next(&observed, 1, &one.address, found);
+    found = kernel_observed_find_next_address(&observed, 1, &one.address, found);
     assert_non_null(found);
-    assert_null(kernel_observed_next(&observed, 1, &one.address, found));
+    assert_null(kernel_observed_find_next_address(&observed, 1, &one.address, found));
 
-    kernel_observed_remove(&observed, 1, &one.address);
-    assert_null(kernel_observed_find(&observed, 1, &one.address));
-    assert_non_null(kernel_observed_find(&observed, 1, &other.address));
-    assert_non_null(kernel_observed_find(&observed, 2, &elsewhere.address));
+    kernel_observed_remove_address(&observed, 1, &one.address);
+    assert_null(kernel_observed_find_address(&observed, 1, &one.address));
+    assert_non_null(kernel_observed_find_address(&observed, 1, &other.address));
+    assert_non_null(kernel_observed_find_address(&observed, 2, &elsewhere.address));
 }
 
 static void replacing_keeps_insertion_order(void **state)
@@ -56,15 +57,15 @@ static void replacing_keeps_insertion_order(void **state)
     const struct kernel_observed_address second = make_entry(1, 2, 32);
 
     (void)state;
-    kernel_observed_rehash(&observed, memory, SIZE);
-    kernel_observed_upsert(&observed, &first);
-    kernel_observed_upsert(&observed, &second);
-    first.has_regha_tag = true;
-    kernel_observed_upsert(&observed, &first);
+    kernel_observed_rehash_table(&observed, memory, SIZE);
+    kernel_observed_upsert_address(&observed, &first);
+    kernel_observed_upsert_address(&observed, &second);
+    first.is_added_by_regha = true;
+    kernel_observed_upsert_address(&observed, &first);
     assert_int_equal(observed.count, 2);
-    assert_true(kernel_observed_find(&observed, 1, &first.address)->has_regha_tag);
-    assert_true(kernel_observed_find(&observed, 1, &first.address)->insertion_order <
-                kernel_observed_find(&observed, 1, &second.address)->insertion_order);
+    assert_true(kernel_observed_find_address(&observed, 1, &first.address)->is_added_by_regha);
+    assert_true(kernel_observed_find_address(&observed, 1, &first.address)->insertion_order <
+                kernel_observed_find_address(&observed, 1, &second.address)->insertion_order);
 }
 
 static void full_table_rejects_until_grown(void **state)
@@ -73,20 +74,20 @@ static void full_table_rejects_until_grown(void **state)
     struct kernel_observed_addresses observed = {0};
 
     (void)state;
-    kernel_observed_rehash(&observed, small, 8);
+    kernel_observed_rehash_table(&observed, small, 8);
     for (uint8_t host = 0; host < 6; host++) {
         const struct kernel_observed_address next_entry = make_entry(1, host, 32);
-        assert_non_null(kernel_observed_upsert(&observed, &next_entry));
+        assert_non_null(kernel_observed_upsert_address(&observed, &next_entry));
     }
     const struct kernel_observed_address last = make_entry(1, 6, 32);
-    assert_true(kernel_observed_is_full(&observed));
-    assert_null(kernel_observed_upsert(&observed, &last));
-    kernel_observed_rehash(&observed, large, 16);
+    assert_true(kernel_observed_is_table_full(&observed));
+    assert_null(kernel_observed_upsert_address(&observed, &last));
+    kernel_observed_rehash_table(&observed, large, 16);
     assert_int_equal(observed.count, 6);
-    assert_non_null(kernel_observed_upsert(&observed, &last));
+    assert_non_null(kernel_observed_upsert_address(&observed, &last));
     for (uint8_t host = 0; host < 7; host++) {
         const struct kernel_observed_address wanted = make_entry(1, host, 32);
-        assert_non_null(kernel_observed_find(&observed, 1, &wanted.address));
+        assert_non_null(kernel_observed_find_address(&observed, 1, &wanted.address));
     }
 }
 
@@ -98,7 +99,8 @@ static void assert_matches_model(struct kernel_observed_addresses *observed,
     for (uint32_t link = 0; link < LINKS; link++)
         for (uint8_t host = 0; host < HOSTS; host++) {
             const struct kernel_observed_address wanted = make_entry(link + 1, host, 32);
-            assert_int_equal(kernel_observed_find(observed, link + 1, &wanted.address) != NULL,
+            assert_int_equal(kernel_observed_find_address(observed, link + 1, &wanted.address) !=
+                                 NULL,
                              is_present[link][host]);
             count += is_present[link][host];
         }
@@ -117,7 +119,7 @@ static void matches_model_under_random_changes(void **state)
     uint32_t random = 1;
 
     (void)state;
-    kernel_observed_rehash(&observed, memory, 256);
+    kernel_observed_rehash_table(&observed, memory, 256);
     for (int step = 0; step < 20000; step++) {
         random = random * 1664525U + 1013904223U;
         const uint32_t link = random >> 16 & 0xff;
@@ -127,25 +129,25 @@ static void matches_model_under_random_changes(void **state)
         random_entry.dump_generation = random >> 13 & 1;
         is_present[link % LINKS][host] = random >> 9 & 1;
         if (is_present[link % LINKS][host])
-            kernel_observed_upsert(&observed, &random_entry);
+            kernel_observed_upsert_address(&observed, &random_entry);
         else
-            kernel_observed_remove(&observed, random_entry.ifindex, &random_entry.address);
+            kernel_observed_remove_address(&observed, random_entry.ifindex, &random_entry.address);
         if (step % 500 == 0)
             assert_matches_model(&observed, is_present);
     }
     assert_matches_model(&observed, is_present);
-    kernel_observed_remove_link(&observed, 2);
+    kernel_observed_remove_link_addresses(&observed, 2);
     for (uint8_t host = 0; host < HOSTS; host++)
         is_present[1][host] = false;
     assert_matches_model(&observed, is_present);
     for (uint32_t link = 0; link < LINKS; link++)
         for (uint8_t host = 0; host < HOSTS; host++) {
             const struct kernel_observed_address random_entry = make_entry(link + 1, host, 32);
-            const struct kernel_observed_address *found =
-                kernel_observed_find(&observed, random_entry.ifindex, &random_entry.address);
+            const struct kernel_observed_address *found = kernel_observed_find_address(
+                &observed, random_entry.ifindex, &random_entry.address);
             is_present[link][host] = found != NULL && found->dump_generation == 1;
         }
-    kernel_observed_remove_missing(&observed, 1);
+    kernel_observed_remove_missing_from_dump(&observed, 1);
     assert_matches_model(&observed, is_present);
 }
 

@@ -85,12 +85,12 @@ static void first_announcements_bypass_repeat_limit(void **state)
     busy.due_at = START_TIME;
     for (; kernel_announce_rate_try_send(&busy, &limits, START_TIME); repeats++)
         busy.due_at = START_TIME;
-    assert_int_equal(repeats, KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES);
+    assert_int_equal(repeats, KERNEL_ANNOUNCE_REPEAT_BUCKET_FRAMES);
     for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
         kernel_announce_rate_start_schedule(&firsts[i], 5, 0, START_TIME);
-        assert_true(kernel_announce_rate_is_first_pending(&firsts[i]));
+        assert_true(kernel_announce_rate_is_first_frame_pending(&firsts[i]));
         assert_true(kernel_announce_rate_try_send(&firsts[i], &limits, START_TIME));
-        assert_false(kernel_announce_rate_is_first_pending(&firsts[i]));
+        assert_false(kernel_announce_rate_is_first_frame_pending(&firsts[i]));
     }
 }
 
@@ -107,12 +107,12 @@ static void rate_is_bounded(void **state)
     for (int64_t ms = 0; ms < 30000; ms++) {
         const struct monotime now = monotime_add(START_TIME, ms * MS);
         const int64_t allowed =
-            KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES + KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES +
+            KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES + KERNEL_ANNOUNCE_REPEAT_BUCKET_FRAMES +
             ms * (KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S + KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S) /
                 1000;
 
         for (size_t i = 0; i < ARRAY_SIZE(schedules); i++) {
-            const bool first = kernel_announce_rate_is_first_pending(&schedules[i]);
+            const bool first = kernel_announce_rate_is_first_frame_pending(&schedules[i]);
 
             if (!kernel_announce_rate_try_send(&schedules[i], &limits, now))
                 continue;
@@ -123,7 +123,7 @@ static void rate_is_bounded(void **state)
         assert_true(sent <= allowed);
     }
     assert_int_equal(sent, 5100 * 15); /* No address starves. */
-    assert_true(last_first_ms <= (5100 - KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES) * 1000 /
+    assert_true(last_first_ms <= (5100 - KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES) * 1000 /
                                          KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S +
                                      1);
     assert_true(last_ms <= 5100 * 14 * INT64_C(1000) / KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S + 1000);

@@ -11,12 +11,10 @@
 /* Three addresses are wanted, and each pass has capacity for one change. */
 static void adds_all_routes_before_addresses(void **state)
 {
-    static const unsigned steps[] = {KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
-                                     KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
-                                     KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
-                                     KERNEL_CHANGE_ADD,
-                                     KERNEL_CHANGE_ADD,
-                                     KERNEL_CHANGE_ADD};
+    static const unsigned steps[] = {
+        KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE, KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
+        KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE, KERNEL_CHANGE_ADD_ADDRESS,
+        KERNEL_CHANGE_ADD_ADDRESS,           KERNEL_CHANGE_ADD_ADDRESS};
     struct scenario scenario;
     struct kernel_desired_address wants[3];
 
@@ -28,12 +26,12 @@ static void adds_all_routes_before_addresses(void **state)
         wants[i].address.bytes[3] = i;
     }
     scenario.reconcile.desired_addresses = wants;
-    scenario.reconcile.desired_count = 3;
+    scenario.reconcile.desired_address_count = 3;
     for (unsigned i = 0; i < 6; i++) {
         assert_int_equal(next_change(&scenario, NOW), steps[i]);
         assert_int_equal(scenario.change.has_placeholder_route, i >= 3);
         assert_int_equal(report_result(&scenario, 0, NOW),
-                         i < 3 ? KERNEL_ADDRESS_RESULT_ADDED : KERNEL_ADDRESS_RESULT_RENEWED);
+                         i < 3 ? KERNEL_ADDRESS_ADDED : KERNEL_ADDRESS_LIFETIME_RENEWED);
         assert_true(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &wants[i % 3]));
     }
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
@@ -45,7 +43,7 @@ static void begin_with_route(struct scenario *scenario)
     scenario_init(scenario, true);
     scenario->want.allows_placeholder_route = true;
     assert_int_equal(next_change(scenario, NOW), KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE);
-    assert_int_equal(report_result(scenario, 0, NOW), KERNEL_ADDRESS_RESULT_ADDED);
+    assert_int_equal(report_result(scenario, 0, NOW), KERNEL_ADDRESS_ADDED);
 }
 
 static void removes_route_of_unwanted_address(void **state)
@@ -54,17 +52,17 @@ static void removes_route_of_unwanted_address(void **state)
 
     (void)state;
     begin_with_route(&scenario);
-    scenario.want.should_own = false;
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
+    scenario.want.should_be_present = false;
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE_ADDRESS);
     assert_true(scenario.change.has_placeholder_route);
     /* The route is already gone because its link went down. */
-    assert_int_equal(report_result(&scenario, ESRCH, NOW), KERNEL_ADDRESS_RESULT_REMOVED);
+    assert_int_equal(report_result(&scenario, ESRCH, NOW), KERNEL_ADDRESS_REMOVED);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 
     begin_with_route(&scenario);
-    scenario.reconcile.desired_count = 0;
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER);
+    scenario.reconcile.desired_address_count = 0;
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_LEFTOVER_REMOVED);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 }
 
@@ -75,8 +73,8 @@ static void failed_add_also_loses_route(void **state)
 
     (void)state;
     begin_with_route(&scenario);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, ENOBUFS, NOW), KERNEL_ADDRESS_RESULT_FAILED);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, ENOBUFS, NOW), KERNEL_ADDRESS_CHANGE_FAILED);
     assert_false(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &scenario.want));
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     assert_int_not_equal(next_change(&scenario, scenario.next), NO_CHANGE);
@@ -91,7 +89,7 @@ static void foreign_address_is_never_routed(void **state)
     scenario_init(&scenario, true);
     scenario.want.allows_placeholder_route = true;
     observe_address(&scenario.observed, FOREIGN, NOW);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
 }
 
 #define MANY_ADDRESSES 200
@@ -107,21 +105,21 @@ static void begin_with_many_addresses(struct scenario *scenario, size_t routed_f
 
     scenario_init(scenario, true);
     memset(entries, 0, sizeof(entries));
-    kernel_observed_rehash(&scenario->observed, entries, ARRAY_SIZE(entries));
+    kernel_observed_rehash_table(&scenario->observed, entries, ARRAY_SIZE(entries));
     for (size_t i = 0; i < MANY_ADDRESSES; i++) {
         wants[i] = scenario->want;
         wants[i].address.bytes[3] = (uint8_t)i;
         const struct kernel_observed_address entry = {.ifindex = IFINDEX,
                                                       .address = wants[i].address,
-                                                      .has_regha_tag = true,
+                                                      .is_added_by_regha = true,
                                                       .is_placeholder_route = i >= routed_from,
                                                       .last_event_at = NOW,
                                                       .valid_lifetime_s =
                                                           KERNEL_ADDRESS_LIFETIME_S};
-        assert_non_null(kernel_observed_upsert(&scenario->observed, &entry));
+        assert_non_null(kernel_observed_upsert_address(&scenario->observed, &entry));
     }
     scenario->reconcile.desired_addresses = wants;
-    scenario->reconcile.desired_count = MANY_ADDRESSES;
+    scenario->reconcile.desired_address_count = MANY_ADDRESSES;
 }
 
 /*
@@ -134,13 +132,13 @@ static void run_slowly(struct scenario *scenario)
     struct monotime now = NOW;
 
     while (monotime_since(NOW, now) < 60 * NS_PER_S) {
-        const size_t count =
-            kernel_reconcile_diff(&scenario->reconcile, now, changes, 40, &scenario->next);
+        const size_t count = kernel_reconcile_compute_changes(&scenario->reconcile, now, changes,
+                                                              40, &scenario->next);
 
         for (size_t i = 0; i < count; i++)
             kernel_reconcile_handle_reply(&scenario->reconcile, &changes[i], 0, now);
         now = count > 0 ? monotime_add(now, (int64_t)count * 8 * NS_PER_MS) : scenario->next;
-        for (size_t i = 0; i < scenario->observed.size; i++) {
+        for (size_t i = 0; i < scenario->observed.slot_count; i++) {
             const struct kernel_observed_address *entry = &scenario->observed.entries[i];
 
             if (entry->ifindex != 0 && !entry->is_placeholder_route)
@@ -166,7 +164,7 @@ static void slow_renewals_still_replace_routes(void **state)
     (void)state;
     begin_with_many_addresses(&scenario, 0);
     run_slowly(&scenario);
-    for (size_t i = 0; i < scenario.observed.size; i++)
+    for (size_t i = 0; i < scenario.observed.slot_count; i++)
         assert_false(scenario.observed.entries[i].is_placeholder_route);
 }
 

@@ -17,21 +17,23 @@ struct row {
 };
 
 static const struct row rows[] = {
-    {"held and absent: add", ABSENT, true, true, true, false, KERNEL_CHANGE_ADD},
+    {"held and absent: add", ABSENT, true, true, true, false, KERNEL_CHANGE_ADD_ADDRESS},
     {"held and there: nothing", TAGGED, true, true, true, false, NO_CHANGE},
-    {"held and there without tag: adopt", FOREIGN, true, true, true, false, KERNEL_CHANGE_ADD},
+    {"held and there without tag: adopt", FOREIGN, true, true, true, false,
+     KERNEL_CHANGE_ADD_ADDRESS},
     {"held, ours is of another prefix length: add first", TAGGED_OTHER_PREFIX, true, true, true,
-     false, KERNEL_CHANGE_ADD},
+     false, KERNEL_CHANGE_ADD_ADDRESS},
     {"held, another's prefix length: add ours", FOREIGN_OTHER_PREFIX, true, true, true, false,
-     KERNEL_CHANGE_ADD},
+     KERNEL_CHANGE_ADD_ADDRESS},
     {"held, ours is elsewhere: add first", TAGGED_ELSEWHERE, true, true, true, false,
-     KERNEL_CHANGE_ADD},
+     KERNEL_CHANGE_ADD_ADDRESS},
     {"not held, absent: nothing", ABSENT, true, false, true, false, NO_CHANGE},
-    {"not held, tagged: a leftover", TAGGED, true, false, true, false, KERNEL_CHANGE_REMOVE},
+    {"not held, tagged: a leftover", TAGGED, true, false, true, false,
+     KERNEL_CHANGE_REMOVE_ADDRESS},
     {"not held, tagged with another prefix length: a leftover", TAGGED_OTHER_PREFIX, true, false,
-     true, false, KERNEL_CHANGE_REMOVE},
+     true, false, KERNEL_CHANGE_REMOVE_ADDRESS},
     {"not held, another's: never touched", FOREIGN, true, false, true, false, NO_CHANGE},
-    {"no goal, tagged: a stray", TAGGED, false, false, true, false, KERNEL_CHANGE_REMOVE},
+    {"no goal, tagged: a stray", TAGGED, false, false, true, false, KERNEL_CHANGE_REMOVE_ADDRESS},
     {"no goal, another's: never touched", FOREIGN, false, false, true, false, NO_CHANGE},
     {"no goals yet: kept", TAGGED, false, false, false, false, NO_CHANGE},
     {"orphaned, absent: nothing", ABSENT, true, true, true, true, NO_CHANGE},
@@ -46,12 +48,12 @@ static void computes_change_for_each_state(void **state)
         const struct row *row = &rows[i];
         struct kernel_observed_addresses observed;
         struct kernel_desired_address want = {
-            .ifindex = IFINDEX, .address = vip, .should_own = row->hold};
+            .ifindex = IFINDEX, .address = vip, .should_be_present = row->hold};
         struct kernel_reconciler reconcile = {
             .desired_addresses = &want,
-            .desired_count = row->wanted,
+            .desired_address_count = row->wanted,
             .observed = &observed,
-            .has_all_goals = row->goals_known,
+            .has_complete_desired_state = row->goals_known,
             .keepalive_deadline = row->orphaned ? NOW : MONOTIME_NEVER,
         };
         struct kernel_address_change changes[CHANGES_MAX];
@@ -59,7 +61,8 @@ static void computes_change_for_each_state(void **state)
 
         clear_observed(&observed);
         observe_address(&observed, row->presence, NOW);
-        const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next);
+        const size_t count =
+            kernel_reconcile_compute_changes(&reconcile, NOW, changes, CHANGES_MAX, &next);
         const unsigned got = count > 0 ? changes[0].kind : NO_CHANGE;
         if (got != row->change)
             fail_msg("%s: change %u, want %u", row->description, got, row->change);
@@ -72,14 +75,14 @@ static void removed_by_others_is_restored(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_ADDED);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_ADDED);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_true(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &scenario.want));
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_RESTORED);
+    kernel_observed_remove_address(&scenario.observed, IFINDEX, &vip);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_READDED_AFTER_LOSS);
 }
 
 /* An address that was adopted at startup is restored as well. */
@@ -91,9 +94,9 @@ static void adopted_is_restored(void **state)
     scenario_init(&scenario, true);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
-    kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_RESTORED);
+    kernel_observed_remove_address(&scenario.observed, IFINDEX, &vip);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_READDED_AFTER_LOSS);
 }
 
 static void re_adding_is_rate_limited(void **state)
@@ -103,11 +106,11 @@ static void re_adding_is_rate_limited(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    for (; next_change(&scenario, NOW) == KERNEL_CHANGE_ADD && adds < 100; adds++)
+    for (; next_change(&scenario, NOW) == KERNEL_CHANGE_ADD_ADDRESS && adds < 100; adds++)
         report_result(&scenario, 0, NOW);
-    assert_int_equal(adds, KERNEL_ADDRESS_ADDS_PER_S_MAX);
+    assert_int_equal(adds, KERNEL_ADDRESS_ADDS_PER_SECOND_MAX);
     assert_true(scenario.next.ns == monotime_add(NOW, NS_PER_S).ns);
-    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_ADD);
+    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_ADD_ADDRESS);
 }
 
 static void retries_failed_add_after_delay(void **state)
@@ -116,13 +119,13 @@ static void retries_failed_add_after_delay(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, EPERM, NOW), KERNEL_ADDRESS_RESULT_FAILED);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, EPERM, NOW), KERNEL_ADDRESS_CHANGE_FAILED);
     assert_int_equal(scenario.want.error, EPERM);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     assert_true(scenario.next.ns == monotime_add(NOW, KERNEL_RECONCILE_RETRY_DELAY_NS).ns);
-    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, scenario.next), KERNEL_ADDRESS_RESULT_ADDED);
+    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, scenario.next), KERNEL_ADDRESS_ADDED);
     assert_int_equal(scenario.want.error, 0);
 }
 
@@ -144,12 +147,12 @@ static void distinguishes_stray_from_released_address(void **state)
     (void)state;
     scenario_init(&scenario, false);
     observe_address(&scenario.observed, TAGGED, NOW);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_LEFTOVER_REMOVED);
     scenario.want.was_present = true;
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
-    assert_int_equal(report_result(&scenario, EADDRNOTAVAIL, NOW), KERNEL_ADDRESS_RESULT_REMOVED);
-    kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE_ADDRESS);
+    assert_int_equal(report_result(&scenario, EADDRNOTAVAIL, NOW), KERNEL_ADDRESS_REMOVED);
+    kernel_observed_remove_address(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     assert_true(kernel_reconcile_is_in_desired_state(&scenario.reconcile, &scenario.want));
 }
@@ -165,9 +168,9 @@ static void renews_lifetime_every_second(void **state)
     observe_address(&scenario.observed, TAGGED, NOW);
     for (struct monotime now = NOW; now.ns < monotime_add(NOW, 10 * NS_PER_S).ns;
          now = scenario.next) {
-        if (next_change(&scenario, now) != KERNEL_CHANGE_RENEW_LIFETIME)
+        if (next_change(&scenario, now) != KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME)
             continue;
-        assert_int_equal(report_result(&scenario, 0, now), KERNEL_ADDRESS_RESULT_RENEWED);
+        assert_int_equal(report_result(&scenario, 0, now), KERNEL_ADDRESS_LIFETIME_RENEWED);
         assert_true(monotime_since(last, now) <= KERNEL_ADDRESS_RENEW_INTERVAL_NS);
         last = now;
         renewals++;
@@ -178,7 +181,7 @@ static void renews_lifetime_every_second(void **state)
 
 static unsigned step_unchanged(struct scenario *scenario, struct monotime now)
 {
-    scenario->reconcile.had_only_renewals = true;
+    scenario->reconcile.were_all_events_renewals = true;
     return next_change(scenario, now);
 }
 
@@ -188,18 +191,20 @@ static void skips_diff_when_nothing_changed(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(step_unchanged(&scenario, NOW), KERNEL_CHANGE_ADD);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(step_unchanged(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     const uint32_t round = scenario.reconcile.comparison_count;
-    assert_int_equal(step_unchanged(&scenario, scenario.next), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(step_unchanged(&scenario, scenario.next),
+                     KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
     assert_int_equal(scenario.reconcile.comparison_count, round);
-    kernel_observed_find(&scenario.observed, IFINDEX, &vip)->desired_index = 7;
+    kernel_observed_find_address(&scenario.observed, IFINDEX, &vip)->desired_address_index = 7;
     observe_address(&scenario.observed, TAGGED, NOW); /* The kernel's event for a renewal. */
-    assert_int_equal(kernel_observed_find(&scenario.observed, IFINDEX, &vip)->desired_index, 7);
-    kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
+    assert_int_equal(
+        kernel_observed_find_address(&scenario.observed, IFINDEX, &vip)->desired_address_index, 7);
+    kernel_observed_remove_address(&scenario.observed, IFINDEX, &vip);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
 }
 
 static void retries_failed_renewal_soon(void **state)
@@ -210,11 +215,11 @@ static void retries_failed_renewal_soon(void **state)
     (void)state;
     scenario_init(&scenario, true);
     observe_address(&scenario.observed, TAGGED, NOW);
-    assert_int_equal(next_change(&scenario, due), KERNEL_CHANGE_RENEW_LIFETIME);
-    assert_int_equal(report_result(&scenario, ENOBUFS, due), KERNEL_ADDRESS_RESULT_FAILED);
+    assert_int_equal(next_change(&scenario, due), KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
+    assert_int_equal(report_result(&scenario, ENOBUFS, due), KERNEL_ADDRESS_CHANGE_FAILED);
     assert_int_equal(next_change(&scenario, due), NO_CHANGE);
     assert_in_range(monotime_since(due, scenario.next), 1, 4 * KERNEL_RECONCILE_RETRY_DELAY_NS);
-    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
 }
 
 /*
@@ -227,22 +232,22 @@ static void lifetime_follows_the_guard(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_ADD);
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_ADD_ADDRESS);
     assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_ADDRESS_LIFETIME_S);
     observe_address(&scenario.observed, TAGGED, now);
     scenario.want.has_self_fencing = true;
     now = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_LIFETIME);
-    assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_GUARDED_ADDRESS_LIFETIME_S);
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
+    assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_SELF_FENCING_ADDRESS_LIFETIME_S);
     report_result(&scenario, 0, now);
     assert_int_equal(next_change(&scenario, monotime_add(now, 2 * NS_PER_S)), NO_CHANGE);
     assert_int_equal(
-        next_change(&scenario, monotime_add(now, KERNEL_GUARDED_ADDRESS_RENEW_INTERVAL_NS)),
-        KERNEL_CHANGE_RENEW_LIFETIME);
+        next_change(&scenario, monotime_add(now, KERNEL_SELF_FENCING_ADDRESS_RENEWAL_NS)),
+        KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
     report_result(&scenario, 0, now);
     scenario.want.has_self_fencing = false;
     now = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
     assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_ADDRESS_LIFETIME_S);
 }
 
@@ -256,18 +261,18 @@ static void many_addresses_are_renewed_less_often(void **state)
     scenario_init(&scenario, true);
     wants[0] = scenario.want;
     scenario.reconcile.desired_addresses = wants;
-    scenario.reconcile.desired_count = ARRAY_SIZE(wants);
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
+    scenario.reconcile.desired_address_count = ARRAY_SIZE(wants);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
     /* Without a guard, only the short lifetime fences the address. */
     assert_int_equal(scenario.change.valid_lifetime_s, KERNEL_ADDRESS_LIFETIME_S);
     observe_address(&scenario.observed, TAGGED, NOW);
     wants[0].has_self_fencing = true;
-    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_LIFETIME);
+    assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
     assert_int_equal(scenario.change.valid_lifetime_s, 45);
     report_result(&scenario, 0, now);
     assert_int_equal(next_change(&scenario, monotime_add(now, 10 * NS_PER_S)), NO_CHANGE);
     assert_int_equal(next_change(&scenario, monotime_add(now, 15 * NS_PER_S)),
-                     KERNEL_CHANGE_RENEW_LIFETIME);
+                     KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME);
 }
 
 /*
@@ -282,12 +287,12 @@ static void renews_orphans_only_during_grace_period(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    scenario.reconcile.desired_count = 0;
-    scenario.reconcile.has_all_goals = false;
+    scenario.reconcile.desired_address_count = 0;
+    scenario.reconcile.has_complete_desired_state = false;
     scenario.reconcile.keepalive_deadline = end;
     observe_address(&scenario.observed, TAGGED, (struct monotime){0}); /* Found at startup. */
     for (struct monotime now = NOW; now.ns != MONOTIME_NEVER.ns; now = scenario.next)
-        if (next_change(&scenario, now) == KERNEL_CHANGE_RENEW_LIFETIME) {
+        if (next_change(&scenario, now) == KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME) {
             assert_false(monotime_is_deadline_reached(end, now));
             report_result(&scenario, 0, now);
             assert_int_equal(next_change(&scenario, now), NO_CHANGE);
@@ -305,11 +310,11 @@ static void expired_orphan_counts_as_new_add(void **state)
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     scenario.reconcile.keepalive_deadline = NOW;
-    kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
+    kernel_observed_remove_address(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
     scenario.reconcile.keepalive_deadline = MONOTIME_NEVER;
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_RESULT_ADDED);
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
+    assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_ADDED);
 }
 
 /* If two goals list the same address, the one that holds it wins. */
@@ -321,10 +326,10 @@ static void holding_goal_wins_shared_address(void **state)
     (void)state;
     scenario_init(&scenario, true);
     wants[0] = wants[1] = scenario.want;
-    wants[0].should_own = false;
+    wants[0].should_be_present = false;
     scenario.reconcile.desired_addresses = wants;
-    scenario.reconcile.desired_count = 2;
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
+    scenario.reconcile.desired_address_count = 2;
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 }
@@ -339,8 +344,8 @@ static void remaining_changes_are_due_immediately(void **state)
     wants[0] = wants[1] = scenario.want;
     wants[1].address.bytes[3] = 101;
     scenario.reconcile.desired_addresses = wants;
-    scenario.reconcile.desired_count = 2;
-    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
+    scenario.reconcile.desired_address_count = 2;
+    assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD_ADDRESS);
     assert_true(scenario.next.ns == NOW.ns);
 }
 
@@ -353,12 +358,14 @@ static void host_address_is_not_managed(void **state)
     scenario_init(&scenario, false);
     observe_address(&scenario.observed, FOREIGN_OTHER_PREFIX, NOW);
     own.address.bytes[3] = 11;
-    kernel_observed_upsert(&scenario.observed, &own);
+    kernel_observed_upsert_address(&scenario.observed, &own);
     next_change(&scenario, NOW);
     assert_false(kernel_reconcile_is_virtual_address(
-        &scenario.reconcile, kernel_observed_find(&scenario.observed, IFINDEX, &own.address)));
+        &scenario.reconcile,
+        kernel_observed_find_address(&scenario.observed, IFINDEX, &own.address)));
     assert_true(kernel_reconcile_is_virtual_address(
-        &scenario.reconcile, kernel_observed_next(&scenario.observed, IFINDEX, &vip, NULL)));
+        &scenario.reconcile,
+        kernel_observed_find_next_address(&scenario.observed, IFINDEX, &vip, NULL)));
     assert_true(kernel_reconcile_is_address_present(&scenario.reconcile, &scenario.want));
 }
 
@@ -366,9 +373,9 @@ static struct kernel_reconciler make_reconcile(struct kernel_desired_address *wa
                                                struct kernel_observed_addresses *observed)
 {
     return (struct kernel_reconciler){.desired_addresses = want,
-                                      .desired_count = 1,
+                                      .desired_address_count = 1,
                                       .observed = observed,
-                                      .has_all_goals = true,
+                                      .has_complete_desired_state = true,
                                       .keepalive_deadline = MONOTIME_NEVER};
 }
 
@@ -384,10 +391,10 @@ static void removes_mismatched_ipv6_address_first(void **state)
         bool tagged, usable;
         unsigned change;
     } cases[] = {
-        {"another's that is sound: adopted", 128, false, true, KERNEL_CHANGE_ADD},
-        {"another's that is a duplicate", 128, false, false, KERNEL_CHANGE_REMOVE},
-        {"another's of another prefix length", 64, false, true, KERNEL_CHANGE_REMOVE},
-        {"ours of another prefix length", 64, true, true, KERNEL_CHANGE_REMOVE},
+        {"another's that is sound: adopted", 128, false, true, KERNEL_CHANGE_ADD_ADDRESS},
+        {"another's that is a duplicate", 128, false, false, KERNEL_CHANGE_REMOVE_ADDRESS},
+        {"another's of another prefix length", 64, false, true, KERNEL_CHANGE_REMOVE_ADDRESS},
+        {"ours of another prefix length", 64, true, true, KERNEL_CHANGE_REMOVE_ADDRESS},
         {"ours", 128, true, true, NO_CHANGE},
     };
 
@@ -397,32 +404,34 @@ static void removes_mismatched_ipv6_address_first(void **state)
         struct kernel_observed_addresses observed = {0};
         struct kernel_observed_address existing = {.ifindex = IFINDEX,
                                                    .address = {AF_INET6, 128, {0xfd, [15] = 1}},
-                                                   .has_regha_tag = cases[i].tagged,
-                                                   .is_usable_source = cases[i].usable,
+                                                   .is_added_by_regha = cases[i].tagged,
+                                                   .is_usable_as_source = cases[i].usable,
                                                    .valid_lifetime_s = KERNEL_ADDRESS_LIFETIME_S,
                                                    .last_event_at = NOW};
         struct kernel_desired_address want = {
-            .ifindex = IFINDEX, .address = existing.address, .should_own = true};
+            .ifindex = IFINDEX, .address = existing.address, .should_be_present = true};
         struct kernel_reconciler reconcile = make_reconcile(&want, &observed);
         struct kernel_address_change changes[CHANGES_MAX];
         struct monotime next;
 
         memset(entries, 0, sizeof(entries));
-        kernel_observed_rehash(&observed, entries, 8);
+        kernel_observed_rehash_table(&observed, entries, 8);
         existing.address.prefix_bits = cases[i].prefix_bits;
-        kernel_observed_upsert(&observed, &existing);
-        const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next);
+        kernel_observed_upsert_address(&observed, &existing);
+        const size_t count =
+            kernel_reconcile_compute_changes(&reconcile, NOW, changes, CHANGES_MAX, &next);
         const unsigned got = count > 0 ? changes[0].kind : NO_CHANGE;
         if (got != cases[i].change || count > 1)
             fail_msg("%s: %zu changes, the first is %u", cases[i].description, count, got);
-        if (count == 0 || got == KERNEL_CHANGE_ADD)
+        if (count == 0 || got == KERNEL_CHANGE_ADD_ADDRESS)
             continue;
         assert_int_equal(changes[0].address.prefix_bits, cases[i].prefix_bits);
         kernel_reconcile_handle_reply(&reconcile, &changes[0], 0, NOW);
         /* The kernel's event for the removal. */
-        kernel_observed_remove(&observed, IFINDEX, &existing.address);
-        assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
-        assert_int_equal(changes[0].kind, KERNEL_CHANGE_ADD);
+        kernel_observed_remove_address(&observed, IFINDEX, &existing.address);
+        assert_int_equal(
+            kernel_reconcile_compute_changes(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
+        assert_int_equal(changes[0].kind, KERNEL_CHANGE_ADD_ADDRESS);
         assert_int_equal(changes[0].address.prefix_bits, 128);
     }
 }
@@ -432,19 +441,22 @@ static void ipv6_address_is_present_on_ack(void **state)
 {
     static struct kernel_observed_address entries[8];
     struct kernel_observed_addresses observed = {0};
-    struct kernel_desired_address want = {
-        .ifindex = IFINDEX, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .should_own = true};
+    struct kernel_desired_address want = {.ifindex = IFINDEX,
+                                          .address = {AF_INET6, 128, {0xfd, [15] = 1}},
+                                          .should_be_present = true};
     struct kernel_reconciler reconcile = make_reconcile(&want, &observed);
     struct kernel_address_change changes[CHANGES_MAX];
     struct monotime next;
 
     (void)state;
-    kernel_observed_rehash(&observed, entries, 8);
-    assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
+    kernel_observed_rehash_table(&observed, entries, 8);
+    assert_int_equal(kernel_reconcile_compute_changes(&reconcile, NOW, changes, CHANGES_MAX, &next),
+                     1);
     assert_int_equal(kernel_reconcile_handle_reply(&reconcile, &changes[0], 0, NOW),
-                     KERNEL_ADDRESS_RESULT_ADDED);
+                     KERNEL_ADDRESS_ADDED);
     assert_true(kernel_reconcile_is_in_desired_state(&reconcile, &want));
-    assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 0);
+    assert_int_equal(kernel_reconcile_compute_changes(&reconcile, NOW, changes, CHANGES_MAX, &next),
+                     0);
 }
 
 int main(void)

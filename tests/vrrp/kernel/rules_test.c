@@ -3,7 +3,7 @@
  * Tests the guard's nftables rules: the full text for one virtual router, then the variations.
  * namespaces_test.py tests them against the kernel.
  */
-#include "vrrp/kernel/guard/rules.h"
+#include "vrrp/kernel/fencing/fencing_rules.h"
 
 #include <linux/if_link.h>
 #include <setjmp.h>
@@ -18,15 +18,17 @@
 #define MS NS_PER_MS
 
 struct fixture {
-    struct kernel_desired wanted;
+    struct kernel_desired_state wanted;
     struct kernel_links links;
 };
 
 static struct kernel_goal goal(const char *name, const char *interface, const char *address,
                                int64_t guard_ns)
 {
-    struct kernel_goal goal = {
-        .vrid = 51, .should_own = true, .address_count = 1, .guard_ns = guard_ns};
+    struct kernel_goal goal = {.vrid = 51,
+                               .should_own_addresses = true,
+                               .address_count = 1,
+                               .fencing_timeout_ns = guard_ns};
 
     memcpy(goal.name, name, strlen(name));
     memcpy(goal.interface, interface, strlen(interface));
@@ -45,7 +47,7 @@ static void fixture_init(struct fixture *fixture, const struct kernel_goal *firs
     struct err err;
 
     *fixture = (struct fixture){0};
-    assert_int_equal(kernel_desired_apply(&fixture->wanted, &wanted, &err), 0);
+    assert_int_equal(kernel_desired_apply_update(&fixture->wanted, &wanted, &err), 0);
     for (size_t i = 0; i < 2; i++)
         assert_int_equal(kernel_link_upsert(&fixture->links, &links[i], 0), 0);
 }
@@ -53,7 +55,7 @@ static void fixture_init(struct fixture *fixture, const struct kernel_goal *firs
 static void fixture_fini(struct fixture *fixture)
 {
     kernel_desired_fini(&fixture->wanted);
-    kernel_link_fini(&fixture->links);
+    kernel_link_free_table(&fixture->links);
 }
 
 static size_t count_occurrences(const char *text, const char *needle)
@@ -121,37 +123,37 @@ static void generates_table_for_one_router(void **state)
         "add element netdev regha guarded_4 { 4 . 10.0.0.100 : goto check_4_51_4 }\n";
     const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 303 * MS);
     int64_t remaining_ms = 120;
-    const struct kernel_guard_grace_period_callback lifetimes = {&remaining_ms, get_remaining_ms};
+    const struct kernel_fencing_grace_period_callback lifetimes = {&remaining_ms, get_remaining_ms};
     struct fixture fixture;
 
     (void)state;
     fixture_init(&fixture, &first_goal, NULL);
-    char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_string_equal(text, table);
     free(text);
-    text = kernel_guard_rules_format_grace_periods(&fixture.wanted, &fixture.links, &lifetimes);
+    text = kernel_fencing_rules_format_grace_periods(&fixture.wanted, &fixture.links, &lifetimes);
     assert_string_equal(text,
                         "add element netdev regha alive_4_51 { 4 timeout 300ms expires 120ms }\n");
     free(text);
     remaining_ms = 0; /* A router that is already fenced stays fenced. */
-    text = kernel_guard_rules_format_grace_periods(&fixture.wanted, &fixture.links, &lifetimes);
+    text = kernel_fencing_rules_format_grace_periods(&fixture.wanted, &fixture.links, &lifetimes);
     assert_string_equal(text, "");
     free(text);
-    text = kernel_guard_rules_format_refresh(&fixture.wanted, &fixture.links);
+    text = kernel_fencing_rules_format_renewal(&fixture.wanted, &fixture.links);
     assert_string_equal(text, "flush set netdev regha guarding\n"
                               "add element netdev regha guarding { 4 timeout 14s }\n");
     free(text);
     struct kernel_nft_element element;
     const uint32_t index = 4;
     assert_int_equal(
-        kernel_guard_rules_build_refresh_elements(&fixture.wanted, &fixture.links, &element), 1);
-    assert_string_equal(element.set, "guarding");
+        kernel_fencing_rules_build_renewal_elements(&fixture.wanted, &fixture.links, &element), 1);
+    assert_string_equal(element.set_name, "guarding");
     assert_int_equal(element.timeout_ms, 14000);
     assert_int_equal(element.key_bytes, sizeof(index));
     assert_memory_equal(element.key, &index, sizeof(index));
     fixture.wanted.address_count = 5100;
     assert_int_equal(
-        kernel_guard_rules_build_refresh_elements(&fixture.wanted, &fixture.links, &element), 1);
+        kernel_fencing_rules_build_renewal_elements(&fixture.wanted, &fixture.links, &element), 1);
     /* With this many addresses, their lifetime is 45 s. */
     assert_int_equal(element.timeout_ms, 70000);
     fixture_fini(&fixture);
@@ -175,9 +177,9 @@ static void omits_table_if_nothing_to_guard(void **state)
             goal("a", rows[i].interface, "10.0.0.100", rows[i].guard_ns);
 
         fixture_init(&fixture, &first_goal, NULL);
-        char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+        char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
         assert_string_equal(text, "");
-        assert_false(kernel_guard_rules_apply_to_router(&fixture.links, &first_goal));
+        assert_false(kernel_fencing_rules_can_cover_router(&fixture.links, &first_goal));
         free(text);
         fixture_fini(&fixture);
     }
@@ -193,7 +195,7 @@ static void shared_address_is_written_once(void **state)
     (void)state;
     other.vrid = 52;
     fixture_init(&fixture, &first_goal, &other);
-    char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_int_equal(count_occurrences(text, "10.0.0.100 : goto check_4_51_4"), 1);
     assert_int_equal(count_occurrences(text, "10.0.0.100"), 1);
     assert_int_equal(count_occurrences(text, "hook egress"), 1);
@@ -210,7 +212,7 @@ static void guards_each_family_separately(void **state)
 
     (void)state;
     fixture_init(&fixture, &ipv4_goal, &ipv6_goal);
-    char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000033 : goto advert_4_51_4 }"));
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "guarded_6 { 4 . fd00::100 : goto check_6_51_4 }"));
@@ -232,7 +234,7 @@ static void guards_each_interface_separately(void **state)
     (void)state;
     fixture_init(&fixture, &eth0_goal, &eth2_goal);
     assert_int_equal(kernel_link_upsert(&fixture.links, &link, 0), 0);
-    char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "adverts { 6 . 0x72000133 : goto advert_6_51_6 }"));
     assert_non_null(
@@ -265,14 +267,14 @@ static void filters_arp_on_other_interfaces(void **state)
         assert_int_equal(kernel_link_upsert(&fixture.links, &links[i], 0), 0);
     kernel_link_mark_has_ipv4(&fixture.links, 6);
     kernel_link_mark_has_ipv4(&fixture.links, 8);
-    char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_int_equal(count_occurrences(text, "hook egress"), 2);
     assert_non_null(strstr(text, "out_6 meta protocol arp meta oif @guarding goto local_arp\n"));
     assert_int_equal(count_occurrences(text, " out_6 "), 2);
     assert_int_equal(count_occurrences(text, "add rule netdev regha local_arp"), 1);
     free(text);
     assert_int_equal(
-        kernel_guard_rules_build_refresh_elements(&fixture.wanted, &fixture.links, elements), 2);
+        kernel_fencing_rules_build_renewal_elements(&fixture.wanted, &fixture.links, elements), 2);
     fixture_fini(&fixture);
 }
 
@@ -290,14 +292,14 @@ static void filters_ingress_of_macvlan_device(void **state)
     (void)state;
     first_goal.virtual_mac = true;
     fixture_init(&fixture, &first_goal, NULL);
-    char *text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     /* The device does not exist yet. */
     assert_int_equal(count_occurrences(text, "hook ingress"), 0);
     free(text);
     assert_true(kernel_vmac_device_format_name(AF_INET6, 51, 4, link.name));
-    kernel_message_virtual_mac(AF_INET6, 51, link.mac);
+    kernel_message_get_virtual_mac(AF_INET6, 51, link.mac);
     assert_int_equal(kernel_link_upsert(&fixture.links, &link, 0), 0);
-    text = kernel_guard_rules_format_table(&fixture.wanted, &fixture.links);
+    text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_int_equal(count_occurrences(text, "in_6 { type filter hook ingress device \"rg6-51-4\""),
                      1);
     assert_non_null(strstr(text, "in_6 meta iif and 0 or 4 @guarding goto check_6_51_4\n"));
@@ -310,19 +312,19 @@ static void table_is_independent_of_active_state(void **state)
 {
     struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
     int64_t remaining_ms = 120;
-    const struct kernel_guard_grace_period_callback lifetimes = {&remaining_ms, get_remaining_ms};
+    const struct kernel_fencing_grace_period_callback lifetimes = {&remaining_ms, get_remaining_ms};
     struct fixture held, idle;
 
     (void)state;
     fixture_init(&held, &first_goal, NULL);
-    first_goal.should_own = false;
+    first_goal.should_own_addresses = false;
     fixture_init(&idle, &first_goal, NULL);
-    char *text = kernel_guard_rules_format_table(&held.wanted, &held.links);
-    char *other = kernel_guard_rules_format_table(&idle.wanted, &idle.links);
+    char *text = kernel_fencing_rules_format_table(&held.wanted, &held.links);
+    char *other = kernel_fencing_rules_format_table(&idle.wanted, &idle.links);
     assert_string_equal(text, other);
     free(text);
     free(other);
-    text = kernel_guard_rules_format_grace_periods(&idle.wanted, &idle.links, &lifetimes);
+    text = kernel_fencing_rules_format_grace_periods(&idle.wanted, &idle.links, &lifetimes);
     assert_string_equal(text, "");
     free(text);
     fixture_fini(&held);

@@ -55,13 +55,13 @@ static struct kernel_link_info make_link(uint32_t index, const char *name)
 static void test_saved_sysctls_survive_round_trip(void **state)
 {
     struct kernel_saved_sysctls *saved = calloc(2, sizeof(*saved)), *loaded = &saved[1];
-    char *text = malloc(KERNEL_SAVED_SYSCTLS_BYTES);
+    char *text = malloc(KERNEL_SAVED_SYSCTLS_FILE_BYTES);
     struct kernel_link_info link;
 
     (void)state;
     assert_non_null(saved);
     assert_non_null(text);
-    for (uint32_t index = 1; index <= KERNEL_SAVED_SYSCTLS_MAX; index++) {
+    for (uint32_t index = 1; index <= KERNEL_SAVED_SYSCTLS_INTERFACES_MAX; index++) {
         link = make_link(UINT32_MAX - index, "abcdefghijklmno");
         assert_true(kernel_saved_sysctls_save(saved, &link));
     }
@@ -71,7 +71,8 @@ static void test_saved_sysctls_survive_round_trip(void **state)
     /* The first record of an interface is kept. */
     assert_true(kernel_saved_sysctls_save(saved, &link));
     assert_string_equal(kernel_saved_sysctls_find(saved, UINT32_MAX - 1)->name, "abcdefghijklmno");
-    assert_true(kernel_saved_sysctls_format(saved, BOOT_ID, text) < KERNEL_SAVED_SYSCTLS_BYTES);
+    assert_true(kernel_saved_sysctls_format(saved, BOOT_ID, text) <
+                KERNEL_SAVED_SYSCTLS_FILE_BYTES);
     assert_true(kernel_saved_sysctls_parse(loaded, BOOT_ID, text));
     assert_memory_equal(saved, loaded, sizeof(*saved));
     assert_false(kernel_saved_sysctls_parse(loaded, "another boot", text));

@@ -18,7 +18,7 @@
 #define NOW           ((struct monotime){1000 * NS_PER_S})
 #define CHANGES_MAX   16
 
-#define NO_CHANGE KERNEL_CHANGE_REMOVE + 1
+#define NO_CHANGE KERNEL_CHANGE_REMOVE_ADDRESS + 1
 
 enum presence {
     ABSENT,
@@ -39,7 +39,7 @@ static inline void observe_address(struct kernel_observed_addresses *observed,
     struct kernel_observed_address entry = {
         .ifindex = presence == TAGGED_ELSEWHERE ? OTHER_IFINDEX : IFINDEX,
         .address = vip,
-        .has_regha_tag =
+        .is_added_by_regha =
             presence == TAGGED || presence == TAGGED_OTHER_PREFIX || presence == TAGGED_ELSEWHERE,
         .last_event_at = seen,
         .valid_lifetime_s = KERNEL_ADDRESS_LIFETIME_S,
@@ -48,14 +48,14 @@ static inline void observe_address(struct kernel_observed_addresses *observed,
     if (presence == TAGGED_OTHER_PREFIX || presence == FOREIGN_OTHER_PREFIX)
         entry.address.prefix_bits = 24;
     if (presence != ABSENT)
-        assert_non_null(kernel_observed_upsert(observed, &entry));
+        assert_non_null(kernel_observed_upsert_address(observed, &entry));
 }
 
 static inline void clear_observed(struct kernel_observed_addresses *observed)
 {
     memset(observed_storage, 0, sizeof(observed_storage));
     *observed = (struct kernel_observed_addresses){0};
-    kernel_observed_rehash(observed, observed_storage, ARRAY_SIZE(observed_storage));
+    kernel_observed_rehash_table(observed, observed_storage, ARRAY_SIZE(observed_storage));
 }
 
 struct scenario {
@@ -68,21 +68,22 @@ struct scenario {
 
 static inline void scenario_init(struct scenario *scenario, bool hold)
 {
-    *scenario = (struct scenario){.want = {.ifindex = IFINDEX, .address = vip, .should_own = hold}};
+    *scenario =
+        (struct scenario){.want = {.ifindex = IFINDEX, .address = vip, .should_be_present = hold}};
     clear_observed(&scenario->observed);
     scenario->reconcile = (struct kernel_reconciler){
         .desired_addresses = &scenario->want,
-        .desired_count = 1,
+        .desired_address_count = 1,
         .observed = &scenario->observed,
-        .has_all_goals = true,
+        .has_complete_desired_state = true,
         .keepalive_deadline = MONOTIME_NEVER,
     };
 }
 
 static inline unsigned next_change(struct scenario *scenario, struct monotime now)
 {
-    return kernel_reconcile_diff(&scenario->reconcile, now, &scenario->change, 1, &scenario->next) >
-                   0
+    return kernel_reconcile_compute_changes(&scenario->reconcile, now, &scenario->change, 1,
+                                            &scenario->next) > 0
                ? scenario->change.kind
                : NO_CHANGE;
 }

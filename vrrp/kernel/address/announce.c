@@ -11,7 +11,7 @@
 
 #include "vrrp/kernel/address/announce_frame.h"
 
-#define BATCH_SIZE 64 /* Ethernet frames per sendmmsg() call. */
+#define FRAMES_PER_BATCH_MAX 64 /* Ethernet frames per sendmmsg() call. */
 /*
  * Minimum delay between two rounds of announcements. With thousands of addresses, each round sends
  * only some of them.
@@ -34,8 +34,8 @@ struct batch {
     struct kernel_state *state;
     struct monotime now;
     struct monotime next_due_at;
-    struct packet packets[BATCH_SIZE];
-    struct mmsghdr messages[BATCH_SIZE];
+    struct packet packets[FRAMES_PER_BATCH_MAX];
+    struct mmsghdr messages[FRAMES_PER_BATCH_MAX];
     size_t count;
 };
 
@@ -56,20 +56,20 @@ void kernel_announce_close(struct kernel_announcer *announcer)
 }
 
 void kernel_announce_restart_for_router(struct kernel_state *state,
-                                        const struct kernel_desired_router *goal,
+                                        const struct kernel_desired_router *router,
                                         struct monotime now)
 {
-    for (size_t i = goal->first_address_index;
-         i < goal->first_address_index + goal->goal.address_count; i++)
-        if (state->desired.addresses[i].should_own &&
+    for (size_t i = router->first_address_index;
+         i < router->first_address_index + router->goal.address_count; i++)
+        if (state->desired.addresses[i].should_be_present &&
             kernel_reconcile_is_in_desired_state(&state->reconciler, &state->desired.addresses[i]))
             kernel_announce_rate_start_schedule(&state->desired.announce_schedules[i],
-                                                goal->goal.announce_repeat_count,
-                                                goal->goal.announce_refresh_ns, now);
+                                                router->goal.announce_repeat_count,
+                                                router->goal.announce_interval_ns, now);
 }
 
-static bool is_on_interface(const struct kernel_state *state, const struct kernel_goal *goal,
-                            const char *interface)
+static bool is_router_on_interface(const struct kernel_state *state, const struct kernel_goal *goal,
+                                   const char *interface)
 {
     const struct kernel_link_entry *link = kernel_link_find_router_device(&state->links, goal);
 
@@ -80,24 +80,24 @@ static bool is_on_interface(const struct kernel_state *state, const struct kerne
 void kernel_announce_restart_on_interface(struct kernel_state *state, const char *interface,
                                           struct monotime now)
 {
-    for (size_t i = 0; i < state->desired.goal_count; i++)
-        if (is_on_interface(state, &state->desired.goals[i].goal, interface))
-            kernel_announce_restart_for_router(state, &state->desired.goals[i], now);
+    for (size_t i = 0; i < state->desired.router_count; i++)
+        if (is_router_on_interface(state, &state->desired.routers[i].goal, interface))
+            kernel_announce_restart_for_router(state, &state->desired.routers[i], now);
 }
 
 /*
  * Addresses that a restarted regha-net finds in the kernel are announced too, because another node
  * may have announced them in the meantime.
  */
-void kernel_announce_restart_requested(struct kernel_state *state, struct monotime now)
+void kernel_announce_restart_requested_schedules(struct kernel_state *state, struct monotime now)
 {
-    for (size_t i = 0; i < state->desired.goal_count; i++) {
-        const struct kernel_desired_router *goal = &state->desired.goals[i];
+    for (size_t i = 0; i < state->desired.router_count; i++) {
+        const struct kernel_desired_router *router = &state->desired.routers[i];
 
-        if (goal->needs_announce ||
-            (goal->goal.address_count > 0 &&
-             !state->desired.announce_schedules[goal->first_address_index].is_running))
-            kernel_announce_restart_for_router(state, goal, now);
+        if (router->needs_announce ||
+            (router->goal.address_count > 0 &&
+             !state->desired.announce_schedules[router->first_address_index].is_running))
+            kernel_announce_restart_for_router(state, router, now);
     }
 }
 
@@ -130,11 +130,11 @@ static void send_batch(struct batch *batch)
                     strerror(error), (unsigned long long)suppressed_count);
 }
 
-static void queue_announcement(struct batch *batch, uint32_t desired_index,
+static void queue_announcement(struct batch *batch, uint32_t address_index,
                                const struct kernel_link_entry *link)
 {
-    const struct kernel_desired *desired = &batch->state->desired;
-    const struct address *address = &desired->addresses[desired_index].address;
+    const struct kernel_desired_state *desired = &batch->state->desired;
+    const struct address *address = &desired->addresses[address_index].address;
     struct packet *packet = &batch->packets[batch->count];
 
     packet->iov.iov_base = packet->bytes;
@@ -148,7 +148,8 @@ static void queue_announcement(struct batch *batch, uint32_t desired_index,
     };
     /* The frame starts with the destination MAC address. */
     memcpy(packet->destination.sll_addr, packet->bytes, KERNEL_MAC_BYTES);
-    packet->sent_counter = &desired->goals[desired->goal_indexes[desired_index]].announcement_count;
+    packet->sent_counter =
+        &desired->routers[desired->router_indexes[address_index]].announcement_count;
     batch->messages[batch->count] = (struct mmsghdr){
         .msg_hdr =
             {
@@ -158,7 +159,7 @@ static void queue_announcement(struct batch *batch, uint32_t desired_index,
                 .msg_iovlen = 1,
             },
     };
-    if (++batch->count == BATCH_SIZE)
+    if (++batch->count == FRAMES_PER_BATCH_MAX)
         send_batch(batch);
 }
 
@@ -167,24 +168,25 @@ static void queue_announcement(struct batch *batch, uint32_t desired_index,
  * parent interface.
  */
 static struct kernel_announce_rate_limits *find_rate_limits(const struct kernel_state *state,
-                                                            uint32_t desired_index,
+                                                            uint32_t address_index,
                                                             struct kernel_link_entry *link)
 {
-    const struct kernel_desired_router *goal =
-        &state->desired.goals[state->desired.goal_indexes[desired_index]];
-    struct kernel_link_entry *parent =
-        goal->goal.virtual_mac ? kernel_link_find_by_index(&state->links, link->link.parent_ifindex)
-                               : NULL;
+    const struct kernel_desired_router *router =
+        &state->desired.routers[state->desired.router_indexes[address_index]];
+    struct kernel_link_entry *parent_link =
+        router->goal.virtual_mac
+            ? kernel_link_find_by_index(&state->links, link->link.parent_ifindex)
+            : NULL;
 
-    return parent != NULL ? &parent->announce_limits : &link->announce_limits;
+    return parent_link != NULL ? &parent_link->announce_limits : &link->announce_limits;
 }
 
-static void announce_if_due(struct batch *batch, uint32_t desired_index)
+static void announce_if_due(struct batch *batch, uint32_t address_index)
 {
     struct kernel_announce_schedule *schedule =
-        &batch->state->desired.announce_schedules[desired_index];
+        &batch->state->desired.announce_schedules[address_index];
     const struct kernel_desired_address *desired_address =
-        &batch->state->desired.addresses[desired_index];
+        &batch->state->desired.addresses[address_index];
     struct kernel_link_entry *link =
         kernel_link_find_by_index(&batch->state->links, desired_address->ifindex);
 
@@ -192,41 +194,41 @@ static void announce_if_due(struct batch *batch, uint32_t desired_index)
     if (link == NULL || !link->link.is_oper_up)
         return;
     struct kernel_announce_rate_limits *limits =
-        find_rate_limits(batch->state, desired_index, link);
+        find_rate_limits(batch->state, address_index, link);
     /*
      * Check that the kernel has the address only if its announcement is due, because this function
      * runs for thousands of addresses per batch.
      */
     const bool is_due = monotime_is_deadline_reached(
         kernel_announce_rate_next_send_time(schedule, limits), batch->now);
-    if (!desired_address->should_own ||
+    if (!desired_address->should_be_present ||
         (is_due &&
          !kernel_reconcile_is_in_desired_state(&batch->state->reconciler, desired_address))) {
         kernel_announce_rate_stop_schedule(schedule);
         return;
     }
     if (kernel_announce_rate_try_send(schedule, limits, batch->now))
-        queue_announcement(batch, desired_index, link);
+        queue_announcement(batch, address_index, link);
     batch->next_due_at =
         monotime_min(batch->next_due_at, kernel_announce_rate_next_send_time(schedule, limits));
 }
 
 static struct monotime send_due_announcements(struct kernel_announcer *announcer,
-                                              struct kernel_state *state, bool is_initial,
-                                              struct monotime now)
+                                              struct kernel_state *state,
+                                              bool is_first_announcement, struct monotime now)
 {
     struct batch batch = {
         .announcer = announcer, .state = state, .now = now, .next_due_at = MONOTIME_NEVER};
 
     for (uint32_t i = 0; i < state->desired.address_count; i++)
         if (state->desired.announce_schedules[i].is_running &&
-            kernel_announce_rate_is_first_pending(&state->desired.announce_schedules[i]) ==
-                is_initial)
+            kernel_announce_rate_is_first_frame_pending(&state->desired.announce_schedules[i]) ==
+                is_first_announcement)
             announce_if_due(&batch, i);
     if (batch.count > 0)
         send_batch(&batch);
-    const struct monotime earliest_next_round =
-        monotime_add(now, is_initial ? INITIAL_ROUND_INTERVAL_NS : REPEAT_ROUND_INTERVAL_NS);
+    const struct monotime earliest_next_round = monotime_add(
+        now, is_first_announcement ? INITIAL_ROUND_INTERVAL_NS : REPEAT_ROUND_INTERVAL_NS);
     return monotime_max(batch.next_due_at, earliest_next_round);
 }
 

@@ -38,7 +38,7 @@ void kernel_announce_close(struct kernel_announcer *announcer);
  * host.
  */
 void kernel_announce_restart_for_router(struct kernel_state *state,
-                                        const struct kernel_desired_router *goal,
+                                        const struct kernel_desired_router *router,
                                         struct monotime now);
 
 /* Restarts the announcement schedules of all virtual routers on an interface. */
@@ -49,7 +49,7 @@ void kernel_announce_restart_on_interface(struct kernel_state *state, const char
  * Restarts the announcement schedules that regha-vrrp requested in its last update, and those of
  * addresses that regha-net adopted after a restart.
  */
-void kernel_announce_restart_requested(struct kernel_state *state, struct monotime now);
+void kernel_announce_restart_requested_schedules(struct kernel_state *state, struct monotime now);
 
 /*
  * Sends the initial announcement of each address that is due for one, but no repeats. Returns when

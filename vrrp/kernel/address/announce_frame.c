@@ -15,8 +15,8 @@ static uint8_t *append_bytes(uint8_t *out, const void *bytes, size_t length_byte
     return out + length_bytes;
 }
 
-static size_t encode_arp(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
-                         uint8_t *frame)
+static size_t encode_gratuitous_arp(const struct address *address,
+                                    const uint8_t mac[KERNEL_MAC_BYTES], uint8_t *frame)
 {
     static const uint8_t broadcast_mac[KERNEL_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     /*
@@ -75,5 +75,5 @@ size_t kernel_announce_frame_encode(const struct address *address,
 {
     if (address->family == AF_INET6)
         return encode_neighbor_advert(address, mac, is_router, frame);
-    return encode_arp(address, mac, frame);
+    return encode_gratuitous_arp(address, mac, frame);
 }

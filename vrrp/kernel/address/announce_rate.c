@@ -4,16 +4,16 @@
 #include "base/macro.h"
 
 /* Returns the time from which the bucket has a token: `ns_per_token` after it was last empty. */
-static struct monotime next_token_time(const struct kernel_announce_token_bucket *bucket,
-                                       int64_t ns_per_token)
+static struct monotime compute_next_token_time(const struct kernel_announce_token_bucket *bucket,
+                                               int64_t ns_per_token)
 {
     return monotime_add(bucket->empty_at, ns_per_token);
 }
 
 static void consume_token(struct kernel_announce_token_bucket *bucket, int64_t ns_per_token,
-                          int64_t burst, struct monotime now)
+                          int64_t bucket_capacity, struct monotime now)
 {
-    const struct monotime earliest_empty_at = monotime_add(now, -burst * ns_per_token);
+    const struct monotime earliest_empty_at = monotime_add(now, -bucket_capacity * ns_per_token);
 
     if (bucket->empty_at.ns < earliest_empty_at.ns)
         bucket->empty_at = earliest_empty_at;
@@ -44,7 +44,7 @@ void kernel_announce_rate_make_due_now(struct kernel_announce_schedule *schedule
         schedule->due_at = (struct monotime){0};
 }
 
-bool kernel_announce_rate_is_first_pending(const struct kernel_announce_schedule *schedule)
+bool kernel_announce_rate_is_first_frame_pending(const struct kernel_announce_schedule *schedule)
 {
     return schedule->is_running && schedule->sent_count == 0;
 }
@@ -53,23 +53,24 @@ bool kernel_announce_rate_is_first_pending(const struct kernel_announce_schedule
  * Returns when the next announcement is due. An announcement that was sent late delays the rest of
  * its burst.
  */
-static struct monotime next_due_time(const struct kernel_announce_schedule *schedule,
-                                     struct monotime now)
+static struct monotime compute_next_due_time(const struct kernel_announce_schedule *schedule,
+                                             struct monotime now)
 {
     const int64_t burst_offsets_ns[] = {0, KERNEL_ANNOUNCE_SECOND_BURST_DELAY_NS,
                                         KERNEL_ANNOUNCE_THIRD_BURST_DELAY_NS};
     const uint32_t burst_index = schedule->sent_count / schedule->frames_per_burst;
-    const struct monotime earliest_next = monotime_add(now, KERNEL_ANNOUNCE_BURST_SPACING_NS);
+    const struct monotime earliest_next_frame_at =
+        monotime_add(now, KERNEL_ANNOUNCE_FRAME_SPACING_NS);
 
     if (burst_index >= ARRAY_SIZE(burst_offsets_ns))
         return schedule->refresh_interval_ns > 0 ? monotime_add(now, schedule->refresh_interval_ns)
                                                  : MONOTIME_NEVER;
     if (schedule->sent_count % schedule->frames_per_burst != 0)
-        return earliest_next;
+        return earliest_next_frame_at;
 
     const struct monotime burst_start =
         monotime_add(schedule->started_at, burst_offsets_ns[burst_index]);
-    return monotime_max(burst_start, earliest_next);
+    return monotime_max(burst_start, earliest_next_frame_at);
 }
 
 bool kernel_announce_rate_try_send(struct kernel_announce_schedule *schedule,
@@ -80,13 +81,13 @@ bool kernel_announce_rate_try_send(struct kernel_announce_schedule *schedule,
         return false;
     if (schedule->sent_count == 0)
         consume_token(&limits->initial_bucket, NS_PER_S / KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S,
-                      KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES, now);
+                      KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES, now);
     else
         consume_token(&limits->repeat_bucket, NS_PER_S / KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S,
-                      KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES, now);
+                      KERNEL_ANNOUNCE_REPEAT_BUCKET_FRAMES, now);
     if (schedule->sent_count < UINT32_MAX)
         schedule->sent_count++;
-    schedule->due_at = next_due_time(schedule, now);
+    schedule->due_at = compute_next_due_time(schedule, now);
     return true;
 }
 
@@ -98,9 +99,10 @@ kernel_announce_rate_next_send_time(const struct kernel_announce_schedule *sched
         return MONOTIME_NEVER;
 
     const struct monotime next_token_at =
-        schedule->sent_count == 0 ? next_token_time(&limits->initial_bucket,
-                                                    NS_PER_S / KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S)
-                                  : next_token_time(&limits->repeat_bucket,
-                                                    NS_PER_S / KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S);
+        schedule->sent_count == 0
+            ? compute_next_token_time(&limits->initial_bucket,
+                                      NS_PER_S / KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S)
+            : compute_next_token_time(&limits->repeat_bucket,
+                                      NS_PER_S / KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S);
     return monotime_max(next_token_at, schedule->due_at);
 }

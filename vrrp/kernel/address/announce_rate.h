@@ -19,7 +19,7 @@
 
 #include "base/monotime.h"
 
-#define KERNEL_ANNOUNCE_BURST_SPACING_NS (20 * NS_PER_MS)
+#define KERNEL_ANNOUNCE_FRAME_SPACING_NS (20 * NS_PER_MS)
 /* Delay from the first burst of gratuitous ARPs or NAs to the second and third. */
 #define KERNEL_ANNOUNCE_SECOND_BURST_DELAY_NS (1 * NS_PER_S)
 #define KERNEL_ANNOUNCE_THIRD_BURST_DELAY_NS  (5 * NS_PER_S)
@@ -28,10 +28,10 @@
  * Rate limits per interface, in Ethernet frames per second, and burst sizes. 20,000 frames per
  * second are 13 Mbit/s.
  */
-#define KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S 20000
-#define KERNEL_ANNOUNCE_INITIAL_BURST_FRAMES 1024
-#define KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S  4000
-#define KERNEL_ANNOUNCE_REPEAT_BURST_FRAMES  256
+#define KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S  20000
+#define KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES 1024
+#define KERNEL_ANNOUNCE_REPEAT_FRAMES_PER_S   4000
+#define KERNEL_ANNOUNCE_REPEAT_BUCKET_FRAMES  256
 
 /* A token bucket with one token per announcement. A zeroed bucket is full. */
 struct kernel_announce_token_bucket {
@@ -73,7 +73,7 @@ void kernel_announce_rate_stop_schedule(struct kernel_announce_schedule *schedul
 /* Requests one extra announcement immediately. An idle schedule stays idle. */
 void kernel_announce_rate_make_due_now(struct kernel_announce_schedule *schedule);
 
-bool kernel_announce_rate_is_first_pending(const struct kernel_announce_schedule *schedule);
+bool kernel_announce_rate_is_first_frame_pending(const struct kernel_announce_schedule *schedule);
 
 /*
  * Returns true, and counts the announcement as sent, if one is allowed now. Otherwise the caller

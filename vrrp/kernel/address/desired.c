@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-void kernel_desired_fini(struct kernel_desired *desired)
+void kernel_desired_fini(struct kernel_desired_state *desired)
 {
-    free(desired->goals);
+    free(desired->routers);
     free(desired->addresses);
     free(desired->announce_schedules);
-    free(desired->goal_indexes);
+    free(desired->router_indexes);
     free(desired->interfaces);
-    *desired = (struct kernel_desired){0};
+    *desired = (struct kernel_desired_state){0};
 }
 
 static bool is_same_router(const struct kernel_goal *a, const struct kernel_goal *b)
@@ -25,8 +25,8 @@ static bool is_same_router(const struct kernel_goal *a, const struct kernel_goal
  * Finds the virtual router with the name and family of `key` among the first `count` entries of
  * `update`.
  */
-static const struct kernel_goal *find_goal(const struct kernel_desired_update *update, size_t count,
-                                           const struct kernel_goal *key)
+static const struct kernel_goal *find_router_in_update(const struct kernel_desired_update *update,
+                                                       size_t count, const struct kernel_goal *key)
 {
     for (size_t i = 0; i < count; i++)
         if (is_same_router(update->goals[i], key))
@@ -38,15 +38,16 @@ static const struct kernel_goal *find_goal(const struct kernel_desired_update *u
  * Finds the existing entry for a virtual router. Index `index_hint` is tried first, because the
  * order rarely changes between updates.
  */
-static struct kernel_desired_router *find_existing_goal(const struct kernel_desired *desired,
-                                                        size_t index_hint,
-                                                        const struct kernel_goal *key)
+static struct kernel_desired_router *
+find_existing_router(const struct kernel_desired_state *desired, size_t index_hint,
+                     const struct kernel_goal *key)
 {
-    if (index_hint < desired->goal_count && is_same_router(&desired->goals[index_hint].goal, key))
-        return &desired->goals[index_hint];
-    for (size_t i = 0; i < desired->goal_count; i++)
-        if (is_same_router(&desired->goals[i].goal, key))
-            return &desired->goals[i];
+    if (index_hint < desired->router_count &&
+        is_same_router(&desired->routers[index_hint].goal, key))
+        return &desired->routers[index_hint];
+    for (size_t i = 0; i < desired->router_count; i++)
+        if (is_same_router(&desired->routers[i].goal, key))
+            return &desired->routers[i];
     return NULL;
 }
 
@@ -76,36 +77,37 @@ static int validate_update(const struct kernel_desired_update *update, struct er
 
         if (r < 0)
             return r;
-        if (find_goal(update, i, update->goals[i]) != NULL)
+        if (find_router_in_update(update, i, update->goals[i]) != NULL)
             return err_set(err, EINVAL, "the goal %s comes twice in one set",
                            update->goals[i]->name);
     }
     return 0;
 }
 
-static int allocate_tables(struct kernel_desired *desired, size_t goal_count, size_t address_count)
+static int allocate_tables(struct kernel_desired_state *desired, size_t router_count,
+                           size_t address_count)
 {
-    *desired = (struct kernel_desired){
+    *desired = (struct kernel_desired_state){
         /*
          * Allocate one extra element, so that an empty table does not get NULL, which would look
          * like a failure.
          */
-        .goals = calloc(goal_count + 1, sizeof(*desired->goals)),
+        .routers = calloc(router_count + 1, sizeof(*desired->routers)),
         .addresses = calloc(address_count + 1, sizeof(*desired->addresses)),
         .announce_schedules = calloc(address_count + 1, sizeof(*desired->announce_schedules)),
-        .goal_indexes = calloc(address_count + 1, sizeof(*desired->goal_indexes)),
-        .interfaces = calloc(goal_count + 1, sizeof(*desired->interfaces)),
+        .router_indexes = calloc(address_count + 1, sizeof(*desired->router_indexes)),
+        .interfaces = calloc(router_count + 1, sizeof(*desired->interfaces)),
     };
-    if (desired->goals != NULL && desired->addresses != NULL &&
-        desired->announce_schedules != NULL && desired->goal_indexes != NULL &&
+    if (desired->routers != NULL && desired->addresses != NULL &&
+        desired->announce_schedules != NULL && desired->router_indexes != NULL &&
         desired->interfaces != NULL)
         return 0;
     kernel_desired_fini(desired);
     return -ENOMEM;
 }
 
-static const struct kernel_desired_interface *find_interface(const struct kernel_desired *desired,
-                                                             const char *name)
+static const struct kernel_desired_interface *
+find_interface(const struct kernel_desired_state *desired, const char *name)
 {
     for (size_t i = 0; i < desired->interface_count; i++)
         if (strcmp(desired->interfaces[i].name, name) == 0)
@@ -113,13 +115,13 @@ static const struct kernel_desired_interface *find_interface(const struct kernel
     return NULL;
 }
 
-static void add_interface(struct kernel_desired *desired, const struct kernel_desired *previous,
-                          const char *name)
+static void add_interface(struct kernel_desired_state *desired,
+                          const struct kernel_desired_state *previous_state, const char *name)
 {
     if (find_interface(desired, name) != NULL)
         return;
 
-    const struct kernel_desired_interface *old_entry = find_interface(previous, name);
+    const struct kernel_desired_interface *old_entry = find_interface(previous_state, name);
     struct kernel_desired_interface *interface = &desired->interfaces[desired->interface_count++];
     if (old_entry != NULL)
         *interface = *old_entry;
@@ -131,75 +133,76 @@ static void add_interface(struct kernel_desired *desired, const struct kernel_de
  * Copies an address's history from the previous desired state, if the address and its interface are
  * unchanged.
  */
-static void inherit_address_history(struct kernel_desired *desired, size_t address_index,
-                                    const struct kernel_desired *previous,
+static void inherit_address_history(struct kernel_desired_state *desired, size_t address_index,
+                                    const struct kernel_desired_state *previous_state,
                                     const struct kernel_desired_router *old_entry)
 {
     struct kernel_desired_address *desired_address = &desired->addresses[address_index];
-    const struct kernel_goal *goal = &desired->goals[desired->goal_indexes[address_index]].goal;
+    const struct kernel_goal *goal = &desired->routers[desired->router_indexes[address_index]].goal;
 
     if (strcmp(old_entry->goal.interface, goal->interface) != 0 ||
         old_entry->goal.virtual_mac != goal->virtual_mac)
         return;
     for (size_t old_index = old_entry->first_address_index;
          old_index < old_entry->first_address_index + old_entry->goal.address_count; old_index++) {
-        const struct kernel_desired_address *old_address = &previous->addresses[old_index];
+        const struct kernel_desired_address *old_address = &previous_state->addresses[old_index];
 
         if (!address_is_same(&old_address->address, &desired_address->address) ||
             old_address->address.prefix_bits != desired_address->address.prefix_bits)
             continue;
         *desired_address = *old_address;
-        desired_address->should_own = goal->should_own;
-        desired->announce_schedules[address_index] = previous->announce_schedules[old_index];
+        desired_address->should_be_present = goal->should_own_addresses;
+        desired->announce_schedules[address_index] = previous_state->announce_schedules[old_index];
     }
 }
 
 static bool has_same_config(const struct kernel_goal *a, const struct kernel_goal *b)
 {
     return strcmp(a->interface, b->interface) == 0 && a->vrid == b->vrid &&
-           a->virtual_mac == b->virtual_mac && a->guard_ns == b->guard_ns &&
+           a->virtual_mac == b->virtual_mac && a->fencing_timeout_ns == b->fencing_timeout_ns &&
            a->address_count == b->address_count &&
            memcmp(a->addresses, b->addresses, a->address_count * sizeof(a->addresses[0])) == 0;
 }
 
-static void add_goal(struct kernel_desired *desired, const struct kernel_desired *previous,
-                     const struct kernel_goal *goal)
+static void add_router(struct kernel_desired_state *desired,
+                       const struct kernel_desired_state *previous_state,
+                       const struct kernel_goal *goal)
 {
     const struct kernel_desired_router *old_entry =
-        find_existing_goal(previous, desired->goal_count, goal);
-    struct kernel_desired_router *new_goal = &desired->goals[desired->goal_count];
+        find_existing_router(previous_state, desired->router_count, goal);
+    struct kernel_desired_router *new_router = &desired->routers[desired->router_count];
 
     if (old_entry != NULL)
-        *new_goal = *old_entry;
+        *new_router = *old_entry;
     if (old_entry == NULL || !has_same_config(&old_entry->goal, goal))
-        desired->generation = previous->generation + 1;
-    new_goal->goal = *goal;
-    new_goal->first_address_index = (uint32_t)desired->address_count;
-    new_goal->needs_announce =
-        old_entry != NULL && old_entry->goal.announce_serial != goal->announce_serial;
+        desired->generation = previous_state->generation + 1;
+    new_router->goal = *goal;
+    new_router->first_address_index = (uint32_t)desired->address_count;
+    new_router->needs_announce = old_entry != NULL && old_entry->goal.announce_request_counter !=
+                                                          goal->announce_request_counter;
     for (size_t i = 0; i < goal->address_count; i++) {
         const size_t address_index = desired->address_count++;
 
-        desired->goal_indexes[address_index] = (uint32_t)desired->goal_count;
+        desired->router_indexes[address_index] = (uint32_t)desired->router_count;
         desired->addresses[address_index] = (struct kernel_desired_address){
-            .address = goal->addresses[i], .should_own = goal->should_own};
+            .address = goal->addresses[i], .should_be_present = goal->should_own_addresses};
         if (old_entry != NULL)
-            inherit_address_history(desired, address_index, previous, old_entry);
+            inherit_address_history(desired, address_index, previous_state, old_entry);
     }
-    desired->goal_count++;
-    add_interface(desired, previous, goal->interface);
+    desired->router_count++;
+    add_interface(desired, previous_state, goal->interface);
 }
 
 /*
  * Whether the update is partial and changes only `should_own` and counters of existing virtual
  * routers. The tables then need not be rebuilt.
  */
-static bool can_update_in_place(const struct kernel_desired *desired,
+static bool can_update_in_place(const struct kernel_desired_state *desired,
                                 const struct kernel_desired_update *update)
 {
     for (size_t i = 0; update->is_partial && i < update->count; i++) {
         const struct kernel_desired_router *old_entry =
-            find_existing_goal(desired, i, update->goals[i]);
+            find_existing_router(desired, i, update->goals[i]);
 
         if (old_entry == NULL || !has_same_config(&old_entry->goal, update->goals[i]))
             return false;
@@ -207,19 +210,21 @@ static bool can_update_in_place(const struct kernel_desired *desired,
     return update->is_partial;
 }
 
-static void update_in_place(struct kernel_desired *desired,
+static void update_in_place(struct kernel_desired_state *desired,
                             const struct kernel_desired_update *update)
 {
-    for (size_t i = 0; i < desired->goal_count; i++)
-        desired->goals[i].needs_announce = false;
+    for (size_t i = 0; i < desired->router_count; i++)
+        desired->routers[i].needs_announce = false;
     for (size_t i = 0; i < update->count; i++) {
         const struct kernel_goal *goal = update->goals[i];
-        struct kernel_desired_router *old_entry = find_existing_goal(desired, i, goal);
+        struct kernel_desired_router *old_entry = find_existing_router(desired, i, goal);
 
-        old_entry->needs_announce = old_entry->goal.announce_serial != goal->announce_serial;
+        old_entry->needs_announce =
+            old_entry->goal.announce_request_counter != goal->announce_request_counter;
         for (size_t j = 0; j < goal->address_count; j++) {
-            desired->addresses[old_entry->first_address_index + j].should_own = goal->should_own;
-            if (old_entry->goal.reannounce_serials[j] != goal->reannounce_serials[j])
+            desired->addresses[old_entry->first_address_index + j].should_be_present =
+                goal->should_own_addresses;
+            if (old_entry->goal.reannounce_counters[j] != goal->reannounce_counters[j])
                 kernel_announce_rate_make_due_now(
                     &desired->announce_schedules[old_entry->first_address_index + j]);
         }
@@ -227,11 +232,11 @@ static void update_in_place(struct kernel_desired *desired,
     }
 }
 
-int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_update *update,
-                         struct err *err)
+int kernel_desired_apply_update(struct kernel_desired_state *desired,
+                                const struct kernel_desired_update *update, struct err *err)
 {
-    struct kernel_desired new_desired;
-    const size_t kept_count = update->is_partial ? desired->goal_count : 0;
+    struct kernel_desired_state new_state;
+    const size_t kept_router_count = update->is_partial ? desired->router_count : 0;
     size_t address_count = update->is_partial ? desired->address_count : 0;
     const int r = validate_update(update, err);
 
@@ -243,22 +248,22 @@ int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_des
     }
     for (size_t i = 0; i < update->count; i++)
         address_count += update->goals[i]->address_count;
-    if (allocate_tables(&new_desired, kept_count + update->count, address_count) < 0)
-        return err_set(err, ENOMEM, "no memory for %zu goals", kept_count + update->count);
-    new_desired.generation = desired->generation;
-    for (size_t i = 0; i < kept_count; i++) {
-        const struct kernel_goal *replacement =
-            find_goal(update, update->count, &desired->goals[i].goal);
-        add_goal(&new_desired, desired,
-                 replacement != NULL ? replacement : &desired->goals[i].goal);
+    if (allocate_tables(&new_state, kept_router_count + update->count, address_count) < 0)
+        return err_set(err, ENOMEM, "no memory for %zu goals", kept_router_count + update->count);
+    new_state.generation = desired->generation;
+    for (size_t i = 0; i < kept_router_count; i++) {
+        const struct kernel_goal *updated_goal =
+            find_router_in_update(update, update->count, &desired->routers[i].goal);
+        add_router(&new_state, desired,
+                   updated_goal != NULL ? updated_goal : &desired->routers[i].goal);
     }
     for (size_t i = 0; i < update->count; i++)
-        if (!update->is_partial || find_existing_goal(desired, i, update->goals[i]) == NULL)
-            add_goal(&new_desired, desired, update->goals[i]);
-    if (new_desired.goal_count != desired->goal_count)
-        new_desired.generation = desired->generation + 1;
+        if (!update->is_partial || find_existing_router(desired, i, update->goals[i]) == NULL)
+            add_router(&new_state, desired, update->goals[i]);
+    if (new_state.router_count != desired->router_count)
+        new_state.generation = desired->generation + 1;
     kernel_desired_fini(desired);
-    *desired = new_desired;
+    *desired = new_state;
     return 0;
 }
 
@@ -275,33 +280,33 @@ static void set_address_interface(struct kernel_desired_address *desired_address
     desired_address->retry_not_before = (struct monotime){0};
 }
 
-void kernel_desired_resolve_devices(struct kernel_desired *desired,
+void kernel_desired_resolve_devices(struct kernel_desired_state *desired,
                                     const struct kernel_links *links)
 {
-    for (size_t i = 0; i < desired->goal_count; i++) {
-        struct kernel_desired_router *goal = &desired->goals[i];
-        const struct kernel_link_entry *link = kernel_link_find_router_device(links, &goal->goal);
+    for (size_t i = 0; i < desired->router_count; i++) {
+        struct kernel_desired_router *router = &desired->routers[i];
+        const struct kernel_link_entry *link = kernel_link_find_router_device(links, &router->goal);
         const uint32_t ifindex = link != NULL ? link->link.ifindex : 0;
 
-        desired->generation += goal->device_ifindex != ifindex;
-        goal->device_ifindex = ifindex;
+        desired->generation += router->device_ifindex != ifindex;
+        router->device_ifindex = ifindex;
         /*
          * A local route can act as a placeholder until the address itself is added. That does not
          * work if arp_ignore is set, as on regha's macvlan devices, because the kernel then answers
          * ARP only for real addresses.
          */
-        const bool allows_placeholder_route = goal->goal.family == AF_INET && link != NULL &&
+        const bool allows_placeholder_route = router->goal.family == AF_INET && link != NULL &&
                                               link->link.sysctls.arp_ignore == 0 &&
-                                              !goal->goal.virtual_mac;
-        assert(goal->first_address_index + goal->goal.address_count <= desired->address_count);
-        for (size_t j = 0; j < goal->goal.address_count; j++) {
+                                              !router->goal.virtual_mac;
+        assert(router->first_address_index + router->goal.address_count <= desired->address_count);
+        for (size_t j = 0; j < router->goal.address_count; j++) {
             struct kernel_desired_address *desired_address =
-                &desired->addresses[goal->first_address_index + j];
+                &desired->addresses[router->first_address_index + j];
 
             desired_address->allows_placeholder_route =
                 allows_placeholder_route && desired_address->address.prefix_bits == 32;
             set_address_interface(desired_address,
-                                  &desired->announce_schedules[goal->first_address_index + j],
+                                  &desired->announce_schedules[router->first_address_index + j],
                                   ifindex);
         }
     }

@@ -23,8 +23,8 @@ struct kernel_desired_router {
     struct monotime device_retry_at;
     bool needs_announce; /* regha-vrrp's last update requested new announcements. */
     uint64_t announcement_count;
-    uint64_t restored_count;
-    uint64_t removed_leftover_count;
+    uint64_t readded_address_count;
+    uint64_t removed_stale_address_count;
     bool has_self_fencing;
     uint64_t fencing_rebuild_count;
     bool is_converged;
@@ -39,13 +39,13 @@ struct kernel_desired_interface {
     struct kernel_link last_sent_status;
 };
 
-struct kernel_desired {
-    struct kernel_desired_router *goals;
-    size_t goal_count;
+struct kernel_desired_state {
+    struct kernel_desired_router *routers;
+    size_t router_count;
     struct kernel_desired_address *addresses;
     struct kernel_announce_schedule
-        *announce_schedules; /* Announcement schedules, parallel to `addresses`. */
-    uint32_t *goal_indexes;  /* For each address, the index of its virtual router in `goals`. */
+        *announce_schedules;  /* Announcement schedules, parallel to `addresses`. */
+    uint32_t *router_indexes; /* For each address, the index of its virtual router in `goals`. */
     size_t address_count;
     struct kernel_desired_interface *interfaces; /* The interfaces that the virtual routers use. */
     size_t interface_count;
@@ -56,7 +56,7 @@ struct kernel_desired {
     uint32_t generation;
 };
 
-void kernel_desired_fini(struct kernel_desired *desired);
+void kernel_desired_fini(struct kernel_desired_state *desired);
 
 struct kernel_desired_update {
     const struct kernel_goal *const *goals;
@@ -68,11 +68,11 @@ struct kernel_desired_update {
  * Replaces the desired state of all virtual routers, or only of those in `update` if it is partial.
  * Returns 0, or -EINVAL or -ENOMEM with nothing changed.
  */
-int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_update *update,
-                         struct err *err);
+int kernel_desired_apply_update(struct kernel_desired_state *desired,
+                                const struct kernel_desired_update *update, struct err *err);
 
 /* Looks up each virtual router's device in the current link table. */
-void kernel_desired_resolve_devices(struct kernel_desired *desired,
+void kernel_desired_resolve_devices(struct kernel_desired_state *desired,
                                     const struct kernel_links *links);
 
 #endif

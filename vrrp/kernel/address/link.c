@@ -8,9 +8,9 @@
 
 #include "vrrp/kernel/vmac/device.h"
 
-#define CAPACITY_MIN 8
+#define LINK_TABLE_CAPACITY_MIN 8
 
-void kernel_link_fini(struct kernel_links *links)
+void kernel_link_free_table(struct kernel_links *links)
 {
     free(links->entries);
     *links = (struct kernel_links){0};
@@ -50,7 +50,8 @@ struct kernel_link_entry *kernel_link_find_router_device(const struct kernel_lin
 static struct kernel_link_entry *append_entry(struct kernel_links *links)
 {
     if (links->count == links->capacity) {
-        const size_t new_capacity = links->capacity == 0 ? CAPACITY_MIN : 2 * links->capacity;
+        const size_t new_capacity =
+            links->capacity == 0 ? LINK_TABLE_CAPACITY_MIN : 2 * links->capacity;
         struct kernel_link_entry *entries =
             reallocarray(links->entries, new_capacity, sizeof(*entries));
 
@@ -73,7 +74,7 @@ int kernel_link_upsert(struct kernel_links *links, const struct kernel_link_info
         entry = append_entry(links);
     if (entry == NULL)
         return -ENOMEM;
-    const bool needs_announce =
+    const bool must_announce_addresses =
         link->is_oper_up &&
         (!entry->link.is_oper_up || entry->link.is_ipv6_router != link->is_ipv6_router ||
          memcmp(entry->link.mac, link->mac, sizeof(link->mac)) != 0);
@@ -84,27 +85,28 @@ int kernel_link_upsert(struct kernel_links *links, const struct kernel_link_info
      */
     entry->has_link_local_route = entry->has_link_local_route && link->is_admin_up &&
                                   entry->dump_generation == dump_generation;
-    links->ipv4_links_generation += entry->had_ipv4 && (strcmp(entry->link.name, link->name) != 0 ||
-                                                        entry->link.uses_arp != link->uses_arp);
+    links->ipv4_link_change_count +=
+        entry->has_ever_had_ipv4 &&
+        (strcmp(entry->link.name, link->name) != 0 || entry->link.uses_arp != link->uses_arp);
     entry->link = *link;
     entry->dump_generation = dump_generation;
     links->change_count++;
-    return needs_announce;
+    return must_announce_addresses;
 }
 
 void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex)
 {
     struct kernel_link_entry *entry = kernel_link_find_by_index(links, ifindex);
 
-    if (entry == NULL || entry->had_ipv4)
+    if (entry == NULL || entry->has_ever_had_ipv4)
         return;
-    entry->had_ipv4 = true;
+    entry->has_ever_had_ipv4 = true;
     links->ipv4_link_count++;
 }
 
-static void remove_at(struct kernel_links *links, size_t position)
+static void remove_link_at_index(struct kernel_links *links, size_t position)
 {
-    links->ipv4_links_generation += links->entries[position].had_ipv4;
+    links->ipv4_link_change_count += links->entries[position].has_ever_had_ipv4;
     links->change_count++;
     links->count--;
     memmove(&links->entries[position], &links->entries[position + 1],
@@ -115,14 +117,14 @@ void kernel_link_remove(struct kernel_links *links, uint32_t ifindex)
 {
     for (size_t i = 0; i < links->count; i++)
         if (links->entries[i].link.ifindex == ifindex)
-            remove_at(links, i--);
+            remove_link_at_index(links, i--);
 }
 
 void kernel_link_remove_missing(struct kernel_links *links, uint32_t dump_generation)
 {
     for (size_t i = 0; i < links->count; i++)
         if (links->entries[i].dump_generation != dump_generation)
-            remove_at(links, i--);
+            remove_link_at_index(links, i--);
 }
 
 static bool is_link_local(const struct address *address)
@@ -137,7 +139,7 @@ static bool is_link_local(const struct address *address)
 static bool is_better_advert_source(const struct kernel_observed_address *entry,
                                     const struct kernel_observed_address *best_entry)
 {
-    if (!entry->is_usable_source || entry->scope >= RT_SCOPE_HOST)
+    if (!entry->is_usable_as_source || entry->scope >= RT_SCOPE_HOST)
         return false;
     if (entry->address.family == AF_INET6 && !is_link_local(&entry->address))
         return false;
@@ -147,9 +149,9 @@ static bool is_better_advert_source(const struct kernel_observed_address *entry,
 }
 
 struct kernel_link kernel_link_build_status(const struct kernel_links *links, const char *name,
-                                            const struct kernel_reconciler *reconcile)
+                                            const struct kernel_reconciler *reconciler)
 {
-    const struct kernel_observed_addresses *observed = reconcile->observed;
+    const struct kernel_observed_addresses *observed = reconciler->observed;
     const struct kernel_link_entry *link_entry = kernel_link_find(links, name);
     const struct kernel_observed_address *best_ipv4 = NULL, *best_ipv6 = NULL;
     struct kernel_link link;
@@ -159,14 +161,14 @@ struct kernel_link kernel_link_build_status(const struct kernel_links *links, co
     memcpy(link.interface, name, strnlen(name, sizeof(link.interface) - 1));
     if (link_entry == NULL)
         return link;
-    for (size_t i = 0; i < observed->size; i++) {
+    for (size_t i = 0; i < observed->slot_count; i++) {
         const struct kernel_observed_address *entry = &observed->entries[i];
         const struct kernel_observed_address **best_entry =
             entry->address.family == AF_INET6 ? &best_ipv6 : &best_ipv4;
 
         if (entry->ifindex == link_entry->link.ifindex &&
             is_better_advert_source(entry, *best_entry) &&
-            !kernel_reconcile_is_virtual_address(reconcile, entry))
+            !kernel_reconcile_is_virtual_address(reconciler, entry))
             *best_entry = entry;
     }
     link.ifindex = link_entry->link.ifindex;

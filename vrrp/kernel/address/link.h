@@ -14,7 +14,7 @@
 struct kernel_link_entry {
     struct kernel_link_info link;
     uint32_t dump_generation; /* Generation of the last netlink dump that contained this link. */
-    bool had_ipv4;            /* The link has or once had a non-virtual IPv4 address. */
+    bool has_ever_had_ipv4;   /* The link has or once had a non-virtual IPv4 address. */
     /* The IPv6 link-local route has been added since the link came up. */
     bool has_link_local_route;
     /* Announcement rate limits; they also apply to regha's macvlan devices on this interface. */
@@ -31,11 +31,11 @@ struct kernel_links {
      * Incremented when an interface that has or had an IPv4 address is removed or renamed, or
      * starts or stops using ARP. The self-fencing rules must then be regenerated.
      */
-    uint32_t ipv4_links_generation;
+    uint32_t ipv4_link_change_count;
     uint32_t ipv4_link_count; /* Number of links for which `had_ipv4` was ever set. */
 };
 
-void kernel_link_fini(struct kernel_links *links);
+void kernel_link_free_table(struct kernel_links *links);
 
 /*
  * Inserts or replaces a link. Entries may move in memory but keep their order. Returns 1 if
@@ -67,6 +67,6 @@ struct kernel_link_entry *kernel_link_find_router_device(const struct kernel_lin
  * non-virtual address of each family.
  */
 struct kernel_link kernel_link_build_status(const struct kernel_links *links, const char *name,
-                                            const struct kernel_reconciler *reconcile);
+                                            const struct kernel_reconciler *reconciler);
 
 #endif

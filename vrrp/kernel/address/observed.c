@@ -20,7 +20,7 @@ static size_t hash_address(uint32_t ifindex, const struct address *address)
 static size_t initial_hash_slot(const struct kernel_observed_addresses *observed,
                                 const struct kernel_observed_address *entry)
 {
-    return hash_address(entry->ifindex, &entry->address) & (observed->size - 1);
+    return hash_address(entry->ifindex, &entry->address) & (observed->slot_count - 1);
 }
 
 static bool matches_ignoring_prefix(const struct kernel_observed_address *entry, uint32_t ifindex,
@@ -35,74 +35,76 @@ static struct kernel_observed_address *insert_entry(struct kernel_observed_addre
     size_t slot = initial_hash_slot(observed, entry);
 
     while (observed->entries[slot].ifindex != 0)
-        slot = (slot + 1) & (observed->size - 1);
+        slot = (slot + 1) & (observed->slot_count - 1);
     observed->entries[slot] = *entry;
     observed->count++;
     return &observed->entries[slot];
 }
 
-void kernel_observed_rehash(struct kernel_observed_addresses *observed,
-                            struct kernel_observed_address *entries, size_t size)
+void kernel_observed_rehash_table(struct kernel_observed_addresses *observed,
+                                  struct kernel_observed_address *entries, size_t slot_count)
 {
     struct kernel_observed_addresses new_table = {
         .entries = entries,
-        .size = size,
+        .slot_count = slot_count,
         .next_insertion_order = observed->next_insertion_order,
     };
 
-    for (size_t i = 0; i < observed->size; i++)
+    for (size_t i = 0; i < observed->slot_count; i++)
         if (observed->entries[i].ifindex != 0)
             insert_entry(&new_table, &observed->entries[i]);
     *observed = new_table;
 }
 
-bool kernel_observed_is_full(const struct kernel_observed_addresses *observed)
+bool kernel_observed_is_table_full(const struct kernel_observed_addresses *observed)
 {
-    return observed->count + 1 > observed->size / 4 * 3;
+    return observed->count + 1 > observed->slot_count / 4 * 3;
 }
 
-struct kernel_observed_address *kernel_observed_next(struct kernel_observed_addresses *observed,
-                                                     uint32_t ifindex,
-                                                     const struct address *address,
-                                                     const struct kernel_observed_address *previous)
+struct kernel_observed_address *
+kernel_observed_find_next_address(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                                  const struct address *address,
+                                  const struct kernel_observed_address *previous_entry)
 {
-    if (observed->size == 0 || ifindex == 0)
+    if (observed->slot_count == 0 || ifindex == 0)
         return NULL;
 
-    const size_t mask = observed->size - 1;
-    size_t slot = previous != NULL ? (size_t)(previous - observed->entries + 1) & mask
-                                   : hash_address(ifindex, address) & mask;
-    for (; observed->entries[slot].ifindex != 0; slot = (slot + 1) & mask)
+    const size_t slot_mask = observed->slot_count - 1;
+    size_t slot = previous_entry != NULL
+                      ? (size_t)(previous_entry - observed->entries + 1) & slot_mask
+                      : hash_address(ifindex, address) & slot_mask;
+    for (; observed->entries[slot].ifindex != 0; slot = (slot + 1) & slot_mask)
         if (matches_ignoring_prefix(&observed->entries[slot], ifindex, address))
             return &observed->entries[slot];
     return NULL;
 }
 
-struct kernel_observed_address *kernel_observed_find(struct kernel_observed_addresses *observed,
-                                                     uint32_t ifindex,
-                                                     const struct address *address)
+struct kernel_observed_address *
+kernel_observed_find_address(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                             const struct address *address)
 {
     struct kernel_observed_address *entry = NULL;
 
     do
-        entry = kernel_observed_next(observed, ifindex, address, entry);
+        entry = kernel_observed_find_next_address(observed, ifindex, address, entry);
     while (entry != NULL && entry->address.prefix_bits != address->prefix_bits);
     return entry;
 }
 
-struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_addresses *observed,
-                                                       const struct kernel_observed_address *entry)
+struct kernel_observed_address *
+kernel_observed_upsert_address(struct kernel_observed_addresses *observed,
+                               const struct kernel_observed_address *entry)
 {
     struct kernel_observed_address *old_entry =
-        kernel_observed_find(observed, entry->ifindex, &entry->address);
+        kernel_observed_find_address(observed, entry->ifindex, &entry->address);
 
-    if (old_entry == NULL && kernel_observed_is_full(observed))
+    if (old_entry == NULL && kernel_observed_is_table_full(observed))
         return NULL;
     struct kernel_observed_address new_entry = *entry;
     new_entry.insertion_order =
         old_entry != NULL ? old_entry->insertion_order : observed->next_insertion_order++;
-    new_entry.reconcile_mark = old_entry != NULL ? old_entry->reconcile_mark : 0;
-    new_entry.desired_index = old_entry != NULL ? old_entry->desired_index : 0;
+    new_entry.desired_presence_stamp = old_entry != NULL ? old_entry->desired_presence_stamp : 0;
+    new_entry.desired_address_index = old_entry != NULL ? old_entry->desired_address_index : 0;
     if (old_entry == NULL)
         return insert_entry(observed, &new_entry);
     *old_entry = new_entry;
@@ -113,14 +115,15 @@ struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_ad
  * Removes the entry in `gap_slot` by backward-shift deletion: later entries move into the gap, so
  * that linear probing still finds them.
  */
-static void remove_at(struct kernel_observed_addresses *observed, size_t gap_slot)
+static void remove_entry_at_slot(struct kernel_observed_addresses *observed, size_t gap_slot)
 {
-    const size_t mask = observed->size - 1;
+    const size_t slot_mask = observed->slot_count - 1;
 
-    for (size_t i = (gap_slot + 1) & mask; observed->entries[i].ifindex != 0; i = (i + 1) & mask) {
+    for (size_t i = (gap_slot + 1) & slot_mask; observed->entries[i].ifindex != 0;
+         i = (i + 1) & slot_mask) {
         const size_t probe_distance =
-            (i - initial_hash_slot(observed, &observed->entries[i])) & mask;
-        const size_t distance_from_gap = (i - gap_slot) & mask;
+            (i - initial_hash_slot(observed, &observed->entries[i])) & slot_mask;
+        const size_t distance_from_gap = (i - gap_slot) & slot_mask;
 
         if (probe_distance >= distance_from_gap) {
             observed->entries[gap_slot] = observed->entries[i];
@@ -131,17 +134,18 @@ static void remove_at(struct kernel_observed_addresses *observed, size_t gap_slo
     observed->count--;
 }
 
-void kernel_observed_remove(struct kernel_observed_addresses *observed, uint32_t ifindex,
-                            const struct address *address)
+void kernel_observed_remove_address(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                                    const struct address *address)
 {
-    const struct kernel_observed_address *entry = kernel_observed_find(observed, ifindex, address);
+    const struct kernel_observed_address *entry =
+        kernel_observed_find_address(observed, ifindex, address);
 
     if (entry != NULL)
-        remove_at(observed, (size_t)(entry - observed->entries));
+        remove_entry_at_slot(observed, (size_t)(entry - observed->entries));
 }
 
-static bool should_remove(const struct kernel_observed_address *entry, uint32_t dump_generation,
-                          uint32_t ifindex)
+static bool should_remove_entry(const struct kernel_observed_address *entry,
+                                uint32_t dump_generation, uint32_t ifindex)
 {
     if (entry->ifindex == 0)
         return false;
@@ -153,8 +157,8 @@ static bool should_remove(const struct kernel_observed_address *entry, uint32_t 
  * Removes the entries selected by should_remove(). Each slot is checked repeatedly, because a
  * removal may move another entry into it.
  */
-static void remove_matching(struct kernel_observed_addresses *observed, uint32_t dump_generation,
-                            uint32_t ifindex)
+static void remove_matching_entries(struct kernel_observed_addresses *observed,
+                                    uint32_t dump_generation, uint32_t ifindex)
 {
     bool removed_any = true;
 
@@ -164,31 +168,32 @@ static void remove_matching(struct kernel_observed_addresses *observed, uint32_t
      */
     while (removed_any) {
         removed_any = false;
-        for (size_t i = 0; i < observed->size; i++)
-            while (should_remove(&observed->entries[i], dump_generation, ifindex)) {
-                remove_at(observed, i);
+        for (size_t i = 0; i < observed->slot_count; i++)
+            while (should_remove_entry(&observed->entries[i], dump_generation, ifindex)) {
+                remove_entry_at_slot(observed, i);
                 removed_any = true;
             }
     }
 }
 
-void kernel_observed_remove_missing(struct kernel_observed_addresses *observed,
-                                    uint32_t dump_generation)
+void kernel_observed_remove_missing_from_dump(struct kernel_observed_addresses *observed,
+                                              uint32_t dump_generation)
 {
-    remove_matching(observed, dump_generation, 0);
+    remove_matching_entries(observed, dump_generation, 0);
 }
 
-void kernel_observed_remove_link(struct kernel_observed_addresses *observed, uint32_t ifindex)
+void kernel_observed_remove_link_addresses(struct kernel_observed_addresses *observed,
+                                           uint32_t ifindex)
 {
     if (ifindex != 0)
-        remove_matching(observed, 0, ifindex);
+        remove_matching_entries(observed, 0, ifindex);
 }
 
 size_t kernel_observed_count_added_by_regha(const struct kernel_observed_addresses *observed)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < observed->size; i++)
-        count += observed->entries[i].ifindex != 0 && observed->entries[i].has_regha_tag;
+    for (size_t i = 0; i < observed->slot_count; i++)
+        count += observed->entries[i].ifindex != 0 && observed->entries[i].is_added_by_regha;
     return count;
 }

@@ -24,8 +24,8 @@ struct kernel_observed_address {
      * Regha added this address, as shown by the metric or protocol number that regha sets on its
      * addresses.
      */
-    bool has_regha_tag;
-    bool is_usable_source; /* Usable as a source address: neither tentative nor a duplicate. */
+    bool is_added_by_regha;
+    bool is_usable_as_source; /* Usable as a source address: neither tentative nor a duplicate. */
     /*
      * The address is not on the interface yet. A local route, which is faster to add, makes the
      * host accept its traffic until then.
@@ -41,50 +41,52 @@ struct kernel_observed_address {
      * Set by kernel_reconcile_diff() if the address belongs to a virtual router; encodes whether
      * this host should have it.
      */
-    uint32_t reconcile_mark;
-    uint32_t desired_index; /* Index of the matching desired address. */
+    uint32_t desired_presence_stamp;
+    uint32_t desired_address_index; /* Index of the matching desired address. */
 };
 
 struct kernel_observed_addresses {
     struct kernel_observed_address *entries;
-    size_t size; /* Number of slots: a power of two, or 0. */
+    size_t slot_count; /* Number of slots: a power of two, or 0. */
     size_t count;
     uint32_t next_insertion_order;
 };
 
 /* Rehashes into `entries`, an array of `size` zeroed entries; `size` must be a power of two. */
-void kernel_observed_rehash(struct kernel_observed_addresses *observed,
-                            struct kernel_observed_address *entries, size_t size);
+void kernel_observed_rehash_table(struct kernel_observed_addresses *observed,
+                                  struct kernel_observed_address *entries, size_t slot_count);
 
 /*
  * Whether the hash table must grow: one more entry would fill more than three quarters of it, which
  * makes lookups slow.
  */
-bool kernel_observed_is_full(const struct kernel_observed_addresses *observed);
+bool kernel_observed_is_table_full(const struct kernel_observed_addresses *observed);
 
 /* Returns the entry with this interface, address and prefix length, or NULL. */
-struct kernel_observed_address *kernel_observed_find(struct kernel_observed_addresses *observed,
-                                                     uint32_t ifindex,
-                                                     const struct address *address);
+struct kernel_observed_address *
+kernel_observed_find_address(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                             const struct address *address);
 
 /*
  * Iterates over the entries for `address` on this interface, with any prefix length. Pass NULL as
  * `previous` to get the first. Returns NULL after the last.
  */
 struct kernel_observed_address *
-kernel_observed_next(struct kernel_observed_addresses *observed, uint32_t ifindex,
-                     const struct address *address, const struct kernel_observed_address *previous);
+kernel_observed_find_next_address(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                                  const struct address *address,
+                                  const struct kernel_observed_address *previous_entry);
 
 /*
  * Inserts or replaces an entry; a replaced entry keeps its `insertion_order`. Returns NULL if the
  * table is full.
  */
-struct kernel_observed_address *kernel_observed_upsert(struct kernel_observed_addresses *observed,
-                                                       const struct kernel_observed_address *entry);
+struct kernel_observed_address *
+kernel_observed_upsert_address(struct kernel_observed_addresses *observed,
+                               const struct kernel_observed_address *entry);
 
 /* Removes an entry. Other entries may move, which invalidates pointers to them. */
-void kernel_observed_remove(struct kernel_observed_addresses *observed, uint32_t ifindex,
-                            const struct address *address);
+void kernel_observed_remove_address(struct kernel_observed_addresses *observed, uint32_t ifindex,
+                                    const struct address *address);
 
 size_t kernel_observed_count_added_by_regha(const struct kernel_observed_addresses *observed);
 
@@ -92,10 +94,11 @@ size_t kernel_observed_count_added_by_regha(const struct kernel_observed_address
  * Removes all addresses that were missing from the netlink dump with this generation. Entries that
  * so far exist only as a local route are kept, because address dumps never contain routes.
  */
-void kernel_observed_remove_missing(struct kernel_observed_addresses *observed,
-                                    uint32_t dump_generation);
+void kernel_observed_remove_missing_from_dump(struct kernel_observed_addresses *observed,
+                                              uint32_t dump_generation);
 
 /* Removes all addresses of a deleted interface. */
-void kernel_observed_remove_link(struct kernel_observed_addresses *observed, uint32_t ifindex);
+void kernel_observed_remove_link_addresses(struct kernel_observed_addresses *observed,
+                                           uint32_t ifindex);
 
 #endif

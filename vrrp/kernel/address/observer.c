@@ -27,7 +27,7 @@
  */
 #define RECEIVE_BUFFER_BYTES (8 * 1024 * 1024)
 #define DUMP_RETRY_DELAY_NS  (50 * NS_PER_MS)
-#define DUMP_ATTEMPTS        3
+#define DUMP_ATTEMPTS_MAX    3
 
 struct kernel_observer {
     struct kernel_observer_params params;
@@ -40,7 +40,7 @@ struct kernel_observer {
 };
 
 /* State of a link or address dump in progress. */
-struct dump {
+struct netlink_dump {
     struct kernel_observer *observer;
     bool is_done;
     bool was_interrupted; /* The data changed during the dump. */
@@ -50,34 +50,36 @@ struct dump {
 /* Reads the IPv6 `forwarding` sysctl, which every link event carries. */
 static bool read_ipv6_forwarding(struct nlattr *af_spec_attr)
 {
-    struct nlattr *attrs[AF_INET6 + 1], *ipv6[IFLA_INET6_CONF + 1];
-    const size_t bytes = (DEVCONF_FORWARDING + 1) * sizeof(int32_t);
-    int32_t values[DEVCONF_FORWARDING + 1];
+    struct nlattr *attrs[AF_INET6 + 1], *ipv6_attrs[IFLA_INET6_CONF + 1];
+    const size_t needed_bytes = (DEVCONF_FORWARDING + 1) * sizeof(int32_t);
+    int32_t sysctl_values[DEVCONF_FORWARDING + 1];
 
     if (af_spec_attr == NULL || nla_parse_nested(attrs, AF_INET6, af_spec_attr, NULL) < 0 ||
         attrs[AF_INET6] == NULL ||
-        nla_parse_nested(ipv6, IFLA_INET6_CONF, attrs[AF_INET6], NULL) < 0 ||
-        ipv6[IFLA_INET6_CONF] == NULL || nla_len(ipv6[IFLA_INET6_CONF]) < (int)bytes)
+        nla_parse_nested(ipv6_attrs, IFLA_INET6_CONF, attrs[AF_INET6], NULL) < 0 ||
+        ipv6_attrs[IFLA_INET6_CONF] == NULL ||
+        nla_len(ipv6_attrs[IFLA_INET6_CONF]) < (int)needed_bytes)
         return false;
-    memcpy(values, nla_data(ipv6[IFLA_INET6_CONF]), bytes);
-    return values[DEVCONF_FORWARDING] != 0;
+    memcpy(sysctl_values, nla_data(ipv6_attrs[IFLA_INET6_CONF]), needed_bytes);
+    return sysctl_values[DEVCONF_FORWARDING] != 0;
 }
 
 /* The kernel sends the IPv4 sysctls as an array ordered by their numbers, starting at 1. */
 static void read_sysctls(struct nlattr *af_spec_attr, struct kernel_link_sysctls *sysctls)
 {
-    struct nlattr *attrs[AF_INET6 + 1], *ipv4[IFLA_INET_CONF + 1];
-    uint32_t values[IPV4_DEVCONF_ARP_IGNORE];
+    struct nlattr *attrs[AF_INET6 + 1], *ipv4_attrs[IFLA_INET_CONF + 1];
+    uint32_t sysctl_values[IPV4_DEVCONF_ARP_IGNORE];
 
     if (af_spec_attr == NULL || nla_parse_nested(attrs, AF_INET6, af_spec_attr, NULL) < 0 ||
         attrs[AF_INET] == NULL ||
-        nla_parse_nested(ipv4, IFLA_INET_CONF, attrs[AF_INET], NULL) < 0 ||
-        ipv4[IFLA_INET_CONF] == NULL || nla_len(ipv4[IFLA_INET_CONF]) < (int)sizeof(values))
+        nla_parse_nested(ipv4_attrs, IFLA_INET_CONF, attrs[AF_INET], NULL) < 0 ||
+        ipv4_attrs[IFLA_INET_CONF] == NULL ||
+        nla_len(ipv4_attrs[IFLA_INET_CONF]) < (int)sizeof(sysctl_values))
         return;
-    memcpy(values, nla_data(ipv4[IFLA_INET_CONF]), sizeof(values));
-    sysctls->arp_ignore = values[IPV4_DEVCONF_ARP_IGNORE - 1];
-    sysctls->arp_announce = values[IPV4_DEVCONF_ARP_ANNOUNCE - 1];
-    sysctls->rp_filter = values[IPV4_DEVCONF_RP_FILTER - 1];
+    memcpy(sysctl_values, nla_data(ipv4_attrs[IFLA_INET_CONF]), sizeof(sysctl_values));
+    sysctls->arp_ignore = sysctl_values[IPV4_DEVCONF_ARP_IGNORE - 1];
+    sysctls->arp_announce = sysctl_values[IPV4_DEVCONF_ARP_ANNOUNCE - 1];
+    sysctls->rp_filter = sysctl_values[IPV4_DEVCONF_RP_FILTER - 1];
 }
 
 static uint32_t read_macvlan_mode(struct nlattr *link_info_attr)
@@ -108,12 +110,12 @@ static void handle_forwarding_change(struct kernel_observer *observer, struct nl
         nla_len(attributes[NETCONFA_IFINDEX]) < (int)sizeof(int32_t) ||
         nla_len(attributes[NETCONFA_FORWARDING]) < (int)sizeof(int32_t))
         return;
-    observer->params.on_forwarding_change(observer->params.owner,
-                                          nla_get_u32(attributes[NETCONFA_IFINDEX]),
-                                          nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
+    observer->params.on_ipv6_forwarding_change(observer->params.owner,
+                                               nla_get_u32(attributes[NETCONFA_IFINDEX]),
+                                               nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
 }
 
-static void handle_link(struct kernel_observer *observer, struct nlmsghdr *message)
+static void handle_link_message(struct kernel_observer *observer, struct nlmsghdr *message)
 {
     struct nlattr *attributes[IFLA_AF_SPEC + 1];
     struct kernel_link_info link = {0};
@@ -140,7 +142,8 @@ static void handle_link(struct kernel_observer *observer, struct nlmsghdr *messa
     link.macvlan_mode = read_macvlan_mode(attributes[IFLA_LINKINFO]);
     read_sysctls(attributes[IFLA_AF_SPEC], &link.sysctls);
     link.is_ipv6_router = read_ipv6_forwarding(attributes[IFLA_AF_SPEC]);
-    observer->params.on_link(observer->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
+    observer->params.on_link_change(observer->params.owner, &link,
+                                    message->nlmsg_type == RTM_DELLINK);
 }
 
 /* IFA_LOCAL is this host's address; an IPv6 address without a peer has only IFA_ADDRESS. */
@@ -155,17 +158,18 @@ static bool read_address(struct nlattr *const attributes[], struct address *addr
     return true;
 }
 
-static bool has_regha_tag(struct nlattr *const attributes[IFA_PROTO + 1])
+static bool is_added_by_regha(struct nlattr *const attributes[IFA_PROTO + 1])
 {
-    const struct nlattr *priority = attributes[IFA_RT_PRIORITY], *protocol = attributes[IFA_PROTO];
+    const struct nlattr *metric_attr = attributes[IFA_RT_PRIORITY],
+                        *protocol_attr = attributes[IFA_PROTO];
 
-    return (priority != NULL && nla_len(priority) >= (int)sizeof(uint32_t) &&
-            nla_get_u32(priority) == KERNEL_ADDRESS_TAG_METRIC) ||
-           (protocol != NULL && nla_len(protocol) >= 1 &&
-            nla_get_u8(protocol) == KERNEL_ADDRESS_TAG_PROTOCOL);
+    return (metric_attr != NULL && nla_len(metric_attr) >= (int)sizeof(uint32_t) &&
+            nla_get_u32(metric_attr) == KERNEL_ADDRESS_TAG_METRIC) ||
+           (protocol_attr != NULL && nla_len(protocol_attr) >= 1 &&
+            nla_get_u8(protocol_attr) == KERNEL_ADDRESS_TAG_PROTOCOL);
 }
 
-static void handle_address(struct kernel_observer *observer, struct nlmsghdr *message)
+static void handle_address_message(struct kernel_observer *observer, struct nlmsghdr *message)
 {
     struct nlattr *attributes[IFA_PROTO + 1];
     struct kernel_observed_address entry = {.last_event_at = observer->now};
@@ -180,17 +184,18 @@ static void handle_address(struct kernel_observer *observer, struct nlmsghdr *me
     entry.address.family = header->ifa_family;
     entry.address.prefix_bits = header->ifa_prefixlen;
     entry.scope = header->ifa_scope;
-    entry.is_usable_source = (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
+    entry.is_usable_as_source = (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
     entry.valid_lifetime_s = UINT32_MAX;
     if (attributes[IFA_CACHEINFO] != NULL &&
         nla_len(attributes[IFA_CACHEINFO]) >= (int)sizeof(struct ifa_cacheinfo))
         entry.valid_lifetime_s =
             ((const struct ifa_cacheinfo *)nla_data(attributes[IFA_CACHEINFO]))->ifa_valid;
-    entry.has_regha_tag = has_regha_tag(attributes);
+    entry.is_added_by_regha = is_added_by_regha(attributes);
     if (entry.ifindex == 0 || (header->ifa_family != AF_INET && header->ifa_family != AF_INET6) ||
         !read_address(attributes, &entry.address))
         return;
-    observer->params.on_address(observer->params.owner, &entry, message->nlmsg_type == RTM_DELADDR);
+    observer->params.on_address_change(observer->params.owner, &entry,
+                                       message->nlmsg_type == RTM_DELADDR);
 }
 
 static void handle_event(void *owner, struct nlmsghdr *message)
@@ -198,11 +203,11 @@ static void handle_event(void *owner, struct nlmsghdr *message)
     switch (message->nlmsg_type) {
     case RTM_NEWLINK:
     case RTM_DELLINK:
-        handle_link(owner, message);
+        handle_link_message(owner, message);
         break;
     case RTM_NEWADDR:
     case RTM_DELADDR:
-        handle_address(owner, message);
+        handle_address_message(owner, message);
         break;
     case RTM_NEWNETCONF:
         handle_forwarding_change(owner, message);
@@ -212,16 +217,16 @@ static void handle_event(void *owner, struct nlmsghdr *message)
 
 static void handle_dump_message(void *owner, struct nlmsghdr *message)
 {
-    struct dump *dump = owner;
+    struct netlink_dump *netlink_dump = owner;
 
-    dump->was_interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
+    netlink_dump->was_interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
     if (message->nlmsg_type == NLMSG_DONE) {
-        dump->is_done = true;
+        netlink_dump->is_done = true;
     } else if (message->nlmsg_type == NLMSG_ERROR) {
-        dump->is_done = true;
-        dump->error = -EIO;
+        netlink_dump->is_done = true;
+        netlink_dump->error = -EIO;
     } else {
-        handle_event(dump->observer, message);
+        handle_event(netlink_dump->observer, message);
     }
 }
 
@@ -255,7 +260,7 @@ static int request_dump(struct nl_sock *socket, int type)
  */
 static int read_dump(struct kernel_observer *observer, int type)
 {
-    struct dump dump = {.observer = observer};
+    struct netlink_dump netlink_dump = {.observer = observer};
     struct err err;
     struct nl_sock *socket =
         kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, &err);
@@ -263,12 +268,12 @@ static int read_dump(struct kernel_observer *observer, int type)
     if (socket == NULL)
         return -EIO;
     int r = request_dump(socket, type);
-    while (r >= 0 && !dump.is_done)
-        r = kernel_netlink_receive(socket, handle_dump_message, &dump);
+    while (r >= 0 && !netlink_dump.is_done)
+        r = kernel_netlink_receive(socket, handle_dump_message, &netlink_dump);
     kernel_netlink_close(socket);
     if (r < 0)
         return r;
-    return dump.was_interrupted ? -EINTR : dump.error;
+    return netlink_dump.was_interrupted ? -EINTR : netlink_dump.error;
 }
 
 static int read_links_and_addresses(struct kernel_observer *observer)
@@ -289,7 +294,7 @@ void kernel_observer_resync(struct kernel_observer *observer, struct monotime no
     int r = -EINTR;
 
     observer->now = now;
-    for (int attempt = 0; attempt < DUMP_ATTEMPTS && r == -EINTR; attempt++)
+    for (int attempt = 0; attempt < DUMP_ATTEMPTS_MAX && r == -EINTR; attempt++)
         r = read_links_and_addresses(observer);
     if (r == 0)
         return;

@@ -49,10 +49,11 @@ struct kernel_observer;
 
 struct kernel_observer_params {
     void *owner;
-    void (*on_link)(void *owner, const struct kernel_link_info *link, bool is_removed);
+    void (*on_link_change)(void *owner, const struct kernel_link_info *link, bool is_removed);
     /* Called when IPv6 forwarding on an interface is enabled or disabled. */
-    void (*on_forwarding_change)(void *owner, uint32_t ifindex, bool is_forwarding);
-    void (*on_address)(void *owner, const struct kernel_observed_address *entry, bool is_removed);
+    void (*on_ipv6_forwarding_change)(void *owner, uint32_t ifindex, bool is_forwarding);
+    void (*on_address_change)(void *owner, const struct kernel_observed_address *entry,
+                              bool is_removed);
     /*
      * Called before and after a full netlink dump, whose entries arrive through the callbacks
      * above. A link or address that is missing from the dump no longer exists.

@@ -18,34 +18,34 @@
  * Marks for observed addresses that belong to a virtual router: whether this host should have them
  * or not.
  */
-enum address_mark {
-    MARK_SHOULD_BE_PRESENT,
-    MARK_SHOULD_BE_ABSENT,
-    MARK_KIND_COUNT,
+enum desired_presence {
+    ADDRESS_SHOULD_BE_PRESENT,
+    ADDRESS_SHOULD_BE_ABSENT,
+    DESIRED_PRESENCE_COUNT,
 };
 
 /*
  * Collects the address changes of one comparison. If the array overflows, the next comparison is
  * due immediately.
  */
-struct output {
+struct change_list {
     const struct kernel_reconciler *reconciler;
     struct kernel_address_change *changes;
     size_t count;
     size_t max_changes;
     struct monotime now;
-    struct monotime next_call_at;
+    struct monotime next_reconcile_at;
     bool is_keepalive_overdue;
     /* Number of temporary local routes found so far that must be replaced with addresses. */
     size_t route_replacement_count;
 };
 
-static void schedule_next_call(struct output *output, struct monotime deadline)
+static void schedule_next_reconcile(struct change_list *change_list, struct monotime deadline)
 {
-    output->next_call_at = monotime_min(output->next_call_at, deadline);
+    change_list->next_reconcile_at = monotime_min(change_list->next_reconcile_at, deadline);
 }
 
-static bool is_guarded(const struct kernel_reconciler *reconciler, uint32_t desired_index)
+static bool uses_self_fencing(const struct kernel_reconciler *reconciler, uint32_t desired_index)
 {
     return desired_index != KERNEL_RECONCILE_NO_INDEX &&
            reconciler->desired_addresses[desired_index].has_self_fencing;
@@ -54,27 +54,27 @@ static bool is_guarded(const struct kernel_reconciler *reconciler, uint32_t desi
 static uint32_t address_lifetime_s(const struct kernel_reconciler *reconciler,
                                    uint32_t desired_index)
 {
-    return is_guarded(reconciler, desired_index)
-               ? KERNEL_GUARDED_ADDRESS_LIFETIME_S *
-                     kernel_reconcile_lifetime_factor(reconciler->desired_count)
+    return uses_self_fencing(reconciler, desired_index)
+               ? KERNEL_SELF_FENCING_ADDRESS_LIFETIME_S *
+                     kernel_reconcile_lifetime_multiplier(reconciler->desired_address_count)
                : KERNEL_ADDRESS_LIFETIME_S;
 }
 
-static void emit_change(struct output *output, enum kernel_address_change_kind kind,
-                        const struct kernel_observed_address *entry, uint32_t desired_index)
+static void append_change(struct change_list *change_list, enum kernel_address_change_kind kind,
+                          const struct kernel_observed_address *entry, uint32_t desired_index)
 {
-    if (output->count == output->max_changes) {
-        schedule_next_call(output, output->now);
+    if (change_list->count == change_list->max_changes) {
+        schedule_next_reconcile(change_list, change_list->now);
         return;
     }
-    output->changes[output->count++] = (struct kernel_address_change){
+    change_list->changes[change_list->count++] = (struct kernel_address_change){
         .kind = kind,
         .ifindex = entry->ifindex,
         .address = entry->address,
         .desired_index = desired_index,
-        .valid_lifetime_s = kind == KERNEL_CHANGE_REMOVE
+        .valid_lifetime_s = kind == KERNEL_CHANGE_REMOVE_ADDRESS
                                 ? 0
-                                : address_lifetime_s(output->reconciler, desired_index),
+                                : address_lifetime_s(change_list->reconciler, desired_index),
         .has_placeholder_route = entry->is_placeholder_route,
     };
 }
@@ -83,10 +83,10 @@ static void emit_change(struct output *output, enum kernel_address_change_kind k
  * Returns the value with which this comparison marks observed addresses. Each comparison uses new
  * values, so that old marks need not be cleared.
  */
-static uint32_t current_mark(const struct kernel_reconciler *reconciler,
-                             enum address_mark address_mark)
+static uint32_t current_presence_stamp(const struct kernel_reconciler *reconciler,
+                                       enum desired_presence desired_presence)
 {
-    return reconciler->comparison_count * MARK_KIND_COUNT + (uint32_t)address_mark;
+    return reconciler->comparison_count * DESIRED_PRESENCE_COUNT + (uint32_t)desired_presence;
 }
 
 /*
@@ -97,12 +97,13 @@ static struct monotime earliest_add_time(struct kernel_desired_address *desired_
                                          struct monotime now)
 {
     if (monotime_is_deadline_reached(
-            monotime_add(desired_address->add_window_start, ADD_RATE_LIMIT_WINDOW_NS), now)) {
-        desired_address->add_window_start = now;
-        desired_address->adds_in_window = 0;
+            monotime_add(desired_address->add_rate_window_started_at, ADD_RATE_LIMIT_WINDOW_NS),
+            now)) {
+        desired_address->add_rate_window_started_at = now;
+        desired_address->adds_in_rate_window = 0;
     }
-    if (desired_address->adds_in_window >= KERNEL_ADDRESS_ADDS_PER_S_MAX)
-        return monotime_add(desired_address->add_window_start, ADD_RATE_LIMIT_WINDOW_NS);
+    if (desired_address->adds_in_rate_window >= KERNEL_ADDRESS_ADDS_PER_SECOND_MAX)
+        return monotime_add(desired_address->add_rate_window_started_at, ADD_RATE_LIMIT_WINDOW_NS);
     return desired_address->retry_not_before;
 }
 
@@ -120,36 +121,37 @@ find_conflicting_ipv6_address(const struct kernel_reconciler *reconciler,
 {
     struct kernel_observed_address *entry =
         desired_address->address.family == AF_INET6
-            ? kernel_observed_next(reconciler->observed, desired_address->ifindex,
-                                   &desired_address->address, NULL)
+            ? kernel_observed_find_next_address(reconciler->observed, desired_address->ifindex,
+                                                &desired_address->address, NULL)
             : NULL;
 
-    if (!entry || (entry->is_usable_source &&
+    if (!entry || (entry->is_usable_as_source &&
                    entry->address.prefix_bits == desired_address->address.prefix_bits))
         return NULL;
     return entry;
 }
 
-static void request_add(struct kernel_desired_address *desired_address, uint32_t desired_index,
-                        struct output *output)
+static void request_address_add(struct kernel_desired_address *desired_address,
+                                uint32_t desired_index, struct change_list *change_list)
 {
     const struct kernel_observed_address missing_entry = {.ifindex = desired_address->ifindex,
                                                           .address = desired_address->address};
     struct kernel_observed_address *conflicting_entry =
-        find_conflicting_ipv6_address(output->reconciler, desired_address);
-    const struct monotime earliest_at = earliest_add_time(desired_address, output->now);
+        find_conflicting_ipv6_address(change_list->reconciler, desired_address);
+    const struct monotime earliest_add_at = earliest_add_time(desired_address, change_list->now);
 
-    if (!monotime_is_deadline_reached(earliest_at, output->now)) {
-        schedule_next_call(output, earliest_at);
+    if (!monotime_is_deadline_reached(earliest_add_at, change_list->now)) {
+        schedule_next_reconcile(change_list, earliest_add_at);
         return;
     }
     if (!conflicting_entry) {
-        emit_change(output, KERNEL_CHANGE_ADD, &missing_entry, desired_index);
+        append_change(change_list, KERNEL_CHANGE_ADD_ADDRESS, &missing_entry, desired_index);
         return;
     }
-    conflicting_entry->reconcile_mark = current_mark(output->reconciler, MARK_SHOULD_BE_ABSENT);
+    conflicting_entry->desired_presence_stamp =
+        current_presence_stamp(change_list->reconciler, ADDRESS_SHOULD_BE_ABSENT);
     /* The kernel's event for this removal triggers the next comparison, which adds the address. */
-    emit_change(output, KERNEL_CHANGE_REMOVE, conflicting_entry, desired_index);
+    append_change(change_list, KERNEL_CHANGE_REMOVE_ADDRESS, conflicting_entry, desired_index);
 }
 
 /*
@@ -158,7 +160,7 @@ static void request_add(struct kernel_desired_address *desired_address, uint32_t
  * leftover.
  */
 static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_t desired_index,
-                                   struct output *output)
+                                   struct change_list *change_list)
 {
     struct kernel_desired_address *desired_address = &reconciler->desired_addresses[desired_index];
     struct kernel_observed_address *entry = NULL;
@@ -168,16 +170,18 @@ static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_
         desired_address->error = ENODEV;
         return;
     }
-    while ((entry = kernel_observed_next(reconciler->observed, desired_address->ifindex,
-                                         &desired_address->address, entry)) != NULL) {
+    while (
+        (entry = kernel_observed_find_next_address(reconciler->observed, desired_address->ifindex,
+                                                   &desired_address->address, entry)) != NULL) {
         const bool has_same_prefix =
             entry->address.prefix_bits == desired_address->address.prefix_bits;
 
-        if (entry->has_regha_tag && !has_same_prefix)
+        if (entry->is_added_by_regha && !has_same_prefix)
             continue;
-        entry->reconcile_mark = current_mark(reconciler, MARK_SHOULD_BE_PRESENT);
-        entry->desired_index = desired_index;
-        is_present |= entry->has_regha_tag;
+        entry->desired_presence_stamp =
+            current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_PRESENT);
+        entry->desired_address_index = desired_index;
+        is_present |= entry->is_added_by_regha;
     }
     if (is_present)
         desired_address->was_present = true;
@@ -185,10 +189,10 @@ static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_
      * Without keepalives from regha-vrrp the address was not renewed, so it has expired. Do not
      * blame another program.
      */
-    else if (output->is_keepalive_overdue)
+    else if (change_list->is_keepalive_overdue)
         desired_address->was_present = false;
     else
-        request_add(desired_address, desired_index, output);
+        request_address_add(desired_address, desired_index, change_list);
 }
 
 /*
@@ -196,43 +200,47 @@ static void ensure_address_present(struct kernel_reconciler *reconciler, uint32_
  * route also makes the host accept the traffic, and is much faster to add; see address/route.h.
  */
 static void convert_adds_to_placeholder_routes(struct kernel_reconciler *reconciler,
-                                               const struct output *output)
+                                               const struct change_list *change_list)
 {
     reconciler->use_placeholder_routes =
-        output->count > 0 &&
-        (output->count == output->max_changes || reconciler->use_placeholder_routes);
-    for (size_t i = 0; reconciler->use_placeholder_routes && i < output->count; i++) {
-        struct kernel_address_change *change = &output->changes[i];
+        change_list->count > 0 &&
+        (change_list->count == change_list->max_changes || reconciler->use_placeholder_routes);
+    for (size_t i = 0; reconciler->use_placeholder_routes && i < change_list->count; i++) {
+        struct kernel_address_change *change = &change_list->changes[i];
 
         /*
          * Use no route if another program has already added the address; that address is replaced
          * directly.
          */
         if (reconciler->desired_addresses[change->desired_index].allows_placeholder_route &&
-            kernel_observed_find(reconciler->observed, change->ifindex, &change->address) == NULL)
+            kernel_observed_find_address(reconciler->observed, change->ifindex, &change->address) ==
+                NULL)
             change->kind = KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE;
     }
 }
 
 static void ensure_address_absent(struct kernel_reconciler *reconciler, uint32_t desired_index,
-                                  struct output *output)
+                                  struct change_list *change_list)
 {
     struct kernel_desired_address *desired_address = &reconciler->desired_addresses[desired_index];
     struct kernel_observed_address *entry = NULL;
     bool is_still_present = false;
 
-    while ((entry = kernel_observed_next(reconciler->observed, desired_address->ifindex,
-                                         &desired_address->address, entry)) != NULL) {
-        if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT))
+    while (
+        (entry = kernel_observed_find_next_address(reconciler->observed, desired_address->ifindex,
+                                                   &desired_address->address, entry)) != NULL) {
+        if (entry->desired_presence_stamp ==
+            current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_PRESENT))
             continue;
-        entry->reconcile_mark = current_mark(reconciler, MARK_SHOULD_BE_ABSENT);
-        is_still_present |= entry->has_regha_tag;
-        if (!entry->has_regha_tag)
+        entry->desired_presence_stamp =
+            current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_ABSENT);
+        is_still_present |= entry->is_added_by_regha;
+        if (!entry->is_added_by_regha)
             continue;
-        if (monotime_is_deadline_reached(desired_address->retry_not_before, output->now))
-            emit_change(output, KERNEL_CHANGE_REMOVE, entry, desired_index);
+        if (monotime_is_deadline_reached(desired_address->retry_not_before, change_list->now))
+            append_change(change_list, KERNEL_CHANGE_REMOVE_ADDRESS, entry, desired_index);
         else
-            schedule_next_call(output, desired_address->retry_not_before);
+            schedule_next_reconcile(change_list, desired_address->retry_not_before);
     }
     if (!is_still_present) {
         desired_address->error = 0;
@@ -242,9 +250,9 @@ static void ensure_address_absent(struct kernel_reconciler *reconciler, uint32_t
 
 static int64_t renewal_period_ns(const struct kernel_reconciler *reconciler, uint32_t desired_index)
 {
-    return is_guarded(reconciler, desired_index)
-               ? KERNEL_GUARDED_ADDRESS_RENEW_INTERVAL_NS *
-                     kernel_reconcile_lifetime_factor(reconciler->desired_count)
+    return uses_self_fencing(reconciler, desired_index)
+               ? KERNEL_SELF_FENCING_ADDRESS_RENEWAL_NS *
+                     kernel_reconcile_lifetime_multiplier(reconciler->desired_address_count)
                : KERNEL_ADDRESS_RENEW_INTERVAL_NS;
 }
 
@@ -259,9 +267,9 @@ static int64_t renewal_jitter_slot_ns(const struct kernel_reconciler *reconciler
  * Returns when to renew the address's lifetime. The renewal is due soon if the lifetime must
  * change, for example because self-fencing was enabled or disabled.
  */
-static struct monotime renewal_time(const struct kernel_reconciler *reconciler,
-                                    const struct kernel_observed_address *entry,
-                                    uint32_t desired_index)
+static struct monotime next_renewal_time(const struct kernel_reconciler *reconciler,
+                                         const struct kernel_observed_address *entry,
+                                         uint32_t desired_index)
 {
     const uint32_t desired_lifetime_s = address_lifetime_s(reconciler, desired_index);
     const int64_t jitter_slots = entry->insertion_order % RENEWAL_JITTER_SLOTS;
@@ -275,20 +283,21 @@ static struct monotime renewal_time(const struct kernel_reconciler *reconciler,
                             jitter_slots * renewal_jitter_slot_ns(reconciler, desired_index));
 }
 
-static void renew_if_due(const struct kernel_observed_address *entry, uint32_t desired_index,
-                         struct output *output)
+static void renew_lifetime_if_due(const struct kernel_observed_address *entry,
+                                  uint32_t desired_index, struct change_list *change_list)
 {
-    const struct monotime due_at = renewal_time(output->reconciler, entry, desired_index);
+    const struct monotime renewal_due_at =
+        next_renewal_time(change_list->reconciler, entry, desired_index);
     /* Addresses that are due soon are renewed early, to save wake-ups. */
-    const struct monotime renew_if_due_before =
-        monotime_add(output->now, renewal_jitter_slot_ns(output->reconciler, desired_index));
+    const struct monotime early_renewal_cutoff = monotime_add(
+        change_list->now, renewal_jitter_slot_ns(change_list->reconciler, desired_index));
 
-    if (!monotime_is_deadline_reached(entry->renew_not_before, output->now))
-        schedule_next_call(output, entry->renew_not_before);
-    else if (monotime_is_deadline_reached(due_at, renew_if_due_before))
-        emit_change(output, KERNEL_CHANGE_RENEW_LIFETIME, entry, desired_index);
+    if (!monotime_is_deadline_reached(entry->renew_not_before, change_list->now))
+        schedule_next_reconcile(change_list, entry->renew_not_before);
+    else if (monotime_is_deadline_reached(renewal_due_at, early_renewal_cutoff))
+        append_change(change_list, KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME, entry, desired_index);
     else
-        schedule_next_call(output, due_at);
+        schedule_next_reconcile(change_list, renewal_due_at);
 }
 
 /*
@@ -296,31 +305,34 @@ static void renew_if_due(const struct kernel_observed_address *entry, uint32_t d
  * each takes the kernel 0.1 ms and delays announcements.
  */
 static void replace_placeholder_route(const struct kernel_observed_address *entry,
-                                      struct output *output)
+                                      struct change_list *change_list)
 {
-    if (output->route_replacement_count++ < ROUTE_REPLACEMENTS_PER_CALL_MAX)
-        emit_change(output, KERNEL_CHANGE_ADD, entry, entry->desired_index);
+    if (change_list->route_replacement_count++ < ROUTE_REPLACEMENTS_PER_CALL_MAX)
+        append_change(change_list, KERNEL_CHANGE_ADD_ADDRESS, entry, entry->desired_address_index);
     else
-        schedule_next_call(output, output->now);
+        schedule_next_reconcile(change_list, change_list->now);
 }
 
 static void reconcile_observed_address(const struct kernel_reconciler *reconciler,
                                        const struct kernel_observed_address *entry,
-                                       struct output *output)
+                                       struct change_list *change_list)
 {
-    if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT) &&
+    if (entry->desired_presence_stamp ==
+            current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_PRESENT) &&
         entry->is_placeholder_route)
-        replace_placeholder_route(entry, output);
-    else if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT))
-        renew_if_due(entry, entry->desired_index, output);
-    else if (!reconciler->has_all_goals)
-        renew_if_due(entry, KERNEL_RECONCILE_NO_INDEX, output);
-    else if (entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_ABSENT))
+        replace_placeholder_route(entry, change_list);
+    else if (entry->desired_presence_stamp ==
+             current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_PRESENT))
+        renew_lifetime_if_due(entry, entry->desired_address_index, change_list);
+    else if (!reconciler->has_complete_desired_state)
+        renew_lifetime_if_due(entry, KERNEL_RECONCILE_NO_INDEX, change_list);
+    else if (entry->desired_presence_stamp ==
+             current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_ABSENT))
         return;
-    else if (monotime_is_deadline_reached(reconciler->leftover_removal_not_before, output->now))
-        emit_change(output, KERNEL_CHANGE_REMOVE, entry, KERNEL_RECONCILE_NO_INDEX);
+    else if (monotime_is_deadline_reached(reconciler->leftover_removal_retry_at, change_list->now))
+        append_change(change_list, KERNEL_CHANGE_REMOVE_ADDRESS, entry, KERNEL_RECONCILE_NO_INDEX);
     else
-        schedule_next_call(output, reconciler->leftover_removal_not_before);
+        schedule_next_reconcile(change_list, reconciler->leftover_removal_retry_at);
 }
 
 /*
@@ -329,40 +341,41 @@ static void reconcile_observed_address(const struct kernel_reconciler *reconcile
  * machine.
  */
 static void reconcile_observed_addresses(struct kernel_reconciler *reconciler,
-                                         struct output *output)
+                                         struct change_list *change_list)
 {
     const struct kernel_observed_addresses *observed = reconciler->observed;
-    const size_t first = reconciler->scan_start_slot;
+    const size_t first_slot = reconciler->scan_start_slot;
 
-    for (size_t scanned_count = 0; scanned_count < observed->size; scanned_count++) {
-        const size_t slot = (first + scanned_count) & (observed->size - 1);
+    for (size_t scanned_count = 0; scanned_count < observed->slot_count; scanned_count++) {
+        const size_t slot = (first_slot + scanned_count) & (observed->slot_count - 1);
 
-        if (observed->entries[slot].ifindex == 0 || !observed->entries[slot].has_regha_tag)
+        if (observed->entries[slot].ifindex == 0 || !observed->entries[slot].is_added_by_regha)
             continue;
-        if (output->count < output->max_changes)
+        if (change_list->count < change_list->max_changes)
             reconciler->scan_start_slot = slot + 1;
-        reconcile_observed_address(reconciler, &observed->entries[slot], output);
+        reconcile_observed_address(reconciler, &observed->entries[slot], change_list);
     }
 }
 
-static void reconcile_desired_addresses(struct kernel_reconciler *reconciler, struct output *output)
+static void reconcile_desired_addresses(struct kernel_reconciler *reconciler,
+                                        struct change_list *change_list)
 {
     reconciler->comparison_count =
-        (reconciler->comparison_count + 1) % (UINT32_MAX / MARK_KIND_COUNT);
-    for (uint32_t i = 0; i < reconciler->desired_count; i++)
-        if (reconciler->desired_addresses[i].should_own)
-            ensure_address_present(reconciler, i, output);
-    convert_adds_to_placeholder_routes(reconciler, output);
-    for (uint32_t i = 0; i < reconciler->desired_count; i++)
-        if (!reconciler->desired_addresses[i].should_own)
-            ensure_address_absent(reconciler, i, output);
-    reconciler->is_converged = !output->is_keepalive_overdue && output->count == 0 &&
-                               output->next_call_at.ns == MONOTIME_NEVER.ns;
+        (reconciler->comparison_count + 1) % (UINT32_MAX / DESIRED_PRESENCE_COUNT);
+    for (uint32_t i = 0; i < reconciler->desired_address_count; i++)
+        if (reconciler->desired_addresses[i].should_be_present)
+            ensure_address_present(reconciler, i, change_list);
+    convert_adds_to_placeholder_routes(reconciler, change_list);
+    for (uint32_t i = 0; i < reconciler->desired_address_count; i++)
+        if (!reconciler->desired_addresses[i].should_be_present)
+            ensure_address_absent(reconciler, i, change_list);
+    reconciler->is_converged = !change_list->is_keepalive_overdue && change_list->count == 0 &&
+                               change_list->next_reconcile_at.ns == MONOTIME_NEVER.ns;
 }
 
-size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monotime now,
-                             struct kernel_address_change *changes, size_t max_changes,
-                             struct monotime *ret_next_call_at)
+size_t kernel_reconcile_compute_changes(struct kernel_reconciler *reconciler, struct monotime now,
+                                        struct kernel_address_change *changes, size_t max_changes,
+                                        struct monotime *ret_next_reconcile_at)
 {
     const bool is_keepalive_overdue =
         monotime_is_deadline_reached(reconciler->keepalive_deadline, now);
@@ -370,21 +383,21 @@ size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monoti
      * Without keepalives from regha-vrrp no changes are allowed. The comparison still runs, because
      * it marks the addresses for kernel_reconcile_is_virtual_address().
      */
-    struct output output = {.reconciler = reconciler,
-                            .changes = changes,
-                            .max_changes = is_keepalive_overdue ? 0 : max_changes,
-                            .now = now,
-                            .next_call_at = MONOTIME_NEVER,
-                            .is_keepalive_overdue = is_keepalive_overdue};
+    struct change_list change_list = {.reconciler = reconciler,
+                                      .changes = changes,
+                                      .max_changes = is_keepalive_overdue ? 0 : max_changes,
+                                      .now = now,
+                                      .next_reconcile_at = MONOTIME_NEVER,
+                                      .is_keepalive_overdue = is_keepalive_overdue};
 
-    if (is_keepalive_overdue || !reconciler->had_only_renewals || !reconciler->is_converged)
-        reconcile_desired_addresses(reconciler, &output);
-    reconciler->had_only_renewals = false;
-    reconcile_observed_addresses(reconciler, &output);
-    *ret_next_call_at = is_keepalive_overdue
-                            ? MONOTIME_NEVER
-                            : monotime_min(output.next_call_at, reconciler->keepalive_deadline);
-    return output.count;
+    if (is_keepalive_overdue || !reconciler->were_all_events_renewals || !reconciler->is_converged)
+        reconcile_desired_addresses(reconciler, &change_list);
+    reconciler->were_all_events_renewals = false;
+    reconcile_observed_addresses(reconciler, &change_list);
+    *ret_next_reconcile_at = is_keepalive_overdue ? MONOTIME_NEVER
+                                                  : monotime_min(change_list.next_reconcile_at,
+                                                                 reconciler->keepalive_deadline);
+    return change_list.count;
 }
 
 /*
@@ -399,17 +412,18 @@ static void record_added_address(struct kernel_reconciler *reconciler,
     const struct kernel_observed_address entry = {
         .ifindex = change->ifindex,
         .address = change->address,
-        .has_regha_tag = true,
-        .is_usable_source = true,
+        .is_added_by_regha = true,
+        .is_usable_as_source = true,
         .last_event_at = now,
         .valid_lifetime_s = change->valid_lifetime_s,
         .is_placeholder_route = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
     };
 
     if ((change->address.family == AF_INET6 || entry.is_placeholder_route) &&
-        kernel_observed_find(reconciler->observed, change->ifindex, &change->address) == NULL)
+        kernel_observed_find_address(reconciler->observed, change->ifindex, &change->address) ==
+            NULL)
         /* Ignore a full table; it grows when the kernel's event for the address arrives. */
-        (void)kernel_observed_upsert(reconciler->observed, &entry);
+        (void)kernel_observed_upsert_address(reconciler->observed, &entry);
 }
 
 static enum kernel_address_change_result
@@ -418,17 +432,17 @@ handle_add_result(struct kernel_reconciler *reconciler, const struct kernel_addr
 {
     struct kernel_desired_address *desired_address =
         &reconciler->desired_addresses[change->desired_index];
-    const bool is_restored = desired_address->was_present;
+    const bool is_readded_after_loss = desired_address->was_present;
 
-    desired_address->adds_in_window++;
+    desired_address->adds_in_rate_window++;
     desired_address->error = error;
     if (error != 0) {
         desired_address->retry_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
-        return KERNEL_ADDRESS_RESULT_FAILED;
+        return KERNEL_ADDRESS_CHANGE_FAILED;
     }
     desired_address->was_present = true;
     record_added_address(reconciler, change, now);
-    return is_restored ? KERNEL_ADDRESS_RESULT_RESTORED : KERNEL_ADDRESS_RESULT_ADDED;
+    return is_readded_after_loss ? KERNEL_ADDRESS_READDED_AFTER_LOSS : KERNEL_ADDRESS_ADDED;
 }
 
 /*
@@ -436,14 +450,15 @@ handle_add_result(struct kernel_reconciler *reconciler, const struct kernel_addr
  * even if adding the address failed.
  */
 static enum kernel_address_change_result
-handle_replace_result(struct kernel_reconciler *reconciler,
-                      const struct kernel_address_change *change, int error, struct monotime now)
+handle_route_replacement_result(struct kernel_reconciler *reconciler,
+                                const struct kernel_address_change *change, int error,
+                                struct monotime now)
 {
     struct kernel_observed_address *entry =
-        kernel_observed_find(reconciler->observed, change->ifindex, &change->address);
+        kernel_observed_find_address(reconciler->observed, change->ifindex, &change->address);
 
     if (error != 0) {
-        kernel_observed_remove(reconciler->observed, change->ifindex, &change->address);
+        kernel_observed_remove_address(reconciler->observed, change->ifindex, &change->address);
         return handle_add_result(reconciler, change, error, now);
     }
     if (entry != NULL && entry->is_placeholder_route) {
@@ -451,7 +466,7 @@ handle_replace_result(struct kernel_reconciler *reconciler,
         entry->last_event_at = now;
         entry->valid_lifetime_s = change->valid_lifetime_s;
     }
-    return KERNEL_ADDRESS_RESULT_RENEWED;
+    return KERNEL_ADDRESS_LIFETIME_RENEWED;
 }
 
 /*
@@ -467,24 +482,24 @@ handle_remove_result(struct kernel_reconciler *reconciler,
             ? NULL
             : &reconciler->desired_addresses[change->desired_index];
     const struct monotime retry_at = monotime_add(now, KERNEL_RECONCILE_RETRY_DELAY_NS);
-    bool was_added_here = false;
+    bool was_added_by_this_process = false;
 
     if (error == EADDRNOTAVAIL || error == ENODEV ||
         (change->has_placeholder_route && error == ESRCH))
         error = 0; /* Already gone, which is the desired result. */
     if (change->has_placeholder_route && error == 0)
-        kernel_observed_remove(reconciler->observed, change->ifindex, &change->address);
+        kernel_observed_remove_address(reconciler->observed, change->ifindex, &change->address);
     if (desired_address == NULL && error != 0)
-        reconciler->leftover_removal_not_before = retry_at;
+        reconciler->leftover_removal_retry_at = retry_at;
     if (desired_address != NULL) {
-        was_added_here = desired_address->was_present;
+        was_added_by_this_process = desired_address->was_present;
         desired_address->error = error;
         desired_address->retry_not_before = error == 0 ? now : retry_at;
         desired_address->was_present = false;
     }
     if (error != 0)
-        return KERNEL_ADDRESS_RESULT_FAILED;
-    return was_added_here ? KERNEL_ADDRESS_RESULT_REMOVED : KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER;
+        return KERNEL_ADDRESS_CHANGE_FAILED;
+    return was_added_by_this_process ? KERNEL_ADDRESS_REMOVED : KERNEL_ADDRESS_LEFTOVER_REMOVED;
 }
 
 static enum kernel_address_change_result
@@ -492,7 +507,7 @@ handle_renew_result(struct kernel_reconciler *reconciler,
                     const struct kernel_address_change *change, int error, struct monotime now)
 {
     struct kernel_observed_address *entry =
-        kernel_observed_find(reconciler->observed, change->ifindex, &change->address);
+        kernel_observed_find_address(reconciler->observed, change->ifindex, &change->address);
 
     if (entry != NULL && error == 0) {
         /* Update the entry now, because the kernel's event arrives later. */
@@ -503,7 +518,7 @@ handle_renew_result(struct kernel_reconciler *reconciler,
     }
     if (change->desired_index != KERNEL_RECONCILE_NO_INDEX)
         reconciler->desired_addresses[change->desired_index].error = error;
-    return error == 0 ? KERNEL_ADDRESS_RESULT_RENEWED : KERNEL_ADDRESS_RESULT_FAILED;
+    return error == 0 ? KERNEL_ADDRESS_LIFETIME_RENEWED : KERNEL_ADDRESS_CHANGE_FAILED;
 }
 
 enum kernel_address_change_result
@@ -512,41 +527,44 @@ kernel_reconcile_handle_reply(struct kernel_reconciler *reconciler,
                               struct monotime now)
 {
     switch (change->kind) {
-    case KERNEL_CHANGE_ADD:
-        return change->has_placeholder_route ? handle_replace_result(reconciler, change, error, now)
-                                             : handle_add_result(reconciler, change, error, now);
+    case KERNEL_CHANGE_ADD_ADDRESS:
+        return change->has_placeholder_route
+                   ? handle_route_replacement_result(reconciler, change, error, now)
+                   : handle_add_result(reconciler, change, error, now);
     case KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE:
         return handle_add_result(reconciler, change, error, now);
-    case KERNEL_CHANGE_RENEW_LIFETIME:
+    case KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME:
         return handle_renew_result(reconciler, change, error, now);
-    case KERNEL_CHANGE_REMOVE:
+    case KERNEL_CHANGE_REMOVE_ADDRESS:
         return handle_remove_result(reconciler, change, error, now);
     }
-    return KERNEL_ADDRESS_RESULT_FAILED;
+    return KERNEL_ADDRESS_CHANGE_FAILED;
 }
 
 bool kernel_reconcile_is_address_present(const struct kernel_reconciler *reconciler,
                                          const struct kernel_desired_address *desired_address)
 {
-    return kernel_observed_next(reconciler->observed, desired_address->ifindex,
-                                &desired_address->address, NULL) != NULL;
+    return kernel_observed_find_next_address(reconciler->observed, desired_address->ifindex,
+                                             &desired_address->address, NULL) != NULL;
 }
 
 bool kernel_reconcile_is_in_desired_state(const struct kernel_reconciler *reconciler,
                                           const struct kernel_desired_address *desired_address)
 {
-    const struct kernel_observed_address *entry = kernel_observed_find(
+    const struct kernel_observed_address *entry = kernel_observed_find_address(
         reconciler->observed, desired_address->ifindex, &desired_address->address);
 
-    if (desired_address->should_own)
-        return entry != NULL && entry->has_regha_tag;
+    if (desired_address->should_be_present)
+        return entry != NULL && entry->is_added_by_regha;
     return !kernel_reconcile_is_address_present(reconciler, desired_address);
 }
 
 bool kernel_reconcile_is_virtual_address(const struct kernel_reconciler *reconciler,
                                          const struct kernel_observed_address *entry)
 {
-    return entry->has_regha_tag ||
-           entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_PRESENT) ||
-           entry->reconcile_mark == current_mark(reconciler, MARK_SHOULD_BE_ABSENT);
+    return entry->is_added_by_regha ||
+           entry->desired_presence_stamp ==
+               current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_PRESENT) ||
+           entry->desired_presence_stamp ==
+               current_presence_stamp(reconciler, ADDRESS_SHOULD_BE_ABSENT);
 }

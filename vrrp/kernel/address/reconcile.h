@@ -36,32 +36,32 @@
  * self-fencing is on. The kernel expires an address up to an eighth of its lifetime late, but never
  * early.
  */
-#define KERNEL_ADDRESS_LIFETIME_S                3
-#define KERNEL_ADDRESS_RENEW_INTERVAL_NS         (1 * NS_PER_S)
-#define KERNEL_GUARDED_ADDRESS_LIFETIME_S        9
-#define KERNEL_GUARDED_ADDRESS_RENEW_INTERVAL_NS (3 * NS_PER_S)
-#define KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS         (3 * NS_PER_S)
+#define KERNEL_ADDRESS_LIFETIME_S              3
+#define KERNEL_ADDRESS_RENEW_INTERVAL_NS       (1 * NS_PER_S)
+#define KERNEL_SELF_FENCING_ADDRESS_LIFETIME_S 9
+#define KERNEL_SELF_FENCING_ADDRESS_RENEWAL_NS (3 * NS_PER_S)
+#define KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS       (3 * NS_PER_S)
 
 /*
  * Returns the factor that scales the lifetime and renewal period of self-fenced addresses. To renew
  * one address the kernel walks all addresses of the interface, so a fixed period would make the CPU
  * cost quadratic.
  */
-static inline uint32_t kernel_reconcile_lifetime_factor(size_t desired_count)
+static inline uint32_t kernel_reconcile_lifetime_multiplier(size_t desired_address_count)
 {
-    return 1 + (uint32_t)(desired_count / 1024);
+    return 1 + (uint32_t)(desired_address_count / 1024);
 }
 
 /* Maximum number of times per second that one address is added. */
-#define KERNEL_ADDRESS_ADDS_PER_S_MAX   20
-#define KERNEL_RECONCILE_NO_INDEX       UINT32_MAX
-#define KERNEL_RECONCILE_RETRY_DELAY_NS (100 * NS_PER_MS)
+#define KERNEL_ADDRESS_ADDS_PER_SECOND_MAX 20
+#define KERNEL_RECONCILE_NO_INDEX          UINT32_MAX
+#define KERNEL_RECONCILE_RETRY_DELAY_NS    (100 * NS_PER_MS)
 
 /* The desired state and history of one address of a virtual router. */
 struct kernel_desired_address {
     uint32_t ifindex; /* 0 if the interface does not exist. */
     struct address address;
-    bool should_own;
+    bool should_be_present;
     bool has_self_fencing;
     /*
      * A local route, which is faster to add, may be used until the address itself is added; see
@@ -73,15 +73,15 @@ struct kernel_desired_address {
     int error;                        /* errno of the last change of this address; 0 on success. */
     struct monotime retry_not_before; /* After a failure, the earliest time to retry. */
     /* Start of the one-second rate limit window for adding this address. */
-    struct monotime add_window_start;
-    uint32_t adds_in_window;
+    struct monotime add_rate_window_started_at;
+    uint32_t adds_in_rate_window;
 };
 
 enum kernel_address_change_kind {
-    KERNEL_CHANGE_ADD,
+    KERNEL_CHANGE_ADD_ADDRESS,
     KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE,
-    KERNEL_CHANGE_RENEW_LIFETIME,
-    KERNEL_CHANGE_REMOVE,
+    KERNEL_CHANGE_RENEW_ADDRESS_LIFETIME,
+    KERNEL_CHANGE_REMOVE_ADDRESS,
 };
 
 struct kernel_address_change {
@@ -96,9 +96,9 @@ struct kernel_address_change {
 
 struct kernel_reconciler {
     struct kernel_desired_address *desired_addresses;
-    size_t desired_count;
+    size_t desired_address_count;
     struct kernel_observed_addresses *observed;
-    bool has_all_goals;
+    bool has_complete_desired_state;
     /*
      * Add local routes in place of addresses, because routes are faster to add. Set while more
      * addresses are being added than fit in one batch.
@@ -106,7 +106,7 @@ struct kernel_reconciler {
     bool use_placeholder_routes;
     /* No changes are made after this time; each keepalive from regha-vrrp extends it. */
     struct monotime keepalive_deadline;
-    struct monotime leftover_removal_not_before;
+    struct monotime leftover_removal_retry_at;
     uint32_t
         comparison_count;   /* Incremented for each comparison of desired and observed addresses. */
     size_t scan_start_slot; /* Slot of `observed` at which the next comparison starts. */
@@ -123,17 +123,17 @@ struct kernel_reconciler {
     /*
      * Set by the caller, for one call, if only lifetime renewals have happened since the last call.
      */
-    bool had_only_renewals;
+    bool were_all_events_renewals;
 };
 
 /* The result of an address change, according to the kernel's reply. */
 enum kernel_address_change_result {
-    KERNEL_ADDRESS_RESULT_FAILED,
-    KERNEL_ADDRESS_RESULT_ADDED,
-    KERNEL_ADDRESS_RESULT_RESTORED,
-    KERNEL_ADDRESS_RESULT_RENEWED,
-    KERNEL_ADDRESS_RESULT_REMOVED,
-    KERNEL_ADDRESS_RESULT_REMOVED_LEFTOVER, /* Removed a leftover address that this process had not added. */
+    KERNEL_ADDRESS_CHANGE_FAILED,
+    KERNEL_ADDRESS_ADDED,
+    KERNEL_ADDRESS_READDED_AFTER_LOSS,
+    KERNEL_ADDRESS_LIFETIME_RENEWED,
+    KERNEL_ADDRESS_REMOVED,
+    KERNEL_ADDRESS_LEFTOVER_REMOVED, /* Removed a leftover address that this process had not added. */
 };
 
 /*
@@ -141,9 +141,9 @@ enum kernel_address_change_result {
  * urgent first. Returns their count. `*ret_next_call_at` is when to call again if no event occurs
  * earlier.
  */
-size_t kernel_reconcile_diff(struct kernel_reconciler *reconciler, struct monotime now,
-                             struct kernel_address_change *changes, size_t max_changes,
-                             struct monotime *ret_next_call_at);
+size_t kernel_reconcile_compute_changes(struct kernel_reconciler *reconciler, struct monotime now,
+                                        struct kernel_address_change *changes, size_t max_changes,
+                                        struct monotime *ret_next_reconcile_at);
 
 /* Processes the kernel's reply to a change; `error` is 0 or an errno. */
 enum kernel_address_change_result

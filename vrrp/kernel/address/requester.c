@@ -23,13 +23,13 @@
  * Space for all netlink messages of one address change: at most 188 bytes for IPv4 and 184 for
  * IPv6.
  */
-#define REQUEST_BYTES 192
+#define REQUEST_BYTES_MAX 192
 /* Size of the socket's receive buffer, of which each reply takes about 1 KB. */
 #define RECEIVE_BUFFER_BYTES (1024 * 1024)
 
-struct request {
+struct pending_request {
     uint32_t sequence;
-    bool is_outstanding;
+    bool is_awaiting_reply;
     struct kernel_address_change change;
 };
 
@@ -38,8 +38,8 @@ struct kernel_address_requester {
     struct loop *loop;
     struct nl_sock *socket;
     struct loop_io io;
-    struct request requests[KERNEL_ADDRESS_REQUEST_BATCH_SIZE];
-    size_t outstanding_count;
+    struct pending_request requests[KERNEL_ADDRESS_REQUEST_BATCH_SIZE];
+    size_t pending_request_count;
     uint32_t sequence;
     struct monotime now; /* Time of the callback that is reading replies. */
 };
@@ -47,17 +47,17 @@ struct kernel_address_requester {
 static void handle_reply(void *owner, struct nlmsghdr *message)
 {
     struct kernel_address_requester *requester = owner;
-    struct request *request =
+    struct pending_request *pending_request =
         &requester->requests[message->nlmsg_seq % KERNEL_ADDRESS_REQUEST_BATCH_SIZE];
 
     if (message->nlmsg_type != NLMSG_ERROR ||
-        nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) || !request->is_outstanding ||
-        request->sequence != message->nlmsg_seq)
+        nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) ||
+        !pending_request->is_awaiting_reply || pending_request->sequence != message->nlmsg_seq)
         return;
     const struct nlmsgerr *reply = nlmsg_data(message);
-    const struct kernel_address_change change = request->change;
-    request->is_outstanding = false;
-    requester->outstanding_count--;
+    const struct kernel_address_change change = pending_request->change;
+    pending_request->is_awaiting_reply = false;
+    requester->pending_request_count--;
     requester->params.on_reply(requester->params.owner, &change, -reply->error, requester->now);
 }
 
@@ -74,12 +74,12 @@ static void read_replies(struct kernel_address_requester *requester, struct mono
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct kernel_address_requester *requester = io->owner;
-    const size_t previous_outstanding = requester->outstanding_count;
+    const size_t previous_pending_count = requester->pending_request_count;
 
     (void)events;
     read_replies(requester, now);
-    if (previous_outstanding > 0 && requester->outstanding_count == 0)
-        requester->params.on_all_replied(requester->params.owner, now);
+    if (previous_pending_count > 0 && requester->pending_request_count == 0)
+        requester->params.on_all_replies_received(requester->params.owner, now);
 }
 
 int kernel_address_requester_open(struct loop *loop,
@@ -108,7 +108,7 @@ int kernel_address_requester_open(struct loop *loop,
         kernel_address_requester_close(requester);
         return err_set(err, -r, "cannot watch the netlink socket");
     }
-    const int removed_count = kernel_route_remove_placeholders();
+    const int removed_count = kernel_route_remove_placeholder_routes();
     if (removed_count > 0)
         log_info("routes that a killed regha-net left are removed" LOG_ID(
                      "routes that a former regha-net left are removed"),
@@ -165,7 +165,7 @@ static int append_address_attributes(struct nl_msg *message,
 static int build_address_request(struct nl_msg *message, const struct kernel_address_change *change,
                                  uint32_t sequence, uint32_t netlink_port_id)
 {
-    const bool is_removal = change->kind == KERNEL_CHANGE_REMOVE;
+    const bool is_removal = change->kind == KERNEL_CHANGE_REMOVE_ADDRESS;
     const int flags = NLM_F_REQUEST | NLM_F_ACK | (is_removal ? 0 : NLM_F_CREATE | NLM_F_REPLACE);
     const struct ifaddrmsg header = {
         .ifa_family = change->address.family,
@@ -201,42 +201,44 @@ static int build_promote_secondaries_request(struct nl_msg *message,
         NULL)
         return -EMSGSIZE;
     memcpy(nlmsg_data(nlmsg_hdr(message)), &header, sizeof(header));
-    struct nlattr *families = nla_nest_start(message, IFLA_AF_SPEC);
-    struct nlattr *ipv4 = families != NULL ? nla_nest_start(message, AF_INET) : NULL;
-    struct nlattr *values = ipv4 != NULL ? nla_nest_start(message, IFLA_INET_CONF) : NULL;
+    struct nlattr *af_spec_attr = nla_nest_start(message, IFLA_AF_SPEC);
+    struct nlattr *ipv4_attr = af_spec_attr != NULL ? nla_nest_start(message, AF_INET) : NULL;
+    struct nlattr *values = ipv4_attr != NULL ? nla_nest_start(message, IFLA_INET_CONF) : NULL;
     if (values == NULL || nla_put_u32(message, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1) < 0)
         return -EMSGSIZE;
     nla_nest_end(message, values);
-    nla_nest_end(message, ipv4);
-    nla_nest_end(message, families);
+    nla_nest_end(message, ipv4_attr);
+    nla_nest_end(message, af_spec_attr);
     return 0;
 }
 
 /* Builds one netlink message for a change; with `sequence` 0 no reply is requested. */
-typedef int message_builder(struct nl_msg *message, const struct kernel_address_change *change,
-                            uint32_t sequence, uint32_t netlink_port_id);
+typedef int build_message_fn(struct nl_msg *message, const struct kernel_address_change *change,
+                             uint32_t sequence, uint32_t netlink_port_id);
 
 /* Output buffer for the netlink messages of one address change. */
-struct writer {
+struct request_buffer {
     const struct kernel_address_change *change;
     uint32_t netlink_port_id;
     uint8_t *bytes;
     int used_bytes; /* Bytes written, or a negative errno. */
 };
 
-static void write_message(struct writer *writer, uint32_t sequence, message_builder *build_message)
+static void write_message(struct request_buffer *request_buffer, uint32_t sequence,
+                          build_message_fn *build_message)
 {
-    struct nl_msg *message = writer->used_bytes >= 0 ? nlmsg_alloc_size(REQUEST_BYTES) : NULL;
-    const int r = message != NULL
-                      ? build_message(message, writer->change, sequence, writer->netlink_port_id)
-                      : -ENOMEM;
+    struct nl_msg *message =
+        request_buffer->used_bytes >= 0 ? nlmsg_alloc_size(REQUEST_BYTES_MAX) : NULL;
+    const int r = message != NULL ? build_message(message, request_buffer->change, sequence,
+                                                  request_buffer->netlink_port_id)
+                                  : -ENOMEM;
 
     if (r == 0) {
-        memcpy(writer->bytes + writer->used_bytes, nlmsg_hdr(message),
+        memcpy(request_buffer->bytes + request_buffer->used_bytes, nlmsg_hdr(message),
                nlmsg_hdr(message)->nlmsg_len);
-        writer->used_bytes += nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(message)));
-    } else if (writer->used_bytes >= 0) {
-        writer->used_bytes = r;
+        request_buffer->used_bytes += nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(message)));
+    } else if (request_buffer->used_bytes >= 0) {
+        request_buffer->used_bytes = r;
     }
     nlmsg_free(message);
 }
@@ -246,28 +248,29 @@ static int write_request(struct kernel_address_requester *requester,
                          const struct kernel_address_change *change, uint8_t *bytes)
 {
     const uint32_t sequence = requester->sequence + 1;
-    const bool is_add = change->kind == KERNEL_CHANGE_ADD;
-    const bool is_route = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE ||
-                          (!is_add && change->has_placeholder_route);
-    struct writer writer = {
+    const bool is_add = change->kind == KERNEL_CHANGE_ADD_ADDRESS;
+    const bool is_route_request = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE ||
+                                  (!is_add && change->has_placeholder_route);
+    struct request_buffer request_buffer = {
         .change = change,
         .netlink_port_id = nl_socket_get_local_port(requester->socket),
         .bytes = bytes,
     };
 
     if (is_add && change->address.family == AF_INET && change->address.prefix_bits < 32)
-        write_message(&writer, 0, build_promote_secondaries_request);
-    write_message(&writer, sequence, is_route ? kernel_route_build_request : build_address_request);
+        write_message(&request_buffer, 0, build_promote_secondaries_request);
+    write_message(&request_buffer, sequence,
+                  is_route_request ? kernel_route_build_request : build_address_request);
     /* Remove the temporary local route after the address has been added. */
     if (is_add && change->has_placeholder_route)
-        write_message(&writer, 0, kernel_route_build_request);
-    if (writer.used_bytes < 0)
-        return writer.used_bytes;
+        write_message(&request_buffer, 0, kernel_route_build_request);
+    if (request_buffer.used_bytes < 0)
+        return request_buffer.used_bytes;
     requester->sequence = sequence;
     requester->requests[sequence % KERNEL_ADDRESS_REQUEST_BATCH_SIZE] =
-        (struct request){sequence, true, *change};
-    requester->outstanding_count++;
-    return writer.used_bytes;
+        (struct pending_request){sequence, true, *change};
+    requester->pending_request_count++;
+    return request_buffer.used_bytes;
 }
 
 int kernel_address_requester_send(struct kernel_address_requester *requester,
@@ -275,11 +278,11 @@ int kernel_address_requester_send(struct kernel_address_requester *requester,
                                   struct monotime now)
 {
     _Alignas(struct nlmsghdr)
-        uint8_t bytes[KERNEL_ADDRESS_REQUEST_BATCH_SIZE * REQUEST_BYTES] = {0};
+        uint8_t bytes[KERNEL_ADDRESS_REQUEST_BATCH_SIZE * REQUEST_BYTES_MAX] = {0};
     size_t used_bytes = 0;
     int length = 0;
 
-    if (requester->outstanding_count > 0)
+    if (requester->pending_request_count > 0)
         return -EBUSY;
     if (count > KERNEL_ADDRESS_REQUEST_BATCH_SIZE)
         count = KERNEL_ADDRESS_REQUEST_BATCH_SIZE;
@@ -300,11 +303,11 @@ int kernel_address_requester_send(struct kernel_address_requester *requester,
 
 size_t kernel_address_requester_pending_count(const struct kernel_address_requester *requester)
 {
-    return requester->outstanding_count;
+    return requester->pending_request_count;
 }
 
 void kernel_address_requester_discard_pending(struct kernel_address_requester *requester)
 {
     memset(requester->requests, 0, sizeof(requester->requests));
-    requester->outstanding_count = 0;
+    requester->pending_request_count = 0;
 }

@@ -33,7 +33,7 @@ struct kernel_address_requester_params {
      * Called from the event loop when the last outstanding reply arrives after
      * kernel_address_requester_send() has returned.
      */
-    void (*on_all_replied)(void *owner, struct monotime now);
+    void (*on_all_replies_received)(void *owner, struct monotime now);
 };
 
 int kernel_address_requester_open(struct loop *loop,

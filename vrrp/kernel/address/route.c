@@ -18,7 +18,7 @@
  * Maximum number of dumps when purging routes. One dump finds all routes unless another program
  * changes the table concurrently.
  */
-#define REMOVAL_ROUNDS_MAX 3
+#define ROUTE_REMOVAL_ATTEMPTS_MAX 3
 
 static const struct rtmsg local_route_header = {
     .rtm_family = AF_INET,
@@ -34,14 +34,14 @@ static const struct rtmsg local_route_header = {
  * exists.
  */
 int kernel_route_build_request(struct nl_msg *message, const struct kernel_address_change *change,
-                               uint32_t sequence, uint32_t port)
+                               uint32_t sequence, uint32_t netlink_port_id)
 {
     const bool is_add = change->kind == KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE;
     const int flags = NLM_F_REQUEST | (sequence != 0 ? NLM_F_ACK : 0) |
                       (is_add ? NLM_F_CREATE | NLM_F_APPEND : 0);
     const int length = (int)address_size_bytes(&change->address);
 
-    if (nlmsg_put(message, port, sequence, is_add ? RTM_NEWROUTE : RTM_DELROUTE,
+    if (nlmsg_put(message, netlink_port_id, sequence, is_add ? RTM_NEWROUTE : RTM_DELROUTE,
                   sizeof(local_route_header), flags) == NULL)
         return -EMSGSIZE;
     memcpy(nlmsg_data(nlmsg_hdr(message)), &local_route_header, sizeof(local_route_header));
@@ -104,48 +104,48 @@ int kernel_route_for_each(const struct kernel_route_filter *filter,
     return r < 0 ? r : 0;
 }
 
-struct route_removal {
-    struct nl_sock *remove_socket;
+struct route_removal_state {
+    struct nl_sock *removal_socket;
     int removed_count;
 };
 
 /* The dump message of a route is reused as the request that removes it. */
 static void remove_route(void *owner, struct nlmsghdr *message)
 {
-    struct route_removal *route_removal = owner;
+    struct route_removal_state *route_removal_state = owner;
 
     message->nlmsg_type = RTM_DELROUTE;
     message->nlmsg_flags = NLM_F_REQUEST;
     message->nlmsg_seq = 0;
-    route_removal->removed_count +=
-        nl_sendto(route_removal->remove_socket, message, message->nlmsg_len) > 0;
+    route_removal_state->removed_count +=
+        nl_sendto(route_removal_state->removal_socket, message, message->nlmsg_len) > 0;
 }
 
 /* Returns the number of routes removed. */
-static int remove_placeholders_once(struct nl_sock *remove_socket)
+static int dump_and_remove_placeholder_routes(struct nl_sock *removal_socket)
 {
     static const struct kernel_route_filter regha_route_filter = {
         AF_INET, KERNEL_ADDRESS_TAG_PROTOCOL, RT_TABLE_LOCAL};
-    struct route_removal route_removal = {.remove_socket = remove_socket};
-    const int r = kernel_route_for_each(&regha_route_filter, remove_route, &route_removal);
+    struct route_removal_state route_removal_state = {.removal_socket = removal_socket};
+    const int r = kernel_route_for_each(&regha_route_filter, remove_route, &route_removal_state);
 
-    return r < 0 ? r : route_removal.removed_count;
+    return r < 0 ? r : route_removal_state.removed_count;
 }
 
-int kernel_route_remove_placeholders(void)
+int kernel_route_remove_placeholder_routes(void)
 {
     struct err err;
-    struct nl_sock *remove_socket =
+    struct nl_sock *removal_socket =
         kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_DATAGRAM_BYTES, &err);
     int removed_count = 0;
     int found_count = 1;
 
-    if (remove_socket == NULL)
+    if (removal_socket == NULL)
         return -EIO;
-    for (int round = 0; round < REMOVAL_ROUNDS_MAX && found_count > 0; round++) {
-        found_count = remove_placeholders_once(remove_socket);
+    for (int attempt = 0; attempt < ROUTE_REMOVAL_ATTEMPTS_MAX && found_count > 0; attempt++) {
+        found_count = dump_and_remove_placeholder_routes(removal_socket);
         removed_count += found_count > 0 ? found_count : 0;
     }
-    kernel_netlink_close(remove_socket);
+    kernel_netlink_close(removal_socket);
     return found_count < 0 ? found_count : removed_count;
 }

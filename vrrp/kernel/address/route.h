@@ -30,7 +30,7 @@ struct nlmsghdr;
  * Returns 0 or -EMSGSIZE.
  */
 int kernel_route_build_request(struct nl_msg *message, const struct kernel_address_change *change,
-                               uint32_t sequence, uint32_t port);
+                               uint32_t sequence, uint32_t netlink_port_id);
 
 struct kernel_route_filter {
     uint8_t family, protocol;
@@ -48,6 +48,6 @@ int kernel_route_for_each(const struct kernel_route_filter *filter,
  * Removes all temporary local routes that regha added in place of addresses. Returns their count,
  * or a negative errno.
  */
-int kernel_route_remove_placeholders(void);
+int kernel_route_remove_placeholder_routes(void);
 
 #endif

@@ -5,18 +5,19 @@
 
 #define ADDRESS_TABLE_SIZE_MIN 64
 
-bool kernel_state_reserve_address(struct kernel_state *state)
+bool kernel_state_reserve_address_slot(struct kernel_state *state)
 {
-    const size_t size =
-        state->observed.size == 0 ? ADDRESS_TABLE_SIZE_MIN : 2 * state->observed.size;
-    struct kernel_observed_address *old_entries = state->observed.entries;
+    const size_t size = state->observed_addresses.slot_count == 0
+                            ? ADDRESS_TABLE_SIZE_MIN
+                            : 2 * state->observed_addresses.slot_count;
+    struct kernel_observed_address *old_entries = state->observed_addresses.entries;
 
-    if (!kernel_observed_is_full(&state->observed))
+    if (!kernel_observed_is_table_full(&state->observed_addresses))
         return true;
     struct kernel_observed_address *entries = calloc(size, sizeof(*entries));
     if (entries == NULL)
         return false;
-    kernel_observed_rehash(&state->observed, entries, size);
+    kernel_observed_rehash_table(&state->observed_addresses, entries, size);
     free(old_entries);
     return true;
 }

@@ -11,14 +11,14 @@
 
 struct kernel_state {
     struct kernel_links links;
-    struct kernel_observed_addresses observed;
-    struct kernel_desired desired;
+    struct kernel_observed_addresses observed_addresses;
+    struct kernel_desired_state desired;
     struct kernel_reconciler reconciler; /* Compares `observed` with `desired`. */
     /* Load-balanced ports whose rules are installed; written by lb/lb.c. */
     struct kernel_lb_goals lb_ports;
 };
 
 /* Ensures capacity for one more observed address. Returns false if out of memory. */
-bool kernel_state_reserve_address(struct kernel_state *state);
+bool kernel_state_reserve_address_slot(struct kernel_state *state);
 
 #endif

@@ -39,10 +39,11 @@ struct kernel_breaker {
     bool is_counting_sockets[KERNEL_BREAKER_PEERS_MAX]; /* The peer's sockets are being counted. */
     bool has_table; /* The nftables table for the current peers is installed. */
     bool
-        has_logged_destroy_unsupported; /* The warning that sockets cannot be destroyed has been logged. */
+        has_logged_no_sock_destroy; /* The warning that sockets cannot be destroyed has been logged. */
     struct kernel_breaker_status status;
     struct kernel_breaker_status last_sent_status;
-    struct loop_timer expiry_timer; /* Fires when the earliest nftables set element expires. */
+    struct loop_timer
+        block_expiry_timer; /* Fires when the earliest nftables set element expires. */
     struct loop_timer connection_scan_timer;
 };
 
@@ -59,7 +60,7 @@ static void report_status(struct kernel_breaker *breaker, struct monotime now)
     if (memcmp(&breaker->status, &breaker->last_sent_status, sizeof(breaker->status)) == 0)
         return;
     breaker->last_sent_status = breaker->status;
-    breaker->params.on_change(breaker->params.owner, &breaker->last_sent_status);
+    breaker->params.on_status_change(breaker->params.owner, &breaker->last_sent_status);
 }
 
 /* Matches a connection from this host to the peer, or from the peer to the same port here. */
@@ -70,7 +71,7 @@ static bool is_peer_socket(const struct kernel_socket *socket,
            address_is_same(&socket->remote_address, &peer->address);
 }
 
-static void handle_socket(void *owner, const struct kernel_socket *socket)
+static void count_or_destroy_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_breaker *breaker = owner;
 
@@ -87,16 +88,17 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
         if (breaker->is_counting_sockets[i] && peer_status->socket_count < UINT16_MAX)
             peer_status->socket_count++;
         if (breaker->is_newly_blocked[i])
-            peer_status->destroyed_sockets += kernel_sockets_destroy(socket) == 0;
+            peer_status->destroyed_socket_count += kernel_sockets_destroy(socket) == 0;
     }
 }
 
 static void log_peer_unblocked(const struct kernel_breaker_peer *peer)
 {
-    char text[ADDRESS_TEXT_BYTES];
+    char address_text[ADDRESS_TEXT_BYTES];
 
     log_warning("a storage peer is no longer cut" LOG_ID("a storage peer is cut no longer"),
-                "address=%s port=%u", address_format_host(&peer->address, text), peer->port);
+                "address=%s port=%u", address_format_host(&peer->address, address_text),
+                peer->port);
 }
 
 /*
@@ -106,13 +108,13 @@ static void log_peer_unblocked(const struct kernel_breaker_peer *peer)
 static void log_blocked_peers(const struct kernel_breaker *breaker, struct monotime started_at)
 {
     const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
-    char text[ADDRESS_TEXT_BYTES];
+    char address_text[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         if (breaker->is_newly_blocked[i])
             log_warning("connections to a storage peer are cut",
                         "address=%s port=%u sockets=%u us=%lld",
-                        address_format_host(&breaker->goal.peers[i].address, text),
+                        address_format_host(&breaker->goal.peers[i].address, address_text),
                         breaker->goal.peers[i].port, breaker->status.peers[i].socket_count,
                         (long long)(elapsed_ns / NS_PER_US));
 }
@@ -121,18 +123,18 @@ static void log_blocked_peers(const struct kernel_breaker *breaker, struct monot
  * Checks whether the kernel can destroy sockets. If it cannot, this logs a warning once and returns
  * 0, because the nftables rules still work.
  */
-static int check_destroy_support(struct kernel_breaker *breaker)
+static int check_socket_destroy_support(struct kernel_breaker *breaker)
 {
     const int r = kernel_sockets_check_destroy_support();
 
     if (r != -EOPNOTSUPP)
         return r;
-    if (!breaker->has_logged_destroy_unsupported)
+    if (!breaker->has_logged_no_sock_destroy)
         log_warning(
             "this kernel cannot end connections of its own: one to a cut peer is reset when "
             "it next sends something",
             "missing=CONFIG_INET_DIAG_DESTROY");
-    breaker->has_logged_destroy_unsupported = true;
+    breaker->has_logged_no_sock_destroy = true;
     return 0;
 }
 
@@ -142,7 +144,7 @@ static int check_destroy_support(struct kernel_breaker *breaker)
  */
 static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struct monotime now)
 {
-    int r = check_destroy_support(breaker);
+    int r = check_socket_destroy_support(breaker);
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
         breaker->is_counting_sockets[i] =
@@ -152,7 +154,7 @@ static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struc
             breaker->status.peers[i].socket_count = 0;
     }
     if (r == 0)
-        r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN, handle_socket, breaker);
+        r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN, count_or_destroy_socket, breaker);
     log_blocked_peers(breaker, now);
     breaker->status.is_supported = r == 0 && breaker->has_table;
     if (r != 0 && breaker->status.error == 0)
@@ -167,28 +169,32 @@ static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struc
 static void reset_forwarded_connections(struct kernel_breaker *breaker,
                                         const struct kernel_breaker_peer *peer, struct monotime now)
 {
-    const char *const command = kernel_breaker_rules_list_forwarded_command(peer->address.family);
-    struct kernel_challenge_ack_target connections[FORWARDED_CONNECTION_RESETS_MAX];
-    char text[ADDRESS_TEXT_BYTES];
+    const char *const nft_list_command =
+        kernel_breaker_rules_list_connections_command(peer->address.family);
+    struct kernel_challenge_ack_connection connections[FORWARDED_CONNECTION_RESETS_MAX];
+    char address_text[ADDRESS_TEXT_BYTES];
     int error;
 
-    if (!breaker->has_table || kernel_nft_run(breaker->nft, command, now) < 0)
+    if (!breaker->has_table || kernel_nft_run(breaker->nft, nft_list_command, now) < 0)
         return;
-    const size_t count = kernel_breaker_rules_parse_forwarded(
-        kernel_nft_output(breaker->nft), peer, connections, FORWARDED_CONNECTION_RESETS_MAX);
-    const size_t sent_count =
-        kernel_challenge_ack_provoke(&breaker->raw_sockets, connections, count, &error);
+    const size_t count = kernel_breaker_rules_parse_connections(
+        kernel_nft_get_output(breaker->nft), peer, connections, FORWARDED_CONNECTION_RESETS_MAX);
+    const size_t sent_count = kernel_challenge_ack_send_spoofed_syn_acks(
+        &breaker->raw_sockets, connections, count, &error);
     if (error != 0)
         log_warning("some forwarded connections wait for their own keepalive",
                     "address=%s connections=%zu sent=%zu error=\"%s\"",
-                    address_format_host(&peer->address, text), count, sent_count, strerror(error));
+                    address_format_host(&peer->address, address_text), count, sent_count,
+                    strerror(error));
     else if (count > 0)
         log_info("forwarded connections to a cut peer are being reset" LOG_ID(
                      "forwarded connections are made to speak"),
-                 "address=%s connections=%zu", address_format_host(&peer->address, text), count);
+                 "address=%s connections=%zu", address_format_host(&peer->address, address_text),
+                 count);
 }
 
-static void reset_forwarded_to_blocked_peers(struct kernel_breaker *breaker, struct monotime now)
+static void reset_forwarded_flows_to_blocked_peers(struct kernel_breaker *breaker,
+                                                   struct monotime now)
 {
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         if (breaker->is_newly_blocked[i])
@@ -203,18 +209,18 @@ static void reset_forwarded_to_blocked_peers(struct kernel_breaker *breaker, str
 static void detect_forwarded_traffic(struct kernel_breaker *breaker, uint8_t family,
                                      struct monotime now)
 {
-    const char *output = NULL;
+    const char *set_listing = NULL;
 
     for (size_t i = 0; i < breaker->goal.peer_count && breaker->has_table; i++) {
         if (breaker->goal.peers[i].address.family != family)
             continue;
-        if (output == NULL &&
+        if (set_listing == NULL &&
             kernel_nft_run(breaker->nft, kernel_breaker_rules_list_peers_command(family), now) < 0)
             return;
-        if (output == NULL)
-            output = kernel_nft_output(breaker->nft);
+        if (set_listing == NULL)
+            set_listing = kernel_nft_get_output(breaker->nft);
         breaker->status.peers[i].has_forwarded_traffic =
-            kernel_breaker_rules_is_peer_listed(output, &breaker->goal.peers[i]);
+            kernel_breaker_rules_is_peer_listed(set_listing, &breaker->goal.peers[i]);
     }
 }
 
@@ -227,8 +233,8 @@ static bool update_blocked_peer_set(struct kernel_breaker *breaker, struct monot
     struct kernel_nft_element elements[KERNEL_BREAKER_PEERS_MAX];
     const struct kernel_nft_set_update change = {
         .family = NFPROTO_INET,
-        .table = KERNEL_BREAKER_RULES_TABLE,
-        .sets = kernel_breaker_rules_blocked_set_names,
+        .table = KERNEL_BREAKER_NFT_TABLE_NAME,
+        .set_names = kernel_breaker_rules_blocked_set_names,
         .set_count = ARRAY_SIZE(kernel_breaker_rules_blocked_set_names),
         .elements = elements,
         .element_count = kernel_breaker_rules_build_blocked_elements(
@@ -244,19 +250,19 @@ static bool update_blocked_peer_set(struct kernel_breaker *breaker, struct monot
  */
 static int install_with_libnftables(struct kernel_breaker *breaker, struct monotime now)
 {
-    char *commands =
+    char *nft_commands =
         kernel_breaker_rules_format_blocked_peers(&breaker->goal, breaker->blocked_until, now);
 
     if (!breaker->has_table) {
         char *table = kernel_breaker_rules_format_table(&breaker->goal, breaker->params.exempt_uid);
-        char *table_and_elements = kernel_string_builder_concat(table, commands);
+        char *table_and_elements = kernel_string_builder_concat(table, nft_commands);
 
         free(table);
-        free(commands);
-        commands = table_and_elements;
+        free(nft_commands);
+        nft_commands = table_and_elements;
     }
-    const int r = commands == NULL ? -ENOMEM : kernel_nft_run(breaker->nft, commands, now);
-    free(commands);
+    const int r = nft_commands == NULL ? -ENOMEM : kernel_nft_run(breaker->nft, nft_commands, now);
+    free(nft_commands);
     breaker->has_table = r == 0;
     return r;
 }
@@ -274,7 +280,7 @@ static void install_rules(struct kernel_breaker *breaker, struct monotime now)
         r = install_with_libnftables(breaker, now);
     breaker->status.error = -r;
     if (r == 0) {
-        kernel_nft_reset_rejection_log(breaker->nft);
+        kernel_nft_rearm_rejection_logging(breaker->nft);
         return;
     }
     /*
@@ -285,7 +291,7 @@ static void install_rules(struct kernel_breaker *breaker, struct monotime now)
     breaker->status.is_supported = false;
 }
 
-static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
+static void schedule_block_expiry(struct kernel_breaker *breaker, struct monotime now)
 {
     struct monotime earliest_expiry = MONOTIME_NEVER;
 
@@ -293,13 +299,13 @@ static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
         if (!monotime_is_deadline_reached(breaker->blocked_until[i], now))
             earliest_expiry = monotime_min(earliest_expiry, breaker->blocked_until[i]);
     /* If the timer cannot be set (-ENOMEM), the status is updated later. */
-    (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, earliest_expiry);
+    (void)loop_timer_set(breaker->loop, &breaker->block_expiry_timer, earliest_expiry);
 }
 
 static void scan_connections(struct kernel_breaker *breaker, struct monotime now)
 {
     count_and_destroy_peer_sockets(breaker, now);
-    reset_forwarded_to_blocked_peers(breaker, now);
+    reset_forwarded_flows_to_blocked_peers(breaker, now);
     detect_forwarded_traffic(breaker, AF_INET, now);
     detect_forwarded_traffic(breaker, AF_INET6, now);
     /* If the timer cannot be set (-ENOMEM), the socket count resumes when the peers change. */
@@ -314,7 +320,7 @@ static void scan_connections(struct kernel_breaker *breaker, struct monotime now
 static void reset_newly_blocked_connections(struct kernel_breaker *breaker, struct monotime now)
 {
     count_and_destroy_peer_sockets(breaker, now);
-    reset_forwarded_to_blocked_peers(breaker, now);
+    reset_forwarded_flows_to_blocked_peers(breaker, now);
     (void)loop_timer_set(breaker->loop, &breaker->connection_scan_timer,
                          monotime_add(now, CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS));
 }
@@ -334,7 +340,8 @@ static bool are_same_peers(const struct kernel_breaker_goal *a, const struct ker
  * Rebuilds the per-peer state for a new peer list. A peer keeps its status even if its index
  * changes.
  */
-static void remap_peers(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal)
+static void reindex_peer_state(struct kernel_breaker *breaker,
+                               const struct kernel_breaker_goal *goal)
 {
     const struct kernel_breaker_goal old_goal = breaker->goal;
     const struct kernel_breaker_status old_status = breaker->status;
@@ -352,7 +359,8 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
             if (peer_status->port != old_goal.peers[old_index].port ||
                 !address_is_same(&peer_status->address, &old_goal.peers[old_index].address))
                 continue;
-            peer_status->destroyed_sockets = old_status.peers[old_index].destroyed_sockets;
+            peer_status->destroyed_socket_count =
+                old_status.peers[old_index].destroyed_socket_count;
             peer_status->has_forwarded_traffic = old_status.peers[old_index].has_forwarded_traffic;
             blocked_until[i] = breaker->blocked_until[old_index];
         }
@@ -367,14 +375,14 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
  */
 static bool update_block_deadlines(struct kernel_breaker *breaker, struct monotime now)
 {
-    bool is_any_blocked = false;
+    bool is_or_was_any_peer_blocked = false;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
         const bool was_blocked = !monotime_is_deadline_reached(breaker->blocked_until[i], now);
         const bool is_breaker_open = breaker->goal.peers[i].is_breaker_open &&
-                                     kernel_breaker_rules_can_block(&breaker->goal.peers[i]);
+                                     kernel_breaker_rules_can_block_peer(&breaker->goal.peers[i]);
 
-        is_any_blocked |= was_blocked || is_breaker_open;
+        is_or_was_any_peer_blocked |= was_blocked || is_breaker_open;
         breaker->is_newly_blocked[i] = is_breaker_open && !was_blocked;
         breaker->blocked_until[i] = is_breaker_open
                                         ? monotime_add(now, KERNEL_BREAKER_BLOCK_LIFETIME_NS)
@@ -382,7 +390,7 @@ static bool update_block_deadlines(struct kernel_breaker *breaker, struct monoti
         if (was_blocked && !is_breaker_open)
             log_peer_unblocked(&breaker->goal.peers[i]);
     }
-    return is_any_blocked;
+    return is_or_was_any_peer_blocked;
 }
 
 static void remove_table(struct kernel_breaker *breaker, struct monotime now)
@@ -393,7 +401,7 @@ static void remove_table(struct kernel_breaker *breaker, struct monotime now)
     breaker->has_table = false;
     kernel_nft_close(breaker->nft);
     breaker->nft = NULL;
-    loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
+    loop_timer_cancel(breaker->loop, &breaker->block_expiry_timer);
     loop_timer_cancel(breaker->loop, &breaker->connection_scan_timer);
 }
 
@@ -404,7 +412,7 @@ static void handle_table_lost(void *owner, struct monotime now)
     bool was_removed;
 
     /* Ignore the return value, which is always true in this callback. */
-    (void)kernel_nft_consume_table_loss(breaker->nft, &was_removed);
+    (void)kernel_nft_check_and_clear_table_loss(breaker->nft, &was_removed);
     if (was_removed)
         log_warning(
             "another program removed the rules of the circuit breaker, they are restored" LOG_ID(
@@ -419,8 +427,8 @@ static int open_nft(struct kernel_breaker *breaker)
 {
     const struct kernel_nft_params params = {
         .family = NFPROTO_INET,
-        .table = KERNEL_BREAKER_RULES_TABLE,
-        .rejection_message = "the circuit breaker's rules were refused, nothing is cut",
+        .table = KERNEL_BREAKER_NFT_TABLE_NAME,
+        .rejection_log_message = "the circuit breaker's rules were refused, nothing is cut",
         .owner = breaker,
         .on_table_lost = handle_table_lost,
     };
@@ -440,7 +448,7 @@ void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel
     const bool peers_changed = !are_same_peers(&breaker->goal, goal);
 
     if (peers_changed)
-        remap_peers(breaker, goal);
+        reindex_peer_state(breaker, goal);
     breaker->goal = *goal;
     if (goal->peer_count == 0) {
         remove_table(breaker, now);
@@ -463,11 +471,11 @@ void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel
         scan_connections(breaker, now);
     else if (is_any_newly_blocked)
         reset_newly_blocked_connections(breaker, now);
-    schedule_expiry(breaker, now);
+    schedule_block_expiry(breaker, now);
     report_status(breaker, now);
 }
 
-static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
+static void handle_block_expiry_timer(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_breaker *breaker = timer->owner;
 
@@ -477,7 +485,7 @@ static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
             breaker->blocked_until[i] = (struct monotime){0};
             log_peer_unblocked(&breaker->goal.peers[i]);
         }
-    schedule_expiry(breaker, now);
+    schedule_block_expiry(breaker, now);
     report_status(breaker, now);
 }
 
@@ -498,11 +506,12 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
         return err_set(err, ENOMEM, "no memory for the circuit breaker");
     breaker->params = *params;
     breaker->loop = loop;
-    loop_timer_init(&breaker->expiry_timer, "breaker lapse", handle_expiry_timer, breaker);
+    loop_timer_init(&breaker->block_expiry_timer, "breaker lapse", handle_block_expiry_timer,
+                    breaker);
     loop_timer_init(&breaker->connection_scan_timer, "breaker sockets",
                     handle_connection_scan_timer, breaker);
     raw_sockets_open(&breaker->raw_sockets);
-    breaker->query_socket = kernel_nft_query_open(err);
+    breaker->query_socket = kernel_nft_query_open_socket(err);
     if (breaker->query_socket == NULL) {
         kernel_breaker_close(breaker);
         return -EIO;
@@ -515,7 +524,7 @@ void kernel_breaker_close(struct kernel_breaker *breaker)
 {
     if (breaker == NULL)
         return;
-    loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
+    loop_timer_cancel(breaker->loop, &breaker->block_expiry_timer);
     loop_timer_cancel(breaker->loop, &breaker->connection_scan_timer);
     kernel_nft_close(breaker->nft);
     kernel_netlink_close(breaker->query_socket);
@@ -531,8 +540,8 @@ void kernel_breaker_remove_table(struct kernel_breaker *breaker, struct monotime
 void kernel_breaker_remove_stale_table(struct kernel_breaker *breaker, struct nl_sock *query_socket,
                                        struct monotime now)
 {
-    if (breaker->nft != NULL ||
-        kernel_nft_query_table_exists(query_socket, NFPROTO_INET, KERNEL_BREAKER_RULES_TABLE) != 1)
+    if (breaker->nft != NULL || kernel_nft_query_table_exists(query_socket, NFPROTO_INET,
+                                                              KERNEL_BREAKER_NFT_TABLE_NAME) != 1)
         return;
     log_info("rules that a killed regha-net left of the circuit breaker are removed" LOG_ID(
                  "rules of the circuit breaker that a former regha-net has left are removed"),

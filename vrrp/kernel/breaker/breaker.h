@@ -36,7 +36,7 @@ struct nl_sock;
 struct kernel_breaker_params {
     uid_t exempt_uid; /* reghad's user, whose connections are never reset. */
     void *owner;
-    void (*on_change)(void *owner, const struct kernel_breaker_status *status);
+    void (*on_status_change)(void *owner, const struct kernel_breaker_status *status);
 };
 
 int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *params,

@@ -6,16 +6,16 @@
 
 #include "vrrp/kernel/netlink/string_builder.h"
 
-#define TABLE "inet " KERNEL_BREAKER_RULES_TABLE
+#define NFT_FAMILY_AND_TABLE "inet " KERNEL_BREAKER_NFT_TABLE_NAME
 #define REMOVE_TABLE_COMMANDS                                                                      \
-    "add table " TABLE "\n"                                                                        \
-    "delete table " TABLE "\n"
+    "add table " NFT_FAMILY_AND_TABLE "\n"                                                         \
+    "delete table " NFT_FAMILY_AND_TABLE "\n"
 
 /*
  * Size of the nftables set of connections that peers opened through this host while they were
  * blocked.
  */
-#define OPENED_WHILE_BLOCKED_SET_SIZE 16384
+#define BLOCKED_PEER_NEW_CONNECTIONS_MAX 16384
 
 /*
  * Size of the nftables set of forwarded connections to peers that had traffic in the last two
@@ -31,12 +31,14 @@ const char *kernel_breaker_rules_removal_commands(void)
 
 const char *kernel_breaker_rules_list_peers_command(uint8_t family)
 {
-    return family == AF_INET6 ? "list set " TABLE " through_6\n" : "list set " TABLE " through_4\n";
+    return family == AF_INET6 ? "list set " NFT_FAMILY_AND_TABLE " through_6\n"
+                              : "list set " NFT_FAMILY_AND_TABLE " through_4\n";
 }
 
-const char *kernel_breaker_rules_list_forwarded_command(uint8_t family)
+const char *kernel_breaker_rules_list_connections_command(uint8_t family)
 {
-    return family == AF_INET6 ? "list set " TABLE " passing_6\n" : "list set " TABLE " passing_4\n";
+    return family == AF_INET6 ? "list set " NFT_FAMILY_AND_TABLE " passing_6\n"
+                              : "list set " NFT_FAMILY_AND_TABLE " passing_4\n";
 }
 
 static bool can_block_ipv4(const uint8_t bytes[])
@@ -51,7 +53,7 @@ static bool can_block_ipv6(const struct in6_addr *ipv6)
            !IN6_IS_ADDR_V4MAPPED(ipv6);
 }
 
-bool kernel_breaker_rules_can_block(const struct kernel_breaker_peer *peer)
+bool kernel_breaker_rules_can_block_peer(const struct kernel_breaker_peer *peer)
 {
     struct in6_addr ipv6;
 
@@ -88,29 +90,30 @@ static void write_forward_rules(FILE *file, int ip_version)
     const char *const ip_keyword = ip_version == 6 ? "ip6" : "ip";
 
     fprintf(file,
-            "add rule " TABLE " forward %s daddr . tcp dport @watched_%d "
+            "add rule " NFT_FAMILY_AND_TABLE " forward %s daddr . tcp dport @watched_%d "
             "update @through_%d { %s daddr . tcp dport } "
             "update @passing_%d { %s saddr . tcp sport . %s daddr . tcp dport }\n",
             ip_keyword, ip_version, ip_version, ip_keyword, ip_version, ip_keyword, ip_keyword);
-    fprintf(file, "add rule " TABLE " forward %s daddr . tcp dport @cut_%d goto cut\n", ip_keyword,
-            ip_version);
+    fprintf(file,
+            "add rule " NFT_FAMILY_AND_TABLE " forward %s daddr . tcp dport @cut_%d goto cut\n",
+            ip_keyword, ip_version);
     fprintf(
         file,
-        "add rule " TABLE " forward %s saddr . tcp dport @cut_%d "
+        "add rule " NFT_FAMILY_AND_TABLE " forward %s saddr . tcp dport @cut_%d "
         "tcp flags & (syn | ack) == syn update @since_%d { %s saddr . tcp sport . tcp dport }\n",
         ip_keyword, ip_version, ip_version, ip_keyword);
     fprintf(file,
-            "add rule " TABLE " forward %s daddr . tcp sport @cut_%d "
+            "add rule " NFT_FAMILY_AND_TABLE " forward %s daddr . tcp sport @cut_%d "
             "%s daddr . tcp dport . tcp sport != @since_%d goto cut\n",
             ip_keyword, ip_version, ip_keyword, ip_version);
     fprintf(file,
-            "add rule " TABLE " forward %s saddr . tcp dport @cut_%d "
+            "add rule " NFT_FAMILY_AND_TABLE " forward %s saddr . tcp dport @cut_%d "
             "%s saddr . tcp sport . tcp dport != @since_%d goto cut\n",
             ip_keyword, ip_version, ip_keyword, ip_version);
-    fprintf(file, "add rule " TABLE " forward %s daddr . tcp sport @cut_%d accept\n", ip_keyword,
-            ip_version);
+    fprintf(file, "add rule " NFT_FAMILY_AND_TABLE " forward %s daddr . tcp sport @cut_%d accept\n",
+            ip_keyword, ip_version);
     fprintf(file,
-            "add rule " TABLE " forward %s daddr . tcp sport @watched_%d "
+            "add rule " NFT_FAMILY_AND_TABLE " forward %s daddr . tcp sport @watched_%d "
             "delete @since_%d { %s daddr . tcp dport . tcp sport } "
             "update @through_%d { %s daddr . tcp sport } "
             "update @passing_%d { %s saddr . tcp sport . %s daddr . tcp dport }\n",
@@ -128,8 +131,8 @@ static void write_notrack_rules(FILE *file, int ip_version)
     const char *const ip_keyword = ip_version == 6 ? "ip6" : "ip";
 
     fprintf(file,
-            "add rule " TABLE " untracked %s saddr . tcp sport @cut_%d notrack\n"
-            "add rule " TABLE " untracked %s saddr . tcp dport @cut_%d notrack\n",
+            "add rule " NFT_FAMILY_AND_TABLE " untracked %s saddr . tcp sport @cut_%d notrack\n"
+            "add rule " NFT_FAMILY_AND_TABLE " untracked %s saddr . tcp dport @cut_%d notrack\n",
             ip_keyword, ip_version, ip_keyword, ip_version);
 }
 
@@ -139,22 +142,25 @@ static void write_notrack_rules(FILE *file, int ip_version)
  */
 static void write_rules(FILE *file, uid_t exempt_uid)
 {
-    fputs("add chain " TABLE " cut\n"
-          "add rule " TABLE " cut tcp flags rst accept\n"
-          "add rule " TABLE " cut reject with tcp reset\n"
-          "add chain " TABLE " local\n"
-          "add rule " TABLE " local meta oifname \"lo\" accept\n",
+    fputs("add chain " NFT_FAMILY_AND_TABLE " cut\n"
+          "add rule " NFT_FAMILY_AND_TABLE " cut tcp flags rst accept\n"
+          "add rule " NFT_FAMILY_AND_TABLE " cut reject with tcp reset\n"
+          "add chain " NFT_FAMILY_AND_TABLE " local\n"
+          "add rule " NFT_FAMILY_AND_TABLE " local meta oifname \"lo\" accept\n",
           file);
-    fprintf(file, "add rule " TABLE " local meta skuid %lu accept\n", (unsigned long)exempt_uid);
-    fputs("add rule " TABLE " local goto cut\n"
-          "add chain " TABLE " output { type filter hook output priority 0; policy accept; }\n"
-          "add rule " TABLE " output ip daddr . tcp dport @cut_4 goto local\n"
-          "add rule " TABLE " output ip6 daddr . tcp dport @cut_6 goto local\n"
-          "add chain " TABLE " forward { type filter hook forward priority 0; policy accept; }\n",
+    fprintf(file, "add rule " NFT_FAMILY_AND_TABLE " local meta skuid %lu accept\n",
+            (unsigned long)exempt_uid);
+    fputs("add rule " NFT_FAMILY_AND_TABLE " local goto cut\n"
+          "add chain " NFT_FAMILY_AND_TABLE
+          " output { type filter hook output priority 0; policy accept; }\n"
+          "add rule " NFT_FAMILY_AND_TABLE " output ip daddr . tcp dport @cut_4 goto local\n"
+          "add rule " NFT_FAMILY_AND_TABLE " output ip6 daddr . tcp dport @cut_6 goto local\n"
+          "add chain " NFT_FAMILY_AND_TABLE
+          " forward { type filter hook forward priority 0; policy accept; }\n",
           file);
     write_forward_rules(file, 4);
     write_forward_rules(file, 6);
-    fputs("add chain " TABLE
+    fputs("add chain " NFT_FAMILY_AND_TABLE
           " untracked { type filter hook output priority -300; policy accept; }\n",
           file);
     write_notrack_rules(file, 4);
@@ -171,20 +177,26 @@ static void write_rules(FILE *file, uid_t exempt_uid)
  */
 static void write_sets(FILE *file, int ip_version)
 {
-    fprintf(file, "add set " TABLE " cut_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
-            ip_version, ip_version);
-    fprintf(file, "add set " TABLE " watched_%d { type ipv%d_addr . inet_service; }\n", ip_version,
-            ip_version);
     fprintf(file,
-            "add set " TABLE " through_%d { type ipv%d_addr . inet_service; size %d; "
+            "add set " NFT_FAMILY_AND_TABLE
+            " cut_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
+            ip_version, ip_version);
+    fprintf(file,
+            "add set " NFT_FAMILY_AND_TABLE " watched_%d { type ipv%d_addr . inet_service; }\n",
+            ip_version, ip_version);
+    fprintf(file,
+            "add set " NFT_FAMILY_AND_TABLE
+            " through_%d { type ipv%d_addr . inet_service; size %d; "
             "flags dynamic,timeout; timeout 10m; }\n",
             ip_version, ip_version, KERNEL_BREAKER_PEERS_MAX);
     fprintf(file,
-            "add set " TABLE " since_%d { type ipv%d_addr . inet_service . inet_service; size %d; "
+            "add set " NFT_FAMILY_AND_TABLE
+            " since_%d { type ipv%d_addr . inet_service . inet_service; size %d; "
             "flags dynamic,timeout; timeout 10m; }\n",
-            ip_version, ip_version, OPENED_WHILE_BLOCKED_SET_SIZE);
+            ip_version, ip_version, BLOCKED_PEER_NEW_CONNECTIONS_MAX);
     fprintf(file,
-            "add set " TABLE " passing_%d { type ipv%d_addr . inet_service . ipv%d_addr . "
+            "add set " NFT_FAMILY_AND_TABLE
+            " passing_%d { type ipv%d_addr . inet_service . ipv%d_addr . "
             "inet_service; size %d; flags dynamic,timeout; timeout 2m; }\n",
             ip_version, ip_version, ip_version, FORWARDED_CONNECTION_SET_SIZE);
 }
@@ -196,13 +208,13 @@ char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, 
 
     if (!kernel_string_builder_begin(&text))
         return NULL;
-    fputs(REMOVE_TABLE_COMMANDS "add table " TABLE "\n", text.file);
+    fputs(REMOVE_TABLE_COMMANDS "add table " NFT_FAMILY_AND_TABLE "\n", text.file);
     write_sets(text.file, 4);
     write_sets(text.file, 6);
     write_rules(text.file, exempt_uid);
     for (size_t i = 0; i < goal->peer_count; i++)
-        if (kernel_breaker_rules_can_block(&goal->peers[i]))
-            fprintf(text.file, "add element " TABLE " watched_%d { %s }\n",
+        if (kernel_breaker_rules_can_block_peer(&goal->peers[i]))
+            fprintf(text.file, "add element " NFT_FAMILY_AND_TABLE " watched_%d { %s }\n",
                     peer_ip_version(&goal->peers[i]),
                     format_peer(&goal->peers[i], peer, sizeof(peer)));
     return kernel_string_builder_finish(&text);
@@ -217,14 +229,15 @@ char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal
 
     if (!kernel_string_builder_begin(&text))
         return NULL;
-    fputs("flush set " TABLE " cut_4\n"
-          "flush set " TABLE " cut_6\n",
+    fputs("flush set " NFT_FAMILY_AND_TABLE " cut_4\n"
+          "flush set " NFT_FAMILY_AND_TABLE " cut_6\n",
           text.file);
     for (size_t i = 0; i < goal->peer_count; i++) {
         const int64_t remaining_ms = monotime_since(now, blocked_until[i]) / NS_PER_MS;
 
-        if (remaining_ms > 0 && kernel_breaker_rules_can_block(&goal->peers[i]))
-            fprintf(text.file, "add element " TABLE " cut_%d { %s timeout %lldms }\n",
+        if (remaining_ms > 0 && kernel_breaker_rules_can_block_peer(&goal->peers[i]))
+            fprintf(text.file,
+                    "add element " NFT_FAMILY_AND_TABLE " cut_%d { %s timeout %lldms }\n",
                     peer_ip_version(&goal->peers[i]),
                     format_peer(&goal->peers[i], peer, sizeof(peer)), (long long)remaining_ms);
     }
@@ -244,23 +257,25 @@ size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_g
         const struct kernel_breaker_peer *peer = &goal->peers[i];
         const int64_t remaining_ms = monotime_since(now, blocked_until[i]) / NS_PER_MS;
 
-        if (remaining_ms <= 0 || !kernel_breaker_rules_can_block(peer))
+        if (remaining_ms <= 0 || !kernel_breaker_rules_can_block_peer(peer))
             continue;
-        elements[count].set = kernel_breaker_rules_blocked_set_names[peer_ip_version(peer) == 6];
+        elements[count].set_name =
+            kernel_breaker_rules_blocked_set_names[peer_ip_version(peer) == 6];
         elements[count].timeout_ms = remaining_ms;
         kernel_nft_elements_set_key(&elements[count++], &peer->address, peer->port);
     }
     return count;
 }
 
-bool kernel_breaker_rules_is_peer_listed(const char *listing,
+bool kernel_breaker_rules_is_peer_listed(const char *set_listing,
                                          const struct kernel_breaker_peer *peer)
 {
     char text[ADDRESS_TEXT_BYTES + 10];
     const size_t length = strlen(format_peer(peer, text, sizeof(text)));
 
-    for (const char *match = strstr(listing, text); match != NULL; match = strstr(match + 1, text))
-        if (match > listing && isspace((unsigned char)match[-1]) &&
+    for (const char *match = strstr(set_listing, text); match != NULL;
+         match = strstr(match + 1, text))
+        if (match > set_listing && isspace((unsigned char)match[-1]) &&
             !isdigit((unsigned char)match[length]))
             return true;
     return false;
@@ -268,46 +283,47 @@ bool kernel_breaker_rules_is_peer_listed(const char *listing,
 
 /* Parses one element such as "192.0.2.2 . 40000 . 192.0.2.11 . 9000 expires 1m". */
 static bool parse_connection_element(const char *text,
-                                     struct kernel_challenge_ack_target *connection)
+                                     struct kernel_challenge_ack_connection *connection)
 {
-    char element[SET_ELEMENT_TEXT_BYTES], target[ADDRESS_TEXT_BYTES], peer[ADDRESS_TEXT_BYTES];
+    char element_text[SET_ELEMENT_TEXT_BYTES], target_text[ADDRESS_TEXT_BYTES],
+        peer[ADDRESS_TEXT_BYTES];
     const size_t length = strcspn(text, ",}");
     unsigned target_port, peer_port;
 
-    if (length >= sizeof(element))
+    if (length >= sizeof(element_text))
         return false;
-    memcpy(element, text, length);
-    element[length] = '\0';
-    if (sscanf(element, " %49[0-9a-f:.] . %5u . %49[0-9a-f:.] . %5u", target, &target_port, peer,
-               &peer_port) != 4)
+    memcpy(element_text, text, length);
+    element_text[length] = '\0';
+    if (sscanf(element_text, " %49[0-9a-f:.] . %5u . %49[0-9a-f:.] . %5u", target_text,
+               &target_port, peer, &peer_port) != 4)
         return false;
     connection->target_port = (uint16_t)target_port;
     connection->peer_port = (uint16_t)peer_port;
     return target_port <= UINT16_MAX && peer_port <= UINT16_MAX &&
-           address_parse(target, &connection->target) == 0 &&
+           address_parse(target_text, &connection->target) == 0 &&
            address_parse(peer, &connection->peer) == 0 &&
            connection->target.family == connection->peer.family;
 }
 
-static bool involves_peer(const struct kernel_challenge_ack_target *connection,
-                          const struct kernel_breaker_peer *peer)
+static bool is_connection_with_peer(const struct kernel_challenge_ack_connection *connection,
+                                    const struct kernel_breaker_peer *peer)
 {
     return (connection->peer_port == peer->port || connection->target_port == peer->port) &&
            address_is_same(&connection->peer, &peer->address);
 }
 
-size_t kernel_breaker_rules_parse_forwarded(const char *listing,
-                                            const struct kernel_breaker_peer *peer,
-                                            struct kernel_challenge_ack_target ret_connections[],
-                                            size_t size)
+size_t kernel_breaker_rules_parse_connections(
+    const char *set_listing, const struct kernel_breaker_peer *peer,
+    struct kernel_challenge_ack_connection ret_connections[], size_t size)
 {
     size_t count = 0;
 
-    for (const char *cursor = strpbrk(listing, "{,"); cursor != NULL && count < size;
+    for (const char *cursor = strpbrk(set_listing, "{,"); cursor != NULL && count < size;
          cursor = strpbrk(cursor + 1, "{,")) {
-        struct kernel_challenge_ack_target connection;
+        struct kernel_challenge_ack_connection connection;
 
-        if (parse_connection_element(cursor + 1, &connection) && involves_peer(&connection, peer))
+        if (parse_connection_element(cursor + 1, &connection) &&
+            is_connection_with_peer(&connection, peer))
             ret_connections[count++] = connection;
     }
     return count;

@@ -25,14 +25,14 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/nft_elements.h"
 
-#define KERNEL_BREAKER_RULES_TABLE "regha_breaker"
+#define KERNEL_BREAKER_NFT_TABLE_NAME "regha_breaker"
 
 /*
  * Whether the circuit breaker can block this peer. The peer needs a port and an address of another
  * host. Loopback addresses are excluded, and so are link-local ones, which are ambiguous without an
  * interface.
  */
-bool kernel_breaker_rules_can_block(const struct kernel_breaker_peer *peer);
+bool kernel_breaker_rules_can_block_peer(const struct kernel_breaker_peer *peer);
 
 /*
  * Returns nft commands that replace the table with a new one for these peers, with no peer blocked.
@@ -64,10 +64,10 @@ extern const char *const kernel_breaker_rules_blocked_set_names[2];
  * run only one list command at a time.
  */
 const char *kernel_breaker_rules_list_peers_command(uint8_t family);
-const char *kernel_breaker_rules_list_forwarded_command(uint8_t family);
+const char *kernel_breaker_rules_list_connections_command(uint8_t family);
 
 /* Whether the peer appears in the output of the kernel_breaker_rules_list_peers_command() command. */
-bool kernel_breaker_rules_is_peer_listed(const char *listing,
+bool kernel_breaker_rules_is_peer_listed(const char *set_listing,
                                          const struct kernel_breaker_peer *peer);
 
 /*
@@ -75,10 +75,9 @@ bool kernel_breaker_rules_is_peer_listed(const char *listing,
  * command. These are connections to the peer's port, and from the peer to that port number on
  * another host. Returns their count, at most `size`.
  */
-size_t kernel_breaker_rules_parse_forwarded(const char *listing,
-                                            const struct kernel_breaker_peer *peer,
-                                            struct kernel_challenge_ack_target ret_connections[],
-                                            size_t size);
+size_t kernel_breaker_rules_parse_connections(
+    const char *set_listing, const struct kernel_breaker_peer *peer,
+    struct kernel_challenge_ack_connection ret_connections[], size_t size);
 
 /* Returns commands that remove the table, whether or not it exists. */
 const char *kernel_breaker_rules_removal_commands(void);

@@ -2,7 +2,7 @@
 #include "vrrp/kernel/clients/challenge_ack.h"
 
 struct segment
-kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_target *connection)
+kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_connection *connection)
 {
     return (struct segment){
         .from = connection->peer,
@@ -13,9 +13,9 @@ kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_target *con
     };
 }
 
-size_t kernel_challenge_ack_provoke(const struct raw_sockets *raw_sockets,
-                                    const struct kernel_challenge_ack_target connections[],
-                                    size_t count, int *ret_error)
+size_t kernel_challenge_ack_send_spoofed_syn_acks(
+    const struct raw_sockets *raw_sockets,
+    const struct kernel_challenge_ack_connection connections[], size_t count, int *ret_error)
 {
     size_t sent_count = 0;
 

@@ -24,7 +24,7 @@
  * A TCP connection on which to provoke an ACK. `target` is sent a SYN-ACK with `peer` as the
  * spoofed source address.
  */
-struct kernel_challenge_ack_target {
+struct kernel_challenge_ack_connection {
     struct address target;
     struct address peer; /* Has the same family as `target`. */
     uint16_t target_port;
@@ -35,15 +35,15 @@ struct kernel_challenge_ack_target {
  * Sends a spoofed SYN-ACK on each connection and returns the number sent. `*ret_error` is the errno
  * of the last failure, or 0.
  */
-size_t kernel_challenge_ack_provoke(const struct raw_sockets *raw_sockets,
-                                    const struct kernel_challenge_ack_target connections[],
-                                    size_t count, int *ret_error);
+size_t kernel_challenge_ack_send_spoofed_syn_acks(
+    const struct raw_sockets *raw_sockets,
+    const struct kernel_challenge_ack_connection connections[], size_t count, int *ret_error);
 
 /*
  * Builds the spoofed SYN-ACK that provokes an ACK; its sequence number, acknowledgement number and
  * window are 0.
  */
 struct segment
-kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_target *connection);
+kernel_challenge_ack_build_syn_ack(const struct kernel_challenge_ack_connection *connection);
 
 #endif

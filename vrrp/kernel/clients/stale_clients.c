@@ -11,12 +11,12 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/sockets.h"
 
-#define ADDRESSES_MAX (255 * KERNEL_ADDRESSES_MAX)
+#define ADDRESS_MOVES_MAX (255 * KERNEL_ADDRESSES_MAX)
 /*
  * Maximum number of stale connections that are reset per address family. Further clients must wait
  * for their TCP keepalive.
  */
-#define CONNECTIONS_MAX 2048
+#define STALE_CONNECTIONS_MAX 2048
 /*
  * Delay between losing a virtual address and resetting its clients' connections. In a planned
  * handover the next node has the address by then.
@@ -48,7 +48,7 @@ struct address_move {
 };
 
 struct connection_list {
-    struct kernel_challenge_ack_target items[CONNECTIONS_MAX];
+    struct kernel_challenge_ack_connection items[STALE_CONNECTIONS_MAX];
     size_t count;
 };
 
@@ -56,13 +56,13 @@ struct kernel_stale_clients {
     struct loop *loop;
     const struct kernel_lb_goals *lb_ports;
     struct raw_sockets raw_sockets;
-    struct address_move address_moves[ADDRESSES_MAX];
-    size_t move_count;
+    struct address_move address_moves[ADDRESS_MOVES_MAX];
+    size_t address_move_count;
     uint32_t sequence;
-    struct connection_list ipv4, ipv6;
+    struct connection_list ipv4_connections, ipv6_connections;
     /* Attempts to reset the stale connections since an address last moved. */
-    unsigned attempt_count;
-    struct loop_timer timer;
+    unsigned reset_attempt_count;
+    struct loop_timer reset_timer;
 };
 
 /* Orders moves by address, ignoring the prefix length. */
@@ -92,13 +92,13 @@ static void sort_and_deduplicate_moves(struct kernel_stale_clients *clients)
 {
     size_t count = 0;
 
-    qsort(clients->address_moves, clients->move_count, sizeof(clients->address_moves[0]),
+    qsort(clients->address_moves, clients->address_move_count, sizeof(clients->address_moves[0]),
           compare_by_address_and_age);
-    for (size_t i = 0; i < clients->move_count; i++)
+    for (size_t i = 0; i < clients->address_move_count; i++)
         if (count == 0 ||
             compare_by_address(&clients->address_moves[count - 1], &clients->address_moves[i]) != 0)
             clients->address_moves[count++] = clients->address_moves[i];
-    clients->move_count = count;
+    clients->address_move_count = count;
 }
 
 static bool has_address_moved(const struct kernel_stale_clients *clients,
@@ -106,29 +106,30 @@ static bool has_address_moved(const struct kernel_stale_clients *clients,
 {
     const struct address_move key = {.address = *address};
     const struct address_move *move =
-        bsearch(&key, clients->address_moves, clients->move_count,
+        bsearch(&key, clients->address_moves, clients->address_move_count,
                 sizeof(clients->address_moves[0]), compare_by_address);
 
     return move != NULL && move->was_added == was_added;
 }
 
-static void handle_socket(void *owner, const struct kernel_socket *socket)
+static void collect_stale_connection(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_stale_clients *clients = owner;
-    struct connection_list *connections =
-        socket->local_address.family == AF_INET6 ? &clients->ipv6 : &clients->ipv4;
+    struct connection_list *connections = socket->local_address.family == AF_INET6
+                                              ? &clients->ipv6_connections
+                                              : &clients->ipv4_connections;
 
-    if (connections->count == CONNECTIONS_MAX)
+    if (connections->count == STALE_CONNECTIONS_MAX)
         return;
     for (size_t i = 0; i < clients->lb_ports->count; i++)
         if (kernel_lb_goal_has_endpoint(clients->lb_ports->items[i], &socket->local_address,
                                         socket->local_port))
             return;
     if (has_address_moved(clients, &socket->local_address, false))
-        connections->items[connections->count++] = (struct kernel_challenge_ack_target){
+        connections->items[connections->count++] = (struct kernel_challenge_ack_connection){
             socket->remote_address, socket->local_address, socket->remote_port, socket->local_port};
     else if (has_address_moved(clients, &socket->remote_address, true))
-        connections->items[connections->count++] = (struct kernel_challenge_ack_target){
+        connections->items[connections->count++] = (struct kernel_challenge_ack_connection){
             socket->local_address, socket->remote_address, socket->local_port, socket->remote_port};
 }
 
@@ -136,39 +137,43 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
  * Sends a spoofed SYN-ACK on each connection of an address that moved, so that the client's reply
  * draws a reset. Returns whether there was any such connection.
  */
-static bool provoke_connection_resets(struct kernel_stale_clients *clients)
+static bool trigger_connection_resets(struct kernel_stale_clients *clients)
 {
     int error;
 
     sort_and_deduplicate_moves(clients);
-    clients->ipv4.count = clients->ipv6.count = 0;
-    const int r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, handle_socket, clients);
-    const size_t connection_count = clients->ipv4.count + clients->ipv6.count;
+    clients->ipv4_connections.count = clients->ipv6_connections.count = 0;
+    const int r =
+        kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, collect_stale_connection, clients);
+    const size_t connection_count =
+        clients->ipv4_connections.count + clients->ipv6_connections.count;
     if (r < 0)
         log_warning("clients of an address that moved wait for their own keepalive", "error=\"%s\"",
                     strerror(-r));
-    else if (connection_count > 0 && clients->attempt_count == 0)
+    else if (connection_count > 0 && clients->reset_attempt_count == 0)
         log_info("connections to an address that moved are being reset" LOG_ID(
                      "clients of an address that moved are told"),
                  "connections=%zu", connection_count);
-    clients->attempt_count++;
+    clients->reset_attempt_count++;
     /* Errors are ignored: without a route to the clients nothing more can be done. */
-    (void)kernel_challenge_ack_provoke(&clients->raw_sockets, clients->ipv4.items,
-                                       clients->ipv4.count, &error);
-    (void)kernel_challenge_ack_provoke(&clients->raw_sockets, clients->ipv6.items,
-                                       clients->ipv6.count, &error);
+    (void)kernel_challenge_ack_send_spoofed_syn_acks(&clients->raw_sockets,
+                                                     clients->ipv4_connections.items,
+                                                     clients->ipv4_connections.count, &error);
+    (void)kernel_challenge_ack_send_spoofed_syn_acks(&clients->raw_sockets,
+                                                     clients->ipv6_connections.items,
+                                                     clients->ipv6_connections.count, &error);
     return connection_count > 0;
 }
 
-static void handle_timer(struct loop_timer *timer, struct monotime now)
+static void handle_reset_timer(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_stale_clients *clients = timer->owner;
 
-    if (provoke_connection_resets(clients) && clients->attempt_count < RESET_ATTEMPTS_MAX)
+    if (trigger_connection_resets(clients) && clients->reset_attempt_count < RESET_ATTEMPTS_MAX)
         /* If the timer cannot be set (-ENOMEM), no further attempt is made. */
         (void)loop_timer_set(clients->loop, timer, monotime_add(now, RESET_ATTEMPT_INTERVAL_NS));
     else
-        clients->move_count = 0;
+        clients->address_move_count = 0;
 }
 
 void kernel_stale_clients_record_address_move(struct kernel_stale_clients *clients,
@@ -178,13 +183,13 @@ void kernel_stale_clients_record_address_move(struct kernel_stale_clients *clien
     const struct monotime due_at = monotime_add(
         now, was_added ? RESET_DELAY_AFTER_ADDRESS_ADDED_NS : RESET_DELAY_AFTER_ADDRESS_REMOVED_NS);
 
-    if (clients->move_count == ADDRESSES_MAX)
+    if (clients->address_move_count == ADDRESS_MOVES_MAX)
         return;
-    clients->address_moves[clients->move_count++] =
+    clients->address_moves[clients->address_move_count++] =
         (struct address_move){*address, was_added, ++clients->sequence};
-    clients->attempt_count = 0;
-    (void)loop_timer_set(clients->loop, &clients->timer,
-                         monotime_min(clients->timer.deadline, due_at));
+    clients->reset_attempt_count = 0;
+    (void)loop_timer_set(clients->loop, &clients->reset_timer,
+                         monotime_min(clients->reset_timer.deadline, due_at));
 }
 
 int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *lb_ports,
@@ -197,7 +202,7 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *l
     clients->loop = loop;
     clients->lb_ports = lb_ports;
     raw_sockets_open(&clients->raw_sockets);
-    loop_timer_init(&clients->timer, "stale clients", handle_timer, clients);
+    loop_timer_init(&clients->reset_timer, "stale clients", handle_reset_timer, clients);
     *ret_clients = clients;
     return 0;
 }
@@ -210,9 +215,10 @@ static void reset_connections_at_shutdown(struct kernel_stale_clients *clients)
 {
     struct timespec sleep_time = {.tv_nsec = SHUTDOWN_RESET_DELAY_NS};
 
-    for (int count = 0; count < SHUTDOWN_RESET_ATTEMPTS && clients->move_count > 0; count++) {
+    for (int count = 0; count < SHUTDOWN_RESET_ATTEMPTS && clients->address_move_count > 0;
+         count++) {
         (void)nanosleep(&sleep_time, NULL);
-        if (!provoke_connection_resets(clients))
+        if (!trigger_connection_resets(clients))
             return;
         sleep_time.tv_nsec = RESET_ATTEMPT_INTERVAL_NS;
     }
@@ -222,7 +228,7 @@ void kernel_stale_clients_close(struct kernel_stale_clients *clients)
 {
     if (clients == NULL)
         return;
-    loop_timer_cancel(clients->loop, &clients->timer);
+    loop_timer_cancel(clients->loop, &clients->reset_timer);
     reset_connections_at_shutdown(clients);
     raw_sockets_close(&clients->raw_sockets);
     free(clients);

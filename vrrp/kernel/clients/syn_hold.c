@@ -12,15 +12,16 @@
 #include "vrrp/kernel/netlink/sockets.h"
 #include "vrrp/kernel/netlink/string_builder.h"
 
-#define TABLE_NAME            "regha_hold"
-#define TABLE                 "inet " TABLE_NAME
-#define REMOVE_TABLE_COMMANDS "add table " TABLE "\ndelete table " TABLE "\n"
+#define NFT_TABLE_NAME       "regha_hold"
+#define NFT_FAMILY_AND_TABLE "inet " NFT_TABLE_NAME
+#define REMOVE_TABLE_COMMANDS                                                                      \
+    "add table " NFT_FAMILY_AND_TABLE "\ndelete table " NFT_FAMILY_AND_TABLE "\n"
 
 struct kernel_syn_hold {
     struct loop *loop;
     struct kernel_nft *nft; /* NULL while no connections are being delayed. */
     struct kernel_syn_hold_goal goal;
-    uint32_t unacked_connections;
+    uint32_t unacked_connection_count;
     struct loop_timer expiry_timer;
 };
 
@@ -29,9 +30,11 @@ struct kernel_syn_hold {
  * the rules match.
  */
 static const char syn_drop_rules[] =
-    "add chain " TABLE " arriving { type filter hook prerouting priority -300; policy accept; }\n"
-    "add rule " TABLE " arriving ip daddr . tcp dport @held_4 tcp flags & (syn | ack) == syn drop\n"
-    "add rule " TABLE
+    "add chain " NFT_FAMILY_AND_TABLE
+    " arriving { type filter hook prerouting priority -300; policy accept; }\n"
+    "add rule " NFT_FAMILY_AND_TABLE
+    " arriving ip daddr . tcp dport @held_4 tcp flags & (syn | ack) == syn drop\n"
+    "add rule " NFT_FAMILY_AND_TABLE
     " arriving ip6 daddr . tcp dport @held_6 tcp flags & (syn | ack) == syn drop\n";
 
 char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal)
@@ -41,15 +44,17 @@ char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal)
 
     if (!kernel_string_builder_begin(&text))
         return NULL;
-    fputs(REMOVE_TABLE_COMMANDS "add table " TABLE "\n", text.file);
+    fputs(REMOVE_TABLE_COMMANDS "add table " NFT_FAMILY_AND_TABLE "\n", text.file);
     for (int ip_version = 4; ip_version <= 6; ip_version += 2)
         fprintf(text.file,
-                "add set " TABLE " held_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
+                "add set " NFT_FAMILY_AND_TABLE
+                " held_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
                 ip_version, ip_version);
     fputs(syn_drop_rules, text.file);
     for (size_t i = 0; i < goal->endpoint_count; i++)
         if (goal->endpoints[i].port != 0 && goal->endpoints[i].address.family != 0)
-            fprintf(text.file, "add element " TABLE " held_%d { %s . %u timeout %lldms }\n",
+            fprintf(text.file,
+                    "add element " NFT_FAMILY_AND_TABLE " held_%d { %s . %u timeout %lldms }\n",
                     goal->endpoints[i].address.family == AF_INET6 ? 6 : 4,
                     address_format_host(&goal->endpoints[i].address, address),
                     goal->endpoints[i].port, (long long)(KERNEL_SYN_HOLD_LIFETIME_NS / NS_PER_MS));
@@ -60,7 +65,7 @@ char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal)
  * Ignores the removal of the rules by another program, because reghad's next request restores them
  * within milliseconds.
  */
-static void handle_table_lost(void *owner, struct monotime now)
+static void ignore_table_loss(void *owner, struct monotime now)
 {
     (void)owner;
     (void)now;
@@ -92,12 +97,12 @@ static int open_nft(struct kernel_syn_hold *syn_hold)
 {
     const struct kernel_nft_params params = {
         .family = NFPROTO_INET,
-        .table = TABLE_NAME,
-        .rejection_message =
+        .table = NFT_TABLE_NAME,
+        .rejection_log_message =
             "the rules of a hand-over were refused, requests under way may be cut" LOG_ID(
                 "the rules of a hand-over were refused, what is under way may be cut"),
         .owner = syn_hold,
-        .on_table_lost = handle_table_lost,
+        .on_table_lost = ignore_table_loss,
     };
     struct err err;
     const int r =
@@ -122,14 +127,14 @@ static int install_rules(struct kernel_syn_hold *syn_hold, struct monotime now)
     return r;
 }
 
-static void handle_socket(void *owner, const struct kernel_socket *socket)
+static void count_unacked_connection(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_syn_hold *syn_hold = owner;
 
     for (size_t i = 0; i < syn_hold->goal.endpoint_count && socket->unacked_bytes > 0; i++)
         if (socket->local_port == syn_hold->goal.endpoints[i].port &&
             address_is_same(&socket->local_address, &syn_hold->goal.endpoints[i].address)) {
-            syn_hold->unacked_connections++;
+            syn_hold->unacked_connection_count++;
             return;
         }
 }
@@ -142,7 +147,7 @@ void kernel_syn_hold_set_goal(struct kernel_syn_hold *syn_hold,
 
     memset(ret_status, 0, sizeof(*ret_status));
     syn_hold->goal = *goal;
-    syn_hold->unacked_connections = 0;
+    syn_hold->unacked_connection_count = 0;
     if (goal->endpoint_count == 0)
         remove_table(syn_hold, now);
     else
@@ -150,9 +155,10 @@ void kernel_syn_hold_set_goal(struct kernel_syn_hold *syn_hold,
     ret_status->serial = goal->serial;
     ret_status->is_installed = goal->endpoint_count > 0 && r == 0;
     if (r == 0 && goal->endpoint_count > 0)
-        r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, handle_socket, syn_hold);
+        r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, count_unacked_connection,
+                                    syn_hold);
     ret_status->error = -r;
-    ret_status->unacked_connections = syn_hold->unacked_connections;
+    ret_status->unacked_connections = syn_hold->unacked_connection_count;
 }
 
 int kernel_syn_hold_open(struct loop *loop, struct kernel_syn_hold **ret_syn_hold, struct err *err)
@@ -185,7 +191,7 @@ void kernel_syn_hold_remove_stale_table(struct kernel_syn_hold *syn_hold,
                                         struct nl_sock *query_socket, struct monotime now)
 {
     if (syn_hold->nft != NULL ||
-        kernel_nft_query_table_exists(query_socket, NFPROTO_INET, TABLE_NAME) != 1)
+        kernel_nft_query_table_exists(query_socket, NFPROTO_INET, NFT_TABLE_NAME) != 1)
         return;
     log_info("rules that a killed regha-net left during a hand-over are removed" LOG_ID(
                  "rules of a hand-over that a former regha-net has left are removed"),

@@ -56,7 +56,7 @@ static int send_policy_rule_request(struct nl_sock *socket, int type, uint8_t fa
         type, type == RTM_NEWRULE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
     const bool is_complete =
         message != NULL && nla_put_u32(message, FRA_PRIORITY, POLICY_RULE_PRIORITY) == 0 &&
-        nla_put_u32(message, FRA_FWMARK, KERNEL_LB_MARK_DELIVER_LOCALLY) == 0 &&
+        nla_put_u32(message, FRA_FWMARK, KERNEL_LB_FWMARK_DELIVER_LOCALLY) == 0 &&
         nla_put_u32(message, FRA_TABLE, ROUTING_TABLE_ID) == 0 &&
         nla_put_u8(message, FRA_PROTOCOL, ROUTE_PROTOCOL) == 0;
 
@@ -135,7 +135,7 @@ static int install_address_route(struct nl_sock *socket, const struct address *a
 }
 
 /* State of a scan that removes unused routes. */
-struct route_cleanup {
+struct route_cleanup_state {
     struct nl_sock *socket;
     bool (*is_address_in_use)(void *owner, const struct address *address);
     void *owner;
@@ -148,7 +148,7 @@ struct route_cleanup {
  */
 static void remove_route_if_unused(void *owner, struct nlmsghdr *message)
 {
-    struct route_cleanup *route_cleanup = owner;
+    struct route_cleanup_state *route_cleanup_state = owner;
     const struct rtmsg *route = nlmsg_data(message);
     const struct nlattr *destination = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
     struct address address = {.family = route->rtm_family};
@@ -156,15 +156,16 @@ static void remove_route_if_unused(void *owner, struct nlmsghdr *message)
     if (destination == NULL || nla_len(destination) != (int)address_size_bytes(&address))
         return;
     address = address_from_bytes(address.family, nla_data(destination));
-    if (route_cleanup->is_address_in_use(route_cleanup->owner, &address)) {
-        route_cleanup->kept_count++;
+    if (route_cleanup_state->is_address_in_use(route_cleanup_state->owner, &address)) {
+        route_cleanup_state->kept_count++;
         return;
     }
-    if (send_route_request(route_cleanup->socket, RTM_DELROUTE, &address, ROUTING_TABLE_ID) < 0)
+    if (send_route_request(route_cleanup_state->socket, RTM_DELROUTE, &address, ROUTING_TABLE_ID) <
+        0)
         return;
-    route_cleanup->removed_count++;
+    route_cleanup_state->removed_count++;
     if (address.family == AF_INET)
-        (void)send_loopback_address_request(route_cleanup->socket, RTM_DELADDR, &address, 0);
+        (void)send_loopback_address_request(route_cleanup_state->socket, RTM_DELADDR, &address, 0);
 }
 
 /*
@@ -178,10 +179,11 @@ static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
 {
     const struct kernel_route_filter regha_route_filter = {family, ROUTE_PROTOCOL,
                                                            ROUTING_TABLE_ID};
-    struct route_cleanup route_cleanup = {socket, is_address_in_use, owner, 0, 0};
+    struct route_cleanup_state route_cleanup_state = {socket, is_address_in_use, owner, 0, 0};
 
-    if (kernel_route_for_each(&regha_route_filter, remove_route_if_unused, &route_cleanup) == 0 &&
-        route_cleanup.kept_count == 0 && route_cleanup.removed_count > 0)
+    if (kernel_route_for_each(&regha_route_filter, remove_route_if_unused, &route_cleanup_state) ==
+            0 &&
+        route_cleanup_state.kept_count == 0 && route_cleanup_state.removed_count > 0)
         (void)send_policy_rule_request(socket, RTM_DELRULE, family);
 }
 
@@ -199,22 +201,22 @@ static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
  */
 
 /* Clients beyond this limit notice a dead node only at their TCP keepalive. */
-#define CONNECTIONS_MAX 4096
-#define KEY_PORT_FIELD_BYTES                                                                       \
+#define RECORDED_CONNECTIONS_MAX 4096
+#define NFT_KEY_PORT_FIELD_BYTES                                                                   \
     4 /* Size of a port number in an nftables set key, including padding. */
 
 struct connection_list {
     const struct kernel_lb_goal *goal;
     size_t count;
-    struct kernel_challenge_ack_target items[CONNECTIONS_MAX];
+    struct kernel_challenge_ack_connection items[RECORDED_CONNECTIONS_MAX];
 };
 
-_Static_assert(sizeof(struct kernel_challenge_ack_target) == 2 * (sizeof(struct address) + 2),
+_Static_assert(sizeof(struct kernel_challenge_ack_connection) == 2 * (sizeof(struct address) + 2),
                "no padding: paths are compared as bytes");
 
 static int compare_connections(const void *a, const void *b)
 {
-    return memcmp(a, b, sizeof(struct kernel_challenge_ack_target));
+    return memcmp(a, b, sizeof(struct kernel_challenge_ack_connection));
 }
 
 /*
@@ -227,10 +229,11 @@ static void parse_connection_key(void *owner, const uint8_t *key, size_t key_byt
     const uint8_t family = connections->goal->addresses[0].family;
     const size_t length = address_size_bytes(&connections->goal->addresses[0]);
 
-    if (key_bytes != 2 * (length + KEY_PORT_FIELD_BYTES) || connections->count == CONNECTIONS_MAX)
+    if (key_bytes != 2 * (length + NFT_KEY_PORT_FIELD_BYTES) ||
+        connections->count == RECORDED_CONNECTIONS_MAX)
         return;
-    const uint8_t *peer = key + length + KEY_PORT_FIELD_BYTES;
-    const struct kernel_challenge_ack_target connection = {
+    const uint8_t *peer = key + length + NFT_KEY_PORT_FIELD_BYTES;
+    const struct kernel_challenge_ack_connection connection = {
         .target = address_from_bytes(family, key),
         .peer = address_from_bytes(family, peer),
         .target_port = (uint16_t)(key[length] << 8 | key[length + 1]),
@@ -253,7 +256,8 @@ static struct connection_list *list_connections(const struct kernel_lb_table *ta
     if (connections == NULL)
         return NULL;
     connections->goal = goal;
-    (void)kernel_nft_query_set_keys(table->query_socket, &set, parse_connection_key, connections);
+    (void)kernel_nft_query_for_each_set_key(table->query_socket, &set, parse_connection_key,
+                                            connections);
     qsort(connections->items, connections->count, sizeof(connections->items[0]),
           compare_connections);
     return connections;
@@ -263,20 +267,21 @@ static struct connection_list *list_connections(const struct kernel_lb_table *ta
  * Sends a spoofed SYN-ACK to each client that `table` has recorded for the port, so that the client
  * notices a dead connection. Returns the number sent.
  */
-static size_t provoke_acks_from_recorded_clients(const struct kernel_lb_table *table,
-                                                 const struct kernel_lb_goal *goal,
-                                                 const struct raw_sockets *raw)
+static size_t send_syn_acks_to_recorded_clients(const struct kernel_lb_table *table,
+                                                const struct kernel_lb_goal *goal,
+                                                const struct raw_sockets *raw_sockets)
 {
-    struct connection_list *clients = list_connections(table, goal, KERNEL_LB_RULES_CLIENT_SET);
+    struct connection_list *clients = list_connections(table, goal, KERNEL_LB_CLIENT_SET_NAME);
     struct connection_list *uploading_clients =
-        list_connections(table, goal, KERNEL_LB_RULES_UPLOADING_CLIENT_SET);
+        list_connections(table, goal, KERNEL_LB_UPLOADING_CLIENT_SET_NAME);
     size_t count = 0;
     int error;
 
     for (size_t i = 0; clients != NULL && uploading_clients != NULL && i < clients->count; i++)
         if (!bsearch(&clients->items[i], uploading_clients->items, uploading_clients->count,
                      sizeof(uploading_clients->items[0]), compare_connections))
-            count += kernel_challenge_ack_provoke(raw, &clients->items[i], 1, &error);
+            count += kernel_challenge_ack_send_spoofed_syn_acks(raw_sockets, &clients->items[i], 1,
+                                                                &error);
     free(clients);
     free(uploading_clients);
     return count;
@@ -286,38 +291,38 @@ static size_t provoke_acks_from_recorded_clients(const struct kernel_lb_table *t
 
 #define RECONCILE_INTERVAL_NS   NS_PER_S
 #define RULES_RENEW_INTERVAL_NS (3 * NS_PER_S)
-#define FAMILY_COUNT            2
+#define ADDRESS_FAMILY_COUNT    2
 /*
  * Delay before a dead node's clients are prompted to send an ACK. It gives the other nodes time to
  * stop forwarding to the dead node.
  */
-#define PROVOKE_ACK_DELAY_NS (100 * NS_PER_MS)
+#define SPOOFED_SYN_ACK_DELAY_NS (100 * NS_PER_MS)
 /*
  * Interval and number of attempts to provoke an ACK from a dead node's clients. Linux sends at most
  * two such ACKs a second, and a new Active node may take seconds to appear.
  */
-#define PROVOKE_ACK_INTERVAL_NS (600 * NS_PER_MS)
-#define PROVOKE_ACK_ROUNDS      10
+#define SPOOFED_SYN_ACK_INTERVAL_NS (600 * NS_PER_MS)
+#define SPOOFED_SYN_ACK_ATTEMPTS    10
 /*
  * A draining node does not wait for a client that has ignored this many retransmissions (at least
  * six seconds).
  */
-#define DRAIN_RETRANSMITS_MAX 5
+#define DRAIN_CLIENT_RETRANSMITS_MAX 5
 
-static const uint8_t families[FAMILY_COUNT] = {AF_INET, AF_INET6};
+static const uint8_t families[ADDRESS_FAMILY_COUNT] = {AF_INET, AF_INET6};
 
 /* State of one load-balanced port that survives updates from reghad. */
 struct port {
     struct kernel_lb_status status;
     struct kernel_lb_counters last_counters; /* The kernel's counter values at the last read. */
     /* Values of the nftables counters of received and answered SYNs at the last read. */
-    uint64_t last_received_syns, last_answered_syns;
+    uint64_t last_received_syn_count, last_answered_syn_count;
     int route_errno;
     /*
      * Remaining attempts to provoke an ACK from this port's clients, so that they notice dead
      * connections.
      */
-    unsigned provoke_ack_rounds_left;
+    unsigned syn_ack_attempts_left;
 };
 
 struct kernel_load_balancer {
@@ -326,16 +331,16 @@ struct kernel_load_balancer {
     struct nl_sock *query_socket, *route_socket;
     struct raw_sockets raw_sockets;
     size_t port_count;
-    struct kernel_lb_port_binding bindings[KERNEL_LB_PORTS_MAX];
+    struct kernel_lb_port_binding port_bindings[KERNEL_LB_PORTS_MAX];
     struct port ports[KERNEL_LB_PORTS_MAX]; /* Parallel to `bindings`. */
-    struct kernel_lb_table tables[FAMILY_COUNT][KERNEL_LB_TABLE_KIND_COUNT];
+    struct kernel_lb_table tables[ADDRESS_FAMILY_COUNT][KERNEL_LB_TABLE_KIND_COUNT];
     struct monotime renew_rules_at;
     /*
      * Earliest time to provoke ACKs from clients again, because clients rate-limit such ACKs (RFC
      * 5961).
      */
-    struct monotime next_provoke_ack_at;
-    struct loop_timer reconcile_timer, provoke_ack_timer;
+    struct monotime next_spoofed_syn_ack_at;
+    struct loop_timer reconcile_timer, spoofed_syn_ack_timer;
 };
 
 /* Looking up each port's interface and local address. */
@@ -361,23 +366,24 @@ static bool is_in_virtual_address_subnets(const struct address *own_address,
  * Returns this node's non-virtual address on the interface. The oldest suitable address is used,
  * because it is the least likely to change.
  */
-static struct address find_own_address(const struct kernel_state *state, uint32_t ifindex,
-                                       const struct kernel_lb_goal *goal)
+static struct address find_non_virtual_address(const struct kernel_state *state, uint32_t ifindex,
+                                               const struct kernel_lb_goal *goal)
 {
-    const struct kernel_observed_address *best = NULL;
+    const struct kernel_observed_address *best_entry = NULL;
 
-    for (size_t i = 0; i < state->observed.size && ifindex != 0; i++) {
-        const struct kernel_observed_address *entry = &state->observed.entries[i];
+    for (size_t i = 0; i < state->observed_addresses.slot_count && ifindex != 0; i++) {
+        const struct kernel_observed_address *entry = &state->observed_addresses.entries[i];
 
         if (entry->ifindex == ifindex && entry->address.family == goal->addresses[0].family &&
-            entry->is_usable_source && entry->scope < RT_SCOPE_LINK &&
+            entry->is_usable_as_source && entry->scope < RT_SCOPE_LINK &&
             !kernel_reconcile_is_virtual_address(&state->reconciler, entry) &&
             is_in_virtual_address_subnets(&entry->address, goal) &&
-            (best == NULL || entry->insertion_order < best->insertion_order))
-            best = entry;
+            (best_entry == NULL || entry->insertion_order < best_entry->insertion_order))
+            best_entry = entry;
     }
-    return best != NULL ? address_from_bytes(best->address.family, best->address.bytes)
-                        : (struct address){0};
+    return best_entry != NULL
+               ? address_from_bytes(best_entry->address.family, best_entry->address.bytes)
+               : (struct address){0};
 }
 
 static void update_interface_and_address(const struct kernel_state *state,
@@ -388,7 +394,7 @@ static void update_interface_and_address(const struct kernel_state *state,
     binding->ifindex = link != NULL ? link->link.ifindex : 0;
     if (link != NULL)
         memcpy(binding->mac, link->link.mac, sizeof(binding->mac));
-    binding->own_address = find_own_address(state, binding->ifindex, &binding->goal);
+    binding->own_address = find_non_virtual_address(state, binding->ifindex, &binding->goal);
 }
 
 /* Returns the first installed copy of the load-balancing table for this port's family, or NULL. */
@@ -424,31 +430,30 @@ static void install_routes(struct kernel_load_balancer *lb, const struct kernel_
  * Updates the load-balancing tables. The redundant copies are updated one after the other, so that
  * one of them is always complete.
  */
-static void install_tables(struct kernel_load_balancer *lb, bool is_provisional,
+static void install_tables(struct kernel_load_balancer *lb, bool is_node_list_incomplete,
                            struct monotime now)
 {
     const bool is_renewal_due = monotime_is_deadline_reached(lb->renew_rules_at, now);
 
-    for (size_t i = 0; i < FAMILY_COUNT; i++) {
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
         struct kernel_lb_table *tables = lb->tables[i];
         struct kernel_lb_table *process_owned_table = &tables[KERNEL_LB_TABLE_PROCESS_OWNED];
         struct kernel_lb_table *persistent_table = &tables[KERNEL_LB_TABLE_PERSISTENT];
 
-        process_owned_table->rules.binding_count = persistent_table->rules.binding_count =
-            lb->port_count;
-        if (!is_provisional) {
+        process_owned_table->rules.port_count = persistent_table->rules.port_count = lb->port_count;
+        if (!is_node_list_incomplete) {
             kernel_lb_table_update(process_owned_table, now);
             /*
              * Install the ingress table only if the main table is installed. The ingress table only
              * distributes packets, and depends on the main table for everything else.
              */
-            tables[KERNEL_LB_TABLE_INGRESS].rules.binding_count =
+            tables[KERNEL_LB_TABLE_INGRESS].rules.port_count =
                 process_owned_table->installed_rules ? lb->port_count : 0;
             kernel_lb_table_update(&tables[KERNEL_LB_TABLE_INGRESS], now);
             kernel_lb_table_update(persistent_table, now);
         }
         if (is_renewal_due)
-            kernel_lb_table_renew(persistent_table);
+            kernel_lb_table_renew_lifetime(persistent_table);
     }
     if (is_renewal_due)
         lb->renew_rules_at = monotime_add(now, RULES_RENEW_INTERVAL_NS);
@@ -460,52 +465,53 @@ static void install_tables(struct kernel_load_balancer *lb, bool is_provisional,
  * Adds a counter's increase to `sum`. If the value decreased, the table was recreated and the
  * counter restarted at 0.
  */
-static void add_counter_increase(uint64_t value, uint64_t *last_value, uint64_t *sum)
+static void add_counter_increase(uint64_t value, uint64_t *last_value, uint64_t *total)
 {
-    *sum += value >= *last_value ? value - *last_value : value;
+    *total += value >= *last_value ? value - *last_value : value;
     *last_value = value;
 }
 
-static bool read_counter(const struct kernel_lb_table *table, const char *kind, uint32_t id,
-                         struct kernel_nft_query_counter *ret_counter)
+static bool read_counter(const struct kernel_lb_table *table, const char *name_prefix,
+                         uint32_t port_id, struct kernel_nft_query_counter *ret_counter)
 {
     char name[32];
 
-    snprintf(name, sizeof(name), "%s_%08x", kind, id);
-    const struct kernel_nft_object_id object = kernel_lb_table_object_id(table, name);
-    return kernel_nft_query_counter(table->query_socket, &object, ret_counter) == 0;
+    snprintf(name, sizeof(name), "%s_%08x", name_prefix, port_id);
+    const struct kernel_nft_object_id counter_id = kernel_lb_table_object_id(table, name);
+    return kernel_nft_query_counter(table->query_socket, &counter_id, ret_counter) == 0;
 }
 
 static void read_counters(const struct kernel_lb_table *table, struct port *port)
 {
-    struct kernel_lb_counters *sum = &port->status.counters;
+    struct kernel_lb_counters *total = &port->status.counters;
     struct kernel_nft_query_counter counter;
 
     if (read_counter(table, "connections", port->status.id, &counter))
-        add_counter_increase(counter.packets, &port->last_counters.connections, &sum->connections);
+        add_counter_increase(counter.packets, &port->last_counters.connections,
+                             &total->connections);
     if (read_counter(table, "sent", port->status.id, &counter))
-        add_counter_increase(counter.bytes, &port->last_counters.sent_bytes, &sum->sent_bytes);
+        add_counter_increase(counter.bytes, &port->last_counters.sent_bytes, &total->sent_bytes);
     if (read_counter(table, "received", port->status.id, &counter))
         add_counter_increase(counter.bytes, &port->last_counters.received_bytes,
-                             &sum->received_bytes);
+                             &total->received_bytes);
     if (read_counter(table, "offered", port->status.id, &counter))
-        add_counter_increase(counter.packets, &port->last_received_syns,
+        add_counter_increase(counter.packets, &port->last_received_syn_count,
                              &port->status.unanswered_syns);
     if (read_counter(table, "answered", port->status.id, &counter) &&
-        counter.packets != port->last_answered_syns) {
-        port->last_answered_syns = counter.packets;
+        counter.packets != port->last_answered_syn_count) {
+        port->last_answered_syn_count = counter.packets;
         port->status.unanswered_syns = 0;
     }
 }
 
-static void handle_socket(void *owner, const struct kernel_socket *socket)
+static void count_unacked_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_load_balancer *lb = owner;
 
-    if (socket->unacked_bytes == 0 || socket->retransmits >= DRAIN_RETRANSMITS_MAX)
+    if (socket->unacked_bytes == 0 || socket->retransmits >= DRAIN_CLIENT_RETRANSMITS_MAX)
         return;
     for (size_t i = 0; i < lb->port_count; i++) {
-        const struct kernel_lb_port_binding *binding = &lb->bindings[i];
+        const struct kernel_lb_port_binding *binding = &lb->port_bindings[i];
 
         /*
          * Also count sockets on this node's own address, because local clients are redirected
@@ -525,28 +531,29 @@ static void count_unacked_connections(struct kernel_load_balancer *lb)
 
     for (size_t i = 0; i < lb->port_count; i++) {
         lb->ports[i].status.unacked_connections = 0;
-        is_draining |= lb->bindings[i].goal.is_draining;
+        is_draining |= lb->port_bindings[i].goal.is_draining;
     }
     /* Errors are ignored, because the byte counters still show whether traffic flows. */
     if (is_draining)
-        (void)kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, handle_socket, lb);
+        (void)kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, count_unacked_socket, lb);
 }
 
-static void report_status(struct kernel_load_balancer *lb, size_t port_index, bool is_provisional)
+static void report_status(struct kernel_load_balancer *lb, size_t port_index,
+                          bool is_node_list_incomplete)
 {
-    const struct kernel_lb_port_binding *binding = &lb->bindings[port_index];
+    const struct kernel_lb_port_binding *binding = &lb->port_bindings[port_index];
     const struct kernel_lb_table *table = find_installed_table(lb, binding);
-    struct kernel_lb_goals *shared_ports = &lb->params.state->lb_ports;
+    struct kernel_lb_goals *installed_lb_ports = &lb->params.state->lb_ports;
     struct port *port = &lb->ports[port_index];
 
     port->status.address = binding->own_address;
     port->status.state = port->route_errno != 0             ? KERNEL_LB_ROUTES_REJECTED
                          : binding->own_address.family == 0 ? KERNEL_LB_NO_NODE_ADDRESS
-                         : table != NULL                    ? KERNEL_LB_INSTALLED
-                         : is_provisional                   ? KERNEL_LB_WAITING_FOR_NODES
+                         : table != NULL                    ? KERNEL_LB_RULES_INSTALLED
+                         : is_node_list_incomplete          ? KERNEL_LB_WAITING_FOR_NODES
                                                             : KERNEL_LB_RULES_REJECTED;
     if (table != NULL) {
-        shared_ports->items[shared_ports->count++] = &binding->goal;
+        installed_lb_ports->items[installed_lb_ports->count++] = &binding->goal;
         read_counters(table, port);
     }
     lb->params.on_status(lb->params.owner, &port->status);
@@ -554,22 +561,22 @@ static void report_status(struct kernel_load_balancer *lb, size_t port_index, bo
 
 static void reconcile_ports(struct kernel_load_balancer *lb, struct monotime now)
 {
-    bool is_provisional = false;
+    bool is_node_list_incomplete = false;
 
     for (size_t i = 0; i < lb->port_count; i++) {
-        struct kernel_lb_port_binding *binding = &lb->bindings[i];
+        struct kernel_lb_port_binding *binding = &lb->port_bindings[i];
 
         update_interface_and_address(lb->params.state, binding);
         install_routes(lb, &binding->goal, &lb->ports[i]);
         if (lb->ports[i].route_errno != 0)
             binding->own_address = (struct address){0};
-        is_provisional |= binding->goal.is_node_list_incomplete;
+        is_node_list_incomplete |= binding->goal.is_node_list_incomplete;
     }
-    install_tables(lb, is_provisional, now);
+    install_tables(lb, is_node_list_incomplete, now);
     count_unacked_connections(lb);
     lb->params.state->lb_ports.count = 0;
     for (size_t i = 0; i < lb->port_count; i++)
-        report_status(lb, i, is_provisional);
+        report_status(lb, i, is_node_list_incomplete);
     /* If the timer cannot be set (-ENOMEM), the rules expire unless reghad sends an update. */
     if (lb->port_count > 0)
         (void)loop_timer_set(lb->loop, &lb->reconcile_timer,
@@ -591,7 +598,7 @@ static void handle_table_lost(void *owner, struct monotime now)
 
 /* Making the clients of a node that has left notice their dead connections. */
 
-static bool has_serving_node(const struct kernel_lb_goal *goal)
+static bool has_node_accepting_connections(const struct kernel_lb_goal *goal)
 {
     for (size_t i = 0; i < goal->node_count; i++)
         if (goal->nodes[i].accepts_new_connections)
@@ -604,39 +611,40 @@ static bool has_serving_node(const struct kernel_lb_goal *goal)
  * until some node accepts connections: containerd reconnects only once and immediately, so an
  * earlier reset would fail its request.
  */
-static void provoke_client_acks(struct kernel_load_balancer *lb,
-                                const struct kernel_lb_port_binding *binding, struct port *port,
-                                struct monotime now)
+static void prompt_clients_to_reconnect(struct kernel_load_balancer *lb,
+                                        const struct kernel_lb_port_binding *binding,
+                                        struct port *port, struct monotime now)
 {
     const struct kernel_lb_table *table = find_installed_table(lb, binding);
 
-    if (port->provoke_ack_rounds_left == 0 || table == NULL || !has_serving_node(&binding->goal))
+    if (port->syn_ack_attempts_left == 0 || table == NULL ||
+        !has_node_accepting_connections(&binding->goal))
         return;
     const size_t sent_count =
-        provoke_acks_from_recorded_clients(table, &binding->goal, &lb->raw_sockets);
+        send_syn_acks_to_recorded_clients(table, &binding->goal, &lb->raw_sockets);
     if (sent_count > 0)
-        lb->next_provoke_ack_at = monotime_add(now, PROVOKE_ACK_INTERVAL_NS);
-    if (port->provoke_ack_rounds_left-- == PROVOKE_ACK_ROUNDS && sent_count > 0)
+        lb->next_spoofed_syn_ack_at = monotime_add(now, SPOOFED_SYN_ACK_INTERVAL_NS);
+    if (port->syn_ack_attempts_left-- == SPOOFED_SYN_ACK_ATTEMPTS && sent_count > 0)
         log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
                  binding->goal.port, sent_count);
 }
 
-static void handle_provoke_ack_timer(struct loop_timer *timer, struct monotime now)
+static void handle_spoofed_syn_ack_timer(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_load_balancer *lb = timer->owner;
 
     for (size_t i = 0; i < lb->port_count; i++) {
-        provoke_client_acks(lb, &lb->bindings[i], &lb->ports[i], now);
+        prompt_clients_to_reconnect(lb, &lb->port_bindings[i], &lb->ports[i], now);
         /* If the timer cannot be set (-ENOMEM), clients must wait for their TCP keepalive. */
-        if (lb->ports[i].provoke_ack_rounds_left > 0)
-            (void)loop_timer_set(lb->loop, timer, monotime_add(now, PROVOKE_ACK_INTERVAL_NS));
+        if (lb->ports[i].syn_ack_attempts_left > 0)
+            (void)loop_timer_set(lb->loop, timer, monotime_add(now, SPOOFED_SYN_ACK_INTERVAL_NS));
     }
 }
 
-static bool is_in_forwarding_ring(const struct kernel_lb_goal *goal, uint32_t id)
+static bool is_in_forwarding_ring(const struct kernel_lb_goal *goal, uint32_t node_id)
 {
     for (size_t i = 0; i < goal->node_count; i++)
-        if (goal->nodes[i].id == id)
+        if (goal->nodes[i].id == node_id)
             return goal->nodes[i].is_in_forwarding_ring;
     return false;
 }
@@ -645,13 +653,14 @@ static bool is_in_forwarding_ring(const struct kernel_lb_goal *goal, uint32_t id
  * Whether the node before this one in the forwarding order has left. This node records that node's
  * client connections.
  */
-static bool has_ring_predecessor_left(const struct kernel_lb_goal *previous,
-                                      const struct kernel_lb_goal *goal)
+static bool has_preceding_node_left(const struct kernel_lb_goal *previous_goal,
+                                    const struct kernel_lb_goal *goal)
 {
-    for (size_t step = previous->node_count - 1U; step > 0 && !goal->is_node_list_incomplete;
-         step--) {
+    for (size_t distance = previous_goal->node_count - 1U;
+         distance > 0 && !goal->is_node_list_incomplete; distance--) {
         const struct kernel_lb_node *node =
-            &previous->nodes[(previous->self_index + step) % previous->node_count];
+            &previous_goal
+                 ->nodes[(previous_goal->self_index + distance) % previous_goal->node_count];
 
         if (node->is_in_forwarding_ring)
             return !is_in_forwarding_ring(goal, node->id);
@@ -671,21 +680,21 @@ static struct port carry_over_port_state(struct kernel_load_balancer *lb,
                                          const struct kernel_lb_goal *goal, struct monotime now)
 {
     for (size_t i = 0; i < lb->port_count; i++) {
-        const struct kernel_lb_goal *previous = &lb->bindings[i].goal;
+        const struct kernel_lb_goal *previous_goal = &lb->port_bindings[i].goal;
         struct port port = lb->ports[i];
 
-        if (previous->id != goal->id)
+        if (previous_goal->id != goal->id)
             continue;
-        if (has_ring_predecessor_left(previous, goal))
-            port.provoke_ack_rounds_left = PROVOKE_ACK_ROUNDS;
-        else if (previous->failover_count != goal->failover_count &&
-                 port.provoke_ack_rounds_left < PROVOKE_ACK_ROUNDS)
-            port.provoke_ack_rounds_left++;
+        if (has_preceding_node_left(previous_goal, goal))
+            port.syn_ack_attempts_left = SPOOFED_SYN_ACK_ATTEMPTS;
+        else if (previous_goal->failover_count != goal->failover_count &&
+                 port.syn_ack_attempts_left < SPOOFED_SYN_ACK_ATTEMPTS)
+            port.syn_ack_attempts_left++;
         else
             return port;
         (void)loop_timer_set(
-            lb->loop, &lb->provoke_ack_timer,
-            monotime_max(monotime_add(now, PROVOKE_ACK_DELAY_NS), lb->next_provoke_ack_at));
+            lb->loop, &lb->spoofed_syn_ack_timer,
+            monotime_max(monotime_add(now, SPOOFED_SYN_ACK_DELAY_NS), lb->next_spoofed_syn_ack_at));
         return port;
     }
     return (struct port){.status.id = goal->id};
@@ -696,7 +705,8 @@ static bool is_address_in_use(void *owner, const struct address *address)
     const struct kernel_load_balancer *lb = owner;
 
     for (size_t i = 0; i < lb->port_count; i++)
-        if (kernel_lb_goal_has_endpoint(&lb->bindings[i].goal, address, lb->bindings[i].goal.port))
+        if (kernel_lb_goal_has_endpoint(&lb->port_bindings[i].goal, address,
+                                        lb->port_bindings[i].goal.port))
             return true;
     return false;
 }
@@ -709,21 +719,21 @@ void kernel_lb_set_goals(struct kernel_load_balancer *lb, const struct kernel_lb
     for (size_t i = 0; i < goals->count; i++)
         ports[i] = carry_over_port_state(lb, goals->items[i], now);
     for (size_t i = 0; i < goals->count; i++) {
-        lb->bindings[i].goal = *goals->items[i];
+        lb->port_bindings[i].goal = *goals->items[i];
         lb->ports[i] = ports[i];
     }
     lb->port_count = goals->count;
     reconcile_ports(lb, now);
-    for (size_t i = 0; i < FAMILY_COUNT; i++)
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++)
         remove_unused_routes(lb->route_socket, families[i], is_address_in_use, lb);
 }
 
 static void init_tables(struct kernel_load_balancer *lb)
 {
-    for (size_t i = 0; i < FAMILY_COUNT; i++) {
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
         for (unsigned kind = 0; kind < KERNEL_LB_TABLE_KIND_COUNT; kind++)
             lb->tables[i][kind] = (struct kernel_lb_table){
-                .rules = {families[i], kind, lb->params.health_probe_uid, lb->bindings, 0},
+                .rules = {families[i], kind, lb->params.health_probe_uid, lb->port_bindings, 0},
                 .loop = lb->loop,
                 .query_socket = lb->query_socket,
                 .on_table_lost = handle_table_lost,
@@ -742,9 +752,10 @@ int kernel_lb_open(struct loop *loop, const struct kernel_lb_params *params,
     lb->params = *params;
     lb->loop = loop;
     loop_timer_init(&lb->reconcile_timer, "shared ports", handle_reconcile_timer, lb);
-    loop_timer_init(&lb->provoke_ack_timer, "clients of a lost node", handle_provoke_ack_timer, lb);
+    loop_timer_init(&lb->spoofed_syn_ack_timer, "clients of a lost node",
+                    handle_spoofed_syn_ack_timer, lb);
     raw_sockets_open(&lb->raw_sockets);
-    lb->query_socket = kernel_nft_query_open(err);
+    lb->query_socket = kernel_nft_query_open_socket(err);
     lb->route_socket = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_DATAGRAM_BYTES, err);
     if (lb->query_socket == NULL || lb->route_socket == NULL) {
         kernel_lb_close(lb);
@@ -761,8 +772,8 @@ void kernel_lb_close(struct kernel_load_balancer *lb)
         return;
     lb->params.state->lb_ports.count = 0;
     loop_timer_cancel(lb->loop, &lb->reconcile_timer);
-    loop_timer_cancel(lb->loop, &lb->provoke_ack_timer);
-    for (size_t i = 0; i < FAMILY_COUNT; i++) {
+    loop_timer_cancel(lb->loop, &lb->spoofed_syn_ack_timer);
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
         for (unsigned kind = 0; kind < KERNEL_LB_TABLE_KIND_COUNT; kind++)
             kernel_lb_table_close(&lb->tables[i][kind]);
     }

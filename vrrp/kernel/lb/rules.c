@@ -10,7 +10,7 @@
 
 /* Rule templates. Their $variables let each rule be written once for both IPv4 and IPv6. */
 
-#define LINE_BYTES 768
+#define RULE_TEXT_BYTES_MAX 768
 
 static void write_address(FILE *file, const struct address *address)
 {
@@ -32,12 +32,12 @@ static const char *lookup_template_variable(const char *name, uint8_t family)
 {
     static const struct {
         const char *name, *ipv4, *ipv6; /* If `ipv6` is NULL, `ipv4` is used for both. */
-    } variables[] = {
+    } template_variables[] = {
         {"ip", "ip", "ip6"},
         {"ttl", "ip ttl", "ip6 hoplimit"},
         {"type", "ipv4_addr", "ipv6_addr"},
         {"lo", "127.0.0.1", "::1"},
-        {"test", KERNEL_LB_TEST_SOURCE_IPV4, KERNEL_LB_TEST_SOURCE_IPV6},
+        {"test", KERNEL_LB_PATH_TEST_SOURCE_IPV4, KERNEL_LB_PATH_TEST_SOURCE_IPV6},
         {"macvlans", "rg4-*", "rg6-*"},
         {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
         {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* Not a fragment. */
@@ -48,14 +48,15 @@ static const char *lookup_template_variable(const char *name, uint8_t family)
          "ip6 saddr . tcp sport . ip6 daddr . tcp dport"},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(variables); i++)
-        if (strcmp(variables[i].name, name) == 0)
-            return family == AF_INET6 && variables[i].ipv6 ? variables[i].ipv6 : variables[i].ipv4;
+    for (size_t i = 0; i < ARRAY_SIZE(template_variables); i++)
+        if (strcmp(template_variables[i].name, name) == 0)
+            return family == AF_INET6 && template_variables[i].ipv6 ? template_variables[i].ipv6
+                                                                    : template_variables[i].ipv4;
     abort(); /* An unknown variable is a bug in our own rules. */
 }
 
-static void write_variable(FILE *file, const struct kernel_lb_port_binding *binding,
-                           const char *name)
+static void expand_template_variable(FILE *file, const struct kernel_lb_port_binding *binding,
+                                     const char *name)
 {
     if (strcmp(name, "id") == 0)
         fprintf(file, "%08x", binding->goal.id);
@@ -81,20 +82,20 @@ static void write_variable(FILE *file, const struct kernel_lb_port_binding *bind
 __attribute__((format(printf, 3, 4))) static void
 template_printf(FILE *file, const struct kernel_lb_port_binding *binding, const char *format, ...)
 {
-    char line[LINE_BYTES], name[16];
+    char line[RULE_TEXT_BYTES_MAX], name[16];
     va_list arguments;
     int length;
 
     va_start(arguments, format);
     length = vsnprintf(line, sizeof(line), format, arguments);
     va_end(arguments);
-    assert(length < LINE_BYTES);
+    assert(length < RULE_TEXT_BYTES_MAX);
     for (const char *cursor = line; *cursor != '\0'; cursor += length) {
         length = (int)strcspn(cursor, "$");
         if (length > 0)
             fwrite(cursor, 1, (size_t)length, file);
         else if (sscanf(cursor, "$%15[a-z]%n", name, &length) == 1)
-            write_variable(file, binding, name);
+            expand_template_variable(file, binding, name);
         assert(length > 0);
     }
 }
@@ -104,18 +105,19 @@ template_printf(FILE *file, const struct kernel_lb_port_binding *binding, const 
  * processing state in its TTL, using the values below.
  */
 
-#define TTL_MARKER_ACCEPTED 140 /* This TTL marks a packet that is to be delivered on this node. */
+#define TTL_MARKER_DELIVER_LOCALLY                                                                 \
+    140 /* This TTL marks a packet that is to be delivered on this node. */
 /*
  * A packet of an unknown connection is passed from node to node. This TTL marks it on the last node
  * to try; the TTL is one higher for each node that remains.
  */
-#define TTL_MARKER_LAST_NODE     150
-#define TTL_MARKER_FORWARDED_MAX (TTL_MARKER_LAST_NODE + KERNEL_LB_NODES_MAX)
+#define TTL_MARKER_LAST_NODE_TO_TRY 150
+#define TTL_MARKER_FORWARDED_MAX    (TTL_MARKER_LAST_NODE_TO_TRY + KERNEL_LB_NODES_MAX)
 /*
  * This TTL marks a copy of a packet, which is sent to the next node only so that it records the
  * connection.
  */
-#define TTL_MARKER_PACKET_COPY 190
+#define TTL_MARKER_COPY_FOR_NEXT_NODE 190
 
 /*
  * Number of times a client is hashed over all nodes. If no attempt picks a node that accepts
@@ -123,13 +125,13 @@ template_printf(FILE *file, const struct kernel_lb_port_binding *binding, const 
  */
 #define NODE_HASH_ATTEMPTS 4
 
-static unsigned sum_weights(const struct kernel_lb_goal *goal, bool include_non_serving)
+static unsigned sum_weights(const struct kernel_lb_goal *goal, bool include_all_nodes)
 {
     unsigned sum = 0;
 
     for (size_t i = 0; i < goal->node_count; i++)
-        sum += include_non_serving || goal->nodes[i].accepts_new_connections ? goal->nodes[i].weight
-                                                                             : 0U;
+        sum += include_all_nodes || goal->nodes[i].accepts_new_connections ? goal->nodes[i].weight
+                                                                           : 0U;
     return sum;
 }
 
@@ -137,23 +139,23 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
                                  unsigned attempt)
 {
     const struct kernel_lb_goal *goal = &binding->goal;
-    const bool include_non_serving = attempt < NODE_HASH_ATTEMPTS;
-    unsigned range_start = 0;
+    const bool include_all_nodes = attempt < NODE_HASH_ATTEMPTS;
+    unsigned hash_range_start = 0;
 
     /*
      * The weights are doubled, because their sum is the hash's modulus and the kernel rejects a
      * modulus of 1.
      */
     template_printf(file, binding, " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
-                    2 * sum_weights(goal, include_non_serving), attempt + 1);
+                    2 * sum_weights(goal, include_all_nodes), attempt + 1);
     for (size_t i = 0; i < goal->node_count; i++) {
-        const unsigned range_width = 2U * goal->nodes[i].weight;
+        const unsigned hash_range_width = 2U * goal->nodes[i].weight;
 
         if (goal->nodes[i].accepts_new_connections)
-            template_printf(file, binding, " %u-%u : goto to_$id_%zu,", range_start,
-                            range_start + range_width - 1, i);
-        range_start +=
-            include_non_serving || goal->nodes[i].accepts_new_connections ? range_width : 0;
+            template_printf(file, binding, " %u-%u : goto to_$id_%zu,", hash_range_start,
+                            hash_range_start + hash_range_width - 1, i);
+        hash_range_start +=
+            include_all_nodes || goal->nodes[i].accepts_new_connections ? hash_range_width : 0;
     }
     template_printf(file, binding, " }\n");
 }
@@ -169,12 +171,12 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
  * takes them all.
  */
 static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_binding *binding,
-                                        bool is_netdev)
+                                        bool is_netdev_table)
 {
     const struct kernel_lb_goal *goal = &binding->goal;
-    const unsigned serving_weight = sum_weights(goal, false);
+    const unsigned accepting_nodes_weight = sum_weights(goal, false);
     const unsigned attempt_count =
-        serving_weight == sum_weights(goal, true) ? 1 : NODE_HASH_ATTEMPTS + 1;
+        accepting_nodes_weight == sum_weights(goal, true) ? 1 : NODE_HASH_ATTEMPTS + 1;
     char text[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < goal->node_count; i++) {
@@ -185,15 +187,15 @@ static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_
             template_printf(file, binding, " accept\n}\n");
         else
             template_printf(file, binding,
-                            is_netdev ? " fwd $ip to %s device $link\n}\n"
-                                      : " dup to %s device $link drop\n}\n",
+                            is_netdev_table ? " fwd $ip to %s device $link\n}\n"
+                                            : " dup to %s device $link drop\n}\n",
                             address_format_host(&goal->nodes[i].address, text));
     }
     template_printf(file, binding, "chain spread_$id {\n $ttl set %d\n",
-                    TTL_MARKER_LAST_NODE + goal->node_count);
-    if (serving_weight == 0)
-        template_printf(file, binding, " $syn $ttl set %d\n", TTL_MARKER_ACCEPTED);
-    for (unsigned attempt = 0; serving_weight > 0 && attempt < attempt_count; attempt++)
+                    TTL_MARKER_LAST_NODE_TO_TRY + goal->node_count);
+    if (accepting_nodes_weight == 0)
+        template_printf(file, binding, " $syn $ttl set %d\n", TTL_MARKER_DELIVER_LOCALLY);
+    for (unsigned attempt = 0; accepting_nodes_weight > 0 && attempt < attempt_count; attempt++)
         write_node_hash_rule(file, binding, attempt);
     template_printf(file, binding, "}\n");
 }
@@ -205,14 +207,14 @@ static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_
 
 struct writer {
     FILE *file;
-    const struct kernel_lb_rules *rules;
+    const struct kernel_lb_rules_params *rules;
     /* The load-balanced port whose rules are being written. */
     const struct kernel_lb_port_binding *binding;
 };
 
 #define emit_rules(writer, ...) template_printf((writer)->file, (writer)->binding, __VA_ARGS__)
 
-const char *kernel_lb_rules_table_name(const struct kernel_lb_rules *rules)
+const char *kernel_lb_rules_table_name(const struct kernel_lb_rules_params *rules)
 {
     if (rules->kind == KERNEL_LB_TABLE_INGRESS)
         return rules->family == AF_INET6 ? "regha_forward6" : "regha_forward";
@@ -221,7 +223,7 @@ const char *kernel_lb_rules_table_name(const struct kernel_lb_rules *rules)
 
 /* Helpers for selecting and addressing nodes. */
 
-static void write_dup_statement(const struct writer *writer, const struct kernel_lb_node *node)
+static void write_nft_dup_statement(const struct writer *writer, const struct kernel_lb_node *node)
 {
     char text[ADDRESS_TEXT_BYTES];
 
@@ -233,19 +235,19 @@ static void write_dup_statement(const struct writer *writer, const struct kernel
  * none. With `only_serving_nodes`, nodes that accept no new connections are skipped.
  */
 static const struct kernel_lb_node *find_next_node(const struct kernel_lb_goal *goal,
-                                                   bool only_serving_nodes)
+                                                   bool must_accept_connections)
 {
     for (size_t step = 1; step < goal->node_count; step++) {
         const struct kernel_lb_node *node =
             &goal->nodes[(goal->self_index + step) % goal->node_count];
 
-        if (only_serving_nodes ? node->accepts_new_connections : node->is_in_forwarding_ring)
+        if (must_accept_connections ? node->accepts_new_connections : node->is_in_forwarding_ring)
             return node;
     }
     return NULL;
 }
 
-static bool is_local_node_serving(const struct writer *writer)
+static bool does_this_node_accept_connections(const struct writer *writer)
 {
     return writer->binding->goal.nodes[writer->binding->goal.self_index].accepts_new_connections;
 }
@@ -265,13 +267,13 @@ static void write_path_test_reply_chain(const struct writer *writer)
                " tcp sport %d goto hear\n"
                " tcp ackseq != %u drop\n"
                " tcp sport set %d\n",
-               KERNEL_LB_TEST_REPLY_PORT, goal->nodes[goal->self_index].id,
-               KERNEL_LB_TEST_REPLY_PORT);
+               KERNEL_LB_PATH_TEST_REPLY_PORT, goal->nodes[goal->self_index].id,
+               KERNEL_LB_PATH_TEST_REPLY_PORT);
     for (size_t i = 0; i < goal->node_count; i++) {
         if (goal->nodes[i].address.family == 0)
             continue;
         emit_rules(writer, " tcp sequence %u", goal->nodes[i].id);
-        write_dup_statement(writer, &goal->nodes[i]);
+        write_nft_dup_statement(writer, &goal->nodes[i]);
         emit_rules(writer, "\n");
     }
     emit_rules(writer, " drop\n}\n");
@@ -290,15 +292,15 @@ static void write_icmp_error_chain(const struct writer *writer)
                " $ttl %d-%d $ttl set %d accept\n"
                " limit rate over 1000/second burst 1000 packets accept\n"
                " $ttl set %d\n",
-               TTL_MARKER_ACCEPTED, TTL_MARKER_PACKET_COPY, TTL_MARKER_ACCEPTED,
-               TTL_MARKER_PACKET_COPY);
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE,
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE);
     for (size_t i = 0; i < goal->node_count; i++) {
         if (i == goal->self_index || !goal->nodes[i].is_in_forwarding_ring)
             continue;
-        write_dup_statement(writer, &goal->nodes[i]);
+        write_nft_dup_statement(writer, &goal->nodes[i]);
         emit_rules(writer, "\n");
     }
-    emit_rules(writer, " $ttl set %d\n}\n", TTL_MARKER_ACCEPTED);
+    emit_rules(writer, " $ttl set %d\n}\n", TTL_MARKER_DELIVER_LOCALLY);
 }
 
 static void write_packet_dispatch_chain(const struct writer *writer)
@@ -311,8 +313,8 @@ static void write_packet_dispatch_chain(const struct writer *writer)
                " iif $link goto spread_$id\n"
                " iifname \"$macvlans\" goto spread_$id\n"
                "}\n",
-               TTL_MARKER_ACCEPTED, TTL_MARKER_FORWARDED_MAX, TTL_MARKER_FORWARDED_MAX + 1,
-               TTL_MARKER_PACKET_COPY);
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_FORWARDED_MAX, TTL_MARKER_FORWARDED_MAX + 1,
+               TTL_MARKER_COPY_FOR_NEXT_NODE);
 }
 
 /*
@@ -320,14 +322,14 @@ static void write_packet_dispatch_chain(const struct writer *writer)
  * A SYN that no node accepts is dropped rather than refused, so that the client retransmits it
  * instead of failing its image pull.
  */
-static void write_forward_chain(const struct writer *writer)
+static void write_pass_to_next_node_chain(const struct writer *writer)
 {
-    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, false);
 
     emit_rules(writer, "chain next_$id {\n");
-    if (next != NULL) {
-        emit_rules(writer, " $ttl > %d", TTL_MARKER_LAST_NODE);
-        write_dup_statement(writer, next);
+    if (next_node != NULL) {
+        emit_rules(writer, " $ttl > %d", TTL_MARKER_LAST_NODE_TO_TRY);
+        write_nft_dup_statement(writer, next_node);
         emit_rules(writer, " drop\n");
     }
     emit_rules(
@@ -338,12 +340,12 @@ static void write_forward_chain(const struct writer *writer)
 
 static void write_accept_chains(const struct writer *writer)
 {
-    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, false);
 
     emit_rules(writer, "chain copy_$id {\n");
-    if (next != NULL) {
-        emit_rules(writer, " $ttl set %d", TTL_MARKER_PACKET_COPY);
-        write_dup_statement(writer, next);
+    if (next_node != NULL) {
+        emit_rules(writer, " $ttl set %d", TTL_MARKER_COPY_FOR_NEXT_NODE);
+        write_nft_dup_statement(writer, next_node);
     }
     emit_rules(writer,
                " $ttl set %d\n"
@@ -353,7 +355,7 @@ static void write_accept_chains(const struct writer *writer)
                " tcp flags & (fin | rst) != 0 goto copy_$id\n"
                " $flow != @copied add @copied { $flow } goto copy_$id\n"
                "}\n",
-               TTL_MARKER_ACCEPTED, TTL_MARKER_ACCEPTED);
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_DELIVER_LOCALLY);
 }
 
 /*
@@ -364,7 +366,7 @@ static void write_accept_chains(const struct writer *writer)
  * - The connection is tracked but has no socket, so it began while another node had the address.
  *   The packet first gets the source address that the accepting node saw.
  */
-static void write_other_interface_chains(const struct writer *writer)
+static void write_chains_for_other_interfaces(const struct writer *writer)
 {
     emit_rules(
         writer,
@@ -378,17 +380,17 @@ static void write_other_interface_chains(const struct writer *writer)
         "chain inner_$id {\n"
         " iiftype loopback $syn accept\n"
         " iiftype loopback $ip saddr $virtual accept\n",
-        TTL_MARKER_LAST_NODE + writer->binding->goal.node_count);
-    if (is_local_node_serving(writer))
+        TTL_MARKER_LAST_NODE_TO_TRY + writer->binding->goal.node_count);
+    if (does_this_node_accept_connections(writer))
         emit_rules(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n",
-                   TTL_MARKER_LAST_NODE);
+                   TTL_MARKER_LAST_NODE_TO_TRY);
     emit_rules(writer,
                " tcp flags & syn == 0 $flow @begun $ttl set %d accept\n"
                " socket wildcard 1 goto stray_$id\n"
                " $socket $ttl set %d accept\n"
                " goto stray_$id\n"
                "}\n",
-               TTL_MARKER_ACCEPTED, TTL_MARKER_ACCEPTED);
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_DELIVER_LOCALLY);
 }
 
 /*
@@ -414,9 +416,9 @@ static void write_connection_lookup_chains(const struct writer *writer)
                " $socket $ttl set %d accept\n"
                " goto next_$id\n"
                "}\n",
-               TTL_MARKER_ACCEPTED);
+               TTL_MARKER_DELIVER_LOCALLY);
     emit_rules(writer, "chain begin_$id {\n%s}\n",
-               is_local_node_serving(writer)
+               does_this_node_accept_connections(writer)
                    ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
                    : " goto next_$id\n");
     emit_rules(writer,
@@ -432,7 +434,7 @@ static void write_connection_lookup_chains(const struct writer *writer)
                " ct state != invalid $socket goto keep_$id\n"
                " goto next_$id\n"
                "}\n",
-               TTL_MARKER_ACCEPTED, TTL_MARKER_ACCEPTED, TTL_MARKER_FORWARDED_MAX);
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_FORWARDED_MAX);
 }
 
 static void write_port_chains(const struct writer *writer)
@@ -444,9 +446,9 @@ static void write_port_chains(const struct writer *writer)
     write_path_test_reply_chain(writer);
     write_icmp_error_chain(writer);
     write_packet_dispatch_chain(writer);
-    write_forward_chain(writer);
+    write_pass_to_next_node_chain(writer);
     write_accept_chains(writer);
-    write_other_interface_chains(writer);
+    write_chains_for_other_interfaces(writer);
     write_connection_lookup_chains(writer);
 }
 
@@ -492,7 +494,7 @@ static void write_restore_destination_rules(const struct writer *writer)
  */
 static void write_local_client_redirect_rules(const struct writer *writer)
 {
-    if (!is_local_node_serving(writer))
+    if (!does_this_node_accept_connections(writer))
         return;
     if (find_next_node(&writer->binding->goal, true) != NULL ||
         find_next_node(&writer->binding->goal, false) == NULL)
@@ -509,15 +511,15 @@ static void write_local_client_redirect_rules(const struct writer *writer)
  */
 static void write_dnat_to_peer_rule(const struct writer *writer)
 {
-    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, true);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, true);
     char text[ADDRESS_TEXT_BYTES];
 
-    if (!is_local_node_serving(writer) && next != NULL)
+    if (!does_this_node_accept_connections(writer) && next_node != NULL)
         emit_rules(
             writer,
             " $ip daddr $virtual $ip daddr @addresses tcp dport $port $syn fib daddr type local"
             " dnat to %s\n",
-            address_format_host(&next->address, text));
+            address_format_host(&next_node->address, text));
 }
 
 static void write_local_client_nat_rules(const struct writer *writer)
@@ -529,7 +531,7 @@ static void write_local_client_nat_rules(const struct writer *writer)
 
 static void write_snat_to_peer_rule(const struct writer *writer)
 {
-    if (!is_local_node_serving(writer))
+    if (!does_this_node_accept_connections(writer))
         emit_rules(writer,
                    " oif $link tcp dport $port ct status dnat ct original $ip daddr $virtual"
                    " snat to $own\n");
@@ -545,18 +547,18 @@ static void write_mark_local_reply_rule(const struct writer *writer)
     emit_rules(writer,
                " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
                " meta mark set 0x%x\n",
-               KERNEL_LB_MARK_DELIVER_LOCALLY);
+               KERNEL_LB_FWMARK_DELIVER_LOCALLY);
 }
 
 static void write_local_delivery_rules(const struct writer *writer)
 {
     emit_rules(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n",
-               TTL_MARKER_ACCEPTED, KERNEL_LB_MARK_DELIVER_LOCALLY);
+               TTL_MARKER_DELIVER_LOCALLY, KERNEL_LB_FWMARK_DELIVER_LOCALLY);
     write_mark_local_reply_rule(writer);
 }
 
 /* Matches another node's reply on a connection that this node opened to the virtual address. */
-#define MATCH_REMOTE_REPLY                                                                         \
+#define NFT_MATCH_REPLY_FROM_OTHER_NODE                                                            \
     " tcp sport $port iif $link ct direction reply ct status & dnat == 0"                          \
     " ct original $ip daddr $virtual"
 
@@ -567,20 +569,20 @@ static void write_local_delivery_rules(const struct writer *writer)
  */
 static void write_rewrite_reply_source_rule(const struct writer *writer)
 {
-    const struct kernel_lb_node *next = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, false);
     char text[ADDRESS_TEXT_BYTES];
 
-    if (writer->rules->family != AF_INET || next == NULL)
+    if (writer->rules->family != AF_INET || next_node == NULL)
         return;
     write_skip_bridged_frames_rule(writer);
-    emit_rules(writer, MATCH_REMOTE_REPLY " fib saddr type local ip saddr set %s\n",
-               address_format_host(&next->address, text));
+    emit_rules(writer, NFT_MATCH_REPLY_FROM_OTHER_NODE " fib saddr type local ip saddr set %s\n",
+               address_format_host(&next_node->address, text));
 }
 
 static void write_restore_reply_source_rule(const struct writer *writer)
 {
     if (writer->rules->family == AF_INET)
-        emit_rules(writer, MATCH_REMOTE_REPLY " ip saddr set ct original ip daddr\n");
+        emit_rules(writer, NFT_MATCH_REPLY_FROM_OTHER_NODE " ip saddr set ct original ip daddr\n");
 }
 
 /*
@@ -596,12 +598,12 @@ static void write_outgoing_reply_rules(const struct writer *writer)
         " counter name connections_$id $ip daddr @offered counter name answered_$id\n"
         " $ip saddr $virtual tcp sport $port tcp flags == rst | ack ct status dnat oif $link"
         " counter name answered_$id\n",
-        KERNEL_LB_MARK_REPLY);
+        KERNEL_LB_FWMARK_REPLY);
 }
 
-#define STRINGIFY(number)         #number
-#define STRINGIFY_VALUE(number)   STRINGIFY(number)
-#define SKIP_OTHER_ADDRESSES_RULE " $ip daddr != @addresses accept\n"
+#define STRINGIFY(number)               #number
+#define STRINGIFY_VALUE(number)         STRINGIFY(number)
+#define SKIP_NON_VIRTUAL_ADDRESSES_RULE " $ip daddr != @addresses accept\n"
 
 /*
  * The base chains. For comparison with their priorities: defragmentation runs at -400, connection
@@ -614,24 +616,25 @@ static const struct base_chain {
     void (*write_port_rules)(const struct writer *writer);
 } base_chains[] = {
     {"arrive", "filter hook prerouting", -310,
-     " meta mark " STRINGIFY_VALUE(KERNEL_LB_MARK_CAPTURED) " drop\n" SKIP_OTHER_ADDRESSES_RULE,
+     " meta mark " STRINGIFY_VALUE(
+         KERNEL_LB_FWMARK_COPIED_TO_LOOPBACK) " drop\n" SKIP_NON_VIRTUAL_ADDRESSES_RULE,
      write_dispatch_rules},
-    {"own", "filter hook prerouting", -110, SKIP_OTHER_ADDRESSES_RULE,
+    {"own", "filter hook prerouting", -110, SKIP_NON_VIRTUAL_ADDRESSES_RULE,
      write_connection_lookup_rules},
     {"detour", "nat hook prerouting", -110, "", write_dnat_to_peer_rule},
     {"unmapped", "filter hook prerouting", -98, "", write_restore_destination_rules},
-    {"deliver", "filter hook prerouting", 300, SKIP_OTHER_ADDRESSES_RULE,
+    {"deliver", "filter hook prerouting", 300, SKIP_NON_VIRTUAL_ADDRESSES_RULE,
      write_local_delivery_rules},
     {"disguise", "filter hook prerouting", 310, "", write_rewrite_reply_source_rule},
     {"unmark", "filter hook input", -310,
-     " meta mark " STRINGIFY_VALUE(KERNEL_LB_MARK_DELIVER_LOCALLY) " meta mark set 0\n",
+     " meta mark " STRINGIFY_VALUE(KERNEL_LB_FWMARK_DELIVER_LOCALLY) " meta mark set 0\n",
      write_restore_reply_source_rule},
     {"reveal", "filter hook forward", -310, "", write_restore_reply_source_rule},
     {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n", NULL},
-    {"ask", "filter hook output", -110, SKIP_OTHER_ADDRESSES_RULE,
+    {"ask", "filter hook output", -110, SKIP_NON_VIRTUAL_ADDRESSES_RULE,
      write_local_client_redirect_rules},
     {"ask_nat", "nat hook output", -90, "", write_local_client_nat_rules},
-    {"reply_here", "route hook output", 300, SKIP_OTHER_ADDRESSES_RULE,
+    {"reply_here", "route hook output", 300, SKIP_NON_VIRTUAL_ADDRESSES_RULE,
      write_mark_local_reply_rule},
     {"detour_source", "nat hook postrouting", 90, "", write_snat_to_peer_rule},
     {"answer", "filter hook postrouting", 300, " $ip saddr != @addresses accept\n",
@@ -649,10 +652,10 @@ static size_t write_for_each_port(struct writer *writer,
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < writer->rules->binding_count; i++) {
-        if (writer->rules->bindings[i].own_address.family != writer->rules->family)
+    for (size_t i = 0; i < writer->rules->port_count; i++) {
+        if (writer->rules->port_bindings[i].own_address.family != writer->rules->family)
             continue;
-        writer->binding = &writer->rules->bindings[i];
+        writer->binding = &writer->rules->port_bindings[i];
         count++;
         if (write_port_rules != NULL)
             write_port_rules(writer);
@@ -660,7 +663,7 @@ static size_t write_for_each_port(struct writer *writer,
     return count;
 }
 
-static void write_flow_set(const struct writer *writer, const char *name, int timeout_s)
+static void write_connection_set(const struct writer *writer, const char *name, int timeout_s)
 {
     emit_rules(writer,
                "set %s { type $type . inet_service . $type . inet_service;"
@@ -681,14 +684,14 @@ static void write_table_header(const struct writer *writer)
     /*
      * Remembers new connections, because one that was answered with a SYN cookie has no socket yet.
      */
-    write_flow_set(writer, "begun", 5);
-    write_flow_set(writer, "copied", 1);
-    write_flow_set(writer, KERNEL_LB_RULES_UPLOADING_CLIENT_SET, 2);
+    write_connection_set(writer, "begun", 5);
+    write_connection_set(writer, "copied", 1);
+    write_connection_set(writer, KERNEL_LB_UPLOADING_CLIENT_SET_NAME, 2);
     /*
      * Remember a connection for 60 s after its last packet. That is enough, because idle clients
      * send TCP keepalives.
      */
-    write_flow_set(writer, KERNEL_LB_RULES_CLIENT_SET, 60);
+    write_connection_set(writer, KERNEL_LB_CLIENT_SET_NAME, 60);
     emit_rules(writer,
                "chain hear {\n"
                " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
@@ -699,7 +702,7 @@ static void write_table_header(const struct writer *writer)
                " update @clients { $flow }\n"
                " drop\n"
                "}\n",
-               KERNEL_LB_MARK_CAPTURED, UPLOAD_PACKET_BYTES_MIN);
+               KERNEL_LB_FWMARK_COPIED_TO_LOOPBACK, UPLOAD_PACKET_BYTES_MIN);
 }
 
 static void write_address_set_elements(const struct writer *writer)
@@ -723,10 +726,11 @@ static void write_ingress_chain(const struct writer *writer)
                " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
                " meta pkttype host $ip saddr != $test goto spread_$id\n"
                "}\n",
-               writer->binding->goal.interface, TTL_MARKER_ACCEPTED, TTL_MARKER_PACKET_COPY);
+               writer->binding->goal.interface, TTL_MARKER_DELIVER_LOCALLY,
+               TTL_MARKER_COPY_FOR_NEXT_NODE);
 }
 
-char *kernel_lb_rules_format_table(const struct kernel_lb_rules *rules)
+char *kernel_lb_rules_format_table(const struct kernel_lb_rules_params *rules)
 {
     struct kernel_string_builder text;
 

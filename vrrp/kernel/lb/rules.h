@@ -55,16 +55,16 @@ struct kernel_lb_port_binding {
  * Name of the nftables set of virtual addresses to which the rules apply. In a table without `flags
  * owner`, its elements expire after KERNEL_LB_RULES_LIFETIME_S.
  */
-#define KERNEL_LB_RULES_ADDRESS_SET "addresses"
-#define KERNEL_LB_RULES_LIFETIME_S  20
+#define KERNEL_LB_VIRTUAL_ADDRESS_SET_NAME "addresses"
+#define KERNEL_LB_RULES_LIFETIME_S         20
 
 /*
  * Names of two nftables sets. Each node records the client connections of one other node, to reset
  * them if that node dies. The first set has all of them, and the second those on which the client
  * is uploading.
  */
-#define KERNEL_LB_RULES_CLIENT_SET           "clients"
-#define KERNEL_LB_RULES_UPLOADING_CLIENT_SET "senders"
+#define KERNEL_LB_CLIENT_SET_NAME           "clients"
+#define KERNEL_LB_UPLOADING_CLIENT_SET_NAME "senders"
 
 /*
  * The kinds of load-balancing table, in the order in which they see a packet. A process-owned table
@@ -81,7 +81,7 @@ enum kernel_lb_table_kind {
     KERNEL_LB_TABLE_KIND_COUNT,
 };
 
-struct kernel_lb_rules {
+struct kernel_lb_rules_params {
     uint8_t family;
     enum kernel_lb_table_kind kind;
     /*
@@ -89,16 +89,16 @@ struct kernel_lb_rules {
      * Active node, like those of a remote client.
      */
     uid_t health_probe_uid;
-    const struct kernel_lb_port_binding *bindings;
-    size_t binding_count;
+    const struct kernel_lb_port_binding *port_bindings;
+    size_t port_count;
 };
 
-const char *kernel_lb_rules_table_name(const struct kernel_lb_rules *rules);
+const char *kernel_lb_rules_table_name(const struct kernel_lb_rules_params *rules);
 
 /*
  * Returns the table's nft source, which the caller frees. It must be loaded into an empty table.
  * Returns "" if no port is load-balanced, and NULL if out of memory.
  */
-char *kernel_lb_rules_format_table(const struct kernel_lb_rules *rules);
+char *kernel_lb_rules_format_table(const struct kernel_lb_rules_params *rules);
 
 #endif

@@ -53,7 +53,7 @@ static int open_nft(struct kernel_lb_table *table)
         .family = nft_family(table),
         .table = kernel_lb_rules_table_name(&table->rules),
         .has_owner_flag = table->rules.kind != KERNEL_LB_TABLE_PERSISTENT,
-        .rejection_message = rejection_messages[table->rules.kind],
+        .rejection_log_message = rejection_messages[table->rules.kind],
         .owner = table->owner,
         .on_table_lost = table->on_table_lost,
     };
@@ -77,39 +77,39 @@ static bool table_exists(const struct kernel_lb_table *table)
  * Replaces the table's rules with `text`. A table that this process installed is only flushed. Any
  * other table is deleted first, because it may have different hooks and sets.
  */
-static int replace_table(struct kernel_lb_table *table, const char *text, struct monotime now)
+static int replace_table(struct kernel_lb_table *table, const char *rules_text, struct monotime now)
 {
-    char reset_command[64] = "";
+    char flush_or_delete_command[64] = "";
     int r = open_nft(table);
 
     if (r < 0)
         return r;
     if (table_exists(table))
-        snprintf(reset_command, sizeof(reset_command), "%s table %s %s\n",
-                 table->installed_rules != NULL && text[0] != '\0' ? "flush" : "delete",
+        snprintf(flush_or_delete_command, sizeof(flush_or_delete_command), "%s table %s %s\n",
+                 table->installed_rules != NULL && rules_text[0] != '\0' ? "flush" : "delete",
                  nft_family(table) == NFPROTO_NETDEV ? "netdev"
                  : nft_family(table) == NFPROTO_IPV6 ? "ip6"
                                                      : "ip",
                  kernel_lb_rules_table_name(&table->rules));
-    char *commands = kernel_string_builder_concat(reset_command, text);
+    char *commands = kernel_string_builder_concat(flush_or_delete_command, rules_text);
     r = commands == NULL ? -ENOMEM : kernel_nft_replace_table(table->nft, commands, now);
     free(commands);
     return r;
 }
 
 /* Takes ownership of `text`. */
-static void install_table(struct kernel_lb_table *table, char *text, struct monotime now)
+static void install_table(struct kernel_lb_table *table, char *rules_text, struct monotime now)
 {
-    const int r = replace_table(table, text, now);
+    const int r = replace_table(table, rules_text, now);
 
     free_installed_rules(table);
     if (r == 0) {
-        table->installed_rules = text;
+        table->installed_rules = rules_text;
         table->retry_delay_ns = 0;
-        kernel_nft_reset_rejection_log(table->nft);
+        kernel_nft_rearm_rejection_logging(table->nft);
         return;
     }
-    free(text);
+    free(rules_text);
     /*
      * The update failed, so delete the ingress table. It sees packets first, and its outdated rules
      * would override the other tables.
@@ -126,7 +126,8 @@ static void check_for_table_loss(struct kernel_lb_table *table)
 {
     bool was_removal_seen;
 
-    if (table->nft == NULL || !kernel_nft_consume_table_loss(table->nft, &was_removal_seen) ||
+    if (table->nft == NULL ||
+        !kernel_nft_check_and_clear_table_loss(table->nft, &was_removal_seen) ||
         table->installed_rules == NULL || (!was_removal_seen && table_exists(table)))
         return;
     log_info("another program removed the rules for shared ports, they are restored", "");
@@ -135,38 +136,38 @@ static void check_for_table_loss(struct kernel_lb_table *table)
 
 void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
 {
-    char *text = kernel_lb_rules_format_table(&table->rules);
+    char *rules_text = kernel_lb_rules_format_table(&table->rules);
 
-    if (text == NULL)
+    if (rules_text == NULL)
         return; /* Out of memory; the rules stay unchanged until the next call. */
     check_for_table_loss(table);
-    if (text[0] == '\0') {
+    if (rules_text[0] == '\0') {
         /* A failure is already logged, and the rules expire anyway. */
         if (table_exists(table))
-            (void)replace_table(table, text, now);
+            (void)replace_table(table, rules_text, now);
         kernel_lb_table_close(table);
     } else if (table->installed_rules != NULL
-                   ? strcmp(table->installed_rules, text) != 0
+                   ? strcmp(table->installed_rules, rules_text) != 0
                    : monotime_is_deadline_reached(table->retry_at, now)) {
-        install_table(table, text, now);
+        install_table(table, rules_text, now);
         return;
     }
-    free(text);
+    free(rules_text);
 }
 
-static size_t build_address_elements(const struct kernel_lb_rules *rules,
+static size_t build_address_elements(const struct kernel_lb_rules_params *rules,
                                      struct kernel_nft_element *elements)
 {
     size_t count = 0;
 
-    for (size_t binding_index = 0; binding_index < rules->binding_count; binding_index++) {
-        const struct kernel_lb_goal *goal = &rules->bindings[binding_index].goal;
+    for (size_t binding_index = 0; binding_index < rules->port_count; binding_index++) {
+        const struct kernel_lb_goal *goal = &rules->port_bindings[binding_index].goal;
 
-        if (rules->bindings[binding_index].own_address.family != rules->family)
+        if (rules->port_bindings[binding_index].own_address.family != rules->family)
             continue;
         for (size_t i = 0; i < goal->address_count; i++, count++) {
             elements[count] = (struct kernel_nft_element){
-                .set = KERNEL_LB_RULES_ADDRESS_SET,
+                .set_name = KERNEL_LB_VIRTUAL_ADDRESS_SET_NAME,
                 .key_bytes = address_size_bytes(&goal->addresses[i]),
                 .timeout_ms = KERNEL_LB_RULES_LIFETIME_S * 1000,
             };
@@ -176,15 +177,15 @@ static size_t build_address_elements(const struct kernel_lb_rules *rules,
     return count;
 }
 
-void kernel_lb_table_renew(struct kernel_lb_table *table)
+void kernel_lb_table_renew_lifetime(struct kernel_lb_table *table)
 {
-    static const char *const sets[] = {KERNEL_LB_RULES_ADDRESS_SET};
+    static const char *const set_names[] = {KERNEL_LB_VIRTUAL_ADDRESS_SET_NAME};
     struct kernel_nft_element elements[KERNEL_LB_PORTS_MAX * KERNEL_LB_ADDRESSES_MAX];
 
     const struct kernel_nft_set_update change = {
         .family = nft_family(table),
         .table = kernel_lb_rules_table_name(&table->rules),
-        .sets = sets,
+        .set_names = set_names,
         .set_count = 1,
         .elements = elements,
         .element_count = build_address_elements(&table->rules, elements),

@@ -19,7 +19,7 @@
 
 struct kernel_lb_table {
     /* The caller initializes `rules`, `loop`, `query_socket`, `on_table_lost` and `owner`. */
-    struct kernel_lb_rules rules;
+    struct kernel_lb_rules_params rules;
     struct loop *loop;
     struct nl_sock *query_socket;
     void (*on_table_lost)(void *owner,
@@ -42,7 +42,7 @@ void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now);
  * Extends the validity of the rules, including those of a previous regha-net. If that fails, the
  * next kernel_lb_table_update() reinstalls the rules.
  */
-void kernel_lb_table_renew(struct kernel_lb_table *table);
+void kernel_lb_table_renew_lifetime(struct kernel_lb_table *table);
 
 /*
  * Closes the nftables handle. The kernel then deletes the table if it has `flags owner`; other

@@ -60,7 +60,8 @@ int kernel_netlink_fd(const struct nl_sock *socket)
 }
 
 int kernel_netlink_receive(struct nl_sock *socket,
-                           void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
+                           void (*handle_message)(void *owner, struct nlmsghdr *message),
+                           void *owner)
 {
     _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_NETLINK_DATAGRAM_BYTES];
     struct sockaddr_nl sender = {0};
@@ -80,7 +81,7 @@ int kernel_netlink_receive(struct nl_sock *socket,
     struct nlmsghdr *message = (struct nlmsghdr *)bytes;
     for (; nlmsg_ok(message, remaining_bytes);
          message = nlmsg_next(message, &remaining_bytes), count++)
-        handle(owner, message);
+        handle_message(owner, message);
     return count;
 }
 
@@ -106,11 +107,12 @@ static void handle_ack(void *owner, struct nlmsghdr *message)
         *result = ((const struct nlmsgerr *)nlmsg_data(message))->error;
 }
 
-int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message, bool is_complete)
+int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message,
+                                 bool is_message_complete)
 {
     int result = -EAGAIN;
 
-    if (message == NULL || !is_complete) {
+    if (message == NULL || !is_message_complete) {
         nlmsg_free(message);
         return -ENOMEM;
     }

@@ -33,7 +33,8 @@ int kernel_netlink_fd(const struct nl_sock *socket);
  * another negative errno.
  */
 int kernel_netlink_receive(struct nl_sock *socket,
-                           void (*handle)(void *owner, struct nlmsghdr *message), void *owner);
+                           void (*handle_message)(void *owner, struct nlmsghdr *message),
+                           void *owner);
 
 /* Allocates a request with NLM_F_ACK and the given fixed header. Returns NULL if out of memory. */
 struct nl_msg *kernel_netlink_new_request(int type, int flags, const void *header,
@@ -44,6 +45,7 @@ struct nl_msg *kernel_netlink_new_request(int type, int flags, const void *heade
  * errno. If building the request failed (`message` is NULL or `is_complete` is false), it returns
  * -ENOMEM.
  */
-int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message, bool is_complete);
+int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message,
+                                 bool is_message_complete);
 
 #endif

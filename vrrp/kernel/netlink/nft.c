@@ -26,7 +26,7 @@
 #define LOG_INTERVAL_NS      (60 * 60 * NS_PER_S)
 
 /* The libnftables context is freed after being idle this long, because it caches 1 MB or more. */
-#define CONTEXT_IDLE_TIMEOUT_NS (500 * NS_PER_MS)
+#define LIBNFTABLES_IDLE_TIMEOUT_NS (500 * NS_PER_MS)
 
 #define PROCESS_NAME_BYTES 16
 
@@ -41,18 +41,19 @@ struct kernel_nft {
      */
     struct loop_timer table_loss_timer;
     struct loop_timer idle_timer; /* Frees the context when it is idle. */
-    struct nft_ctx *context; /* The libnftables context; NULL while it is freed to save memory. */
-    bool is_replacing_table; /* Set while this process is replacing the whole table. */
+    struct nft_ctx
+        *libnftables_context; /* The libnftables context; NULL while it is freed to save memory. */
+    bool is_replacing_table;  /* Set while this process is replacing the whole table. */
     /*
      * Part of the table was removed, but the end-of-transaction event, which names the responsible
      * program, has not been read yet.
      */
-    bool has_pending_removal;
+    bool has_unattributed_removal;
     bool is_table_lost;   /* Another program removed part of the table. */
     bool has_lost_events; /* Netlink events were lost. */
     char process_name[PROCESS_NAME_BYTES];
     struct log_limit failure_log_limit;
-    bool rejection_logged; /* A rejection has already been logged. */
+    bool has_logged_rejection; /* A rejection has already been logged. */
 };
 
 /*
@@ -74,7 +75,7 @@ static void handle_delete_event(struct kernel_nft *nft, struct nlmsghdr *message
     if (nlmsg_parse(message, sizeof(*header), attributes, NFTA_TABLE_NAME, NULL) == 0 &&
         attributes[NFTA_TABLE_NAME] != NULL && header->nfgen_family == nft->params.family &&
         nla_strcmp(attributes[NFTA_TABLE_NAME], nft->params.table) == 0)
-        nft->has_pending_removal = true;
+        nft->has_unattributed_removal = true;
 }
 
 /*
@@ -91,10 +92,10 @@ static void handle_transaction_end(struct kernel_nft *nft, struct nlmsghdr *mess
         nla_strcmp(attributes[NFTA_GEN_PROC_NAME], nft->process_name) == 0;
 
     if (!is_own_transaction)
-        nft->is_table_lost |= nft->has_pending_removal;
+        nft->is_table_lost |= nft->has_unattributed_removal;
     else if (nft->is_replacing_table)
         nft->is_table_lost = false;
-    nft->has_pending_removal = false;
+    nft->has_unattributed_removal = false;
 }
 
 static void handle_event(void *owner, struct nlmsghdr *message)
@@ -123,19 +124,19 @@ static bool read_events(struct kernel_nft *nft)
         count = kernel_netlink_receive(nft->event_socket, handle_event, nft);
         has_lost_events |= count == -ENOBUFS;
     } while (count >= 0 || count == -ENOBUFS || count == -EINTR);
-    nft->is_table_lost |= nft->has_pending_removal;
-    nft->has_pending_removal = false;
+    nft->is_table_lost |= nft->has_unattributed_removal;
+    nft->has_unattributed_removal = false;
     return has_lost_events;
 }
 
-static int open_context(struct kernel_nft *nft)
+static int open_libnftables_context(struct kernel_nft *nft)
 {
-    if (nft->context == NULL)
-        nft->context = nft_ctx_new(NFT_CTX_DEFAULT);
-    if (nft->context == NULL)
+    if (nft->libnftables_context == NULL)
+        nft->libnftables_context = nft_ctx_new(NFT_CTX_DEFAULT);
+    if (nft->libnftables_context == NULL)
         return -ENOMEM;
-    (void)nft_ctx_buffer_output(nft->context);
-    (void)nft_ctx_buffer_error(nft->context);
+    (void)nft_ctx_buffer_output(nft->libnftables_context);
+    (void)nft_ctx_buffer_error(nft->libnftables_context);
     return 0;
 }
 
@@ -145,16 +146,16 @@ static int open_context(struct kernel_nft *nft)
  */
 static void log_rejection(struct kernel_nft *nft, struct monotime now)
 {
-    const char *error_text = nft_ctx_get_error_buffer(nft->context);
+    const char *error_text = nft_ctx_get_error_buffer(nft->libnftables_context);
     char first_line[120], quoted_line[240];
     uint64_t suppressed_count;
 
     snprintf(first_line, sizeof(first_line), "%.*s", (int)strcspn(error_text, "\n"), error_text);
-    if (nft->rejection_logged ||
+    if (nft->has_logged_rejection ||
         !log_limit_allows(&nft->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         return;
-    nft->rejection_logged = true;
-    log_err(nft->params.rejection_message, "reason=\"%s\" suppressed=%llu",
+    nft->has_logged_rejection = true;
+    log_err(nft->params.rejection_log_message, "reason=\"%s\" suppressed=%llu",
             log_quote(first_line, quoted_line, sizeof(quoted_line)),
             (unsigned long long)suppressed_count);
 }
@@ -164,31 +165,31 @@ static void log_rejection(struct kernel_nft *nft, struct monotime now)
  * deletions are assumed to be our own. Otherwise a large transaction whose final event was lost
  * would look like a deletion by another program, and the table would be reinstalled forever.
  */
-static void read_own_events(struct kernel_nft *nft)
+static void read_own_transaction_events(struct kernel_nft *nft)
 {
-    const bool was_lost = nft->is_table_lost;
+    const bool was_table_lost = nft->is_table_lost;
 
     if (read_events(nft))
-        nft->is_table_lost = was_lost;
+        nft->is_table_lost = was_table_lost;
 }
 
 int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime now)
 {
-    int r = open_context(nft);
+    int r = open_libnftables_context(nft);
 
     nft->has_lost_events |= read_events(nft);
-    if (r == 0 && nft_run_cmd_from_buffer(nft->context, commands) != 0) {
+    if (r == 0 && nft_run_cmd_from_buffer(nft->libnftables_context, commands) != 0) {
         log_rejection(nft, now);
         r = -EIO;
     }
-    read_own_events(nft);
+    read_own_transaction_events(nft);
     /*
      * Free the libnftables context when it is idle. A table with `flags owner` needs it, because
      * the kernel deletes that table when the context's socket closes.
      */
     if (!nft->params.has_owner_flag)
         (void)loop_timer_set(nft->loop, &nft->idle_timer,
-                             monotime_add(now, CONTEXT_IDLE_TIMEOUT_NS));
+                             monotime_add(now, LIBNFTABLES_IDLE_TIMEOUT_NS));
     if (nft->is_table_lost || nft->has_lost_events)
         /* If the timer cannot be set (-ENOMEM), the removal is reported with the next event. */
         (void)loop_timer_set(nft->loop, &nft->table_loss_timer, now);
@@ -203,23 +204,24 @@ int kernel_nft_replace_table(struct kernel_nft *nft, const char *commands, struc
     return r;
 }
 
-void kernel_nft_reset_rejection_log(struct kernel_nft *nft)
+void kernel_nft_rearm_rejection_logging(struct kernel_nft *nft)
 {
-    nft->rejection_logged = false;
+    nft->has_logged_rejection = false;
 }
 
-const char *kernel_nft_output(const struct kernel_nft *nft)
+const char *kernel_nft_get_output(const struct kernel_nft *nft)
 {
-    return nft->context != NULL ? nft_ctx_get_output_buffer(nft->context) : "";
+    return nft->libnftables_context != NULL ? nft_ctx_get_output_buffer(nft->libnftables_context)
+                                            : "";
 }
 
-bool kernel_nft_consume_table_loss(struct kernel_nft *nft, bool *ret_removal_seen)
+bool kernel_nft_check_and_clear_table_loss(struct kernel_nft *nft, bool *ret_removal_seen)
 {
-    const bool may_be_lost = nft->is_table_lost || nft->has_lost_events;
+    const bool may_have_lost_table = nft->is_table_lost || nft->has_lost_events;
 
     *ret_removal_seen = nft->is_table_lost;
     nft->is_table_lost = nft->has_lost_events = false;
-    return may_be_lost;
+    return may_have_lost_table;
 }
 
 static void report_table_loss(struct loop_timer *timer, struct monotime now)
@@ -230,17 +232,17 @@ static void report_table_loss(struct loop_timer *timer, struct monotime now)
         nft->params.on_table_lost(nft->params.owner, now);
 }
 
-static void free_context(struct kernel_nft *nft)
+static void free_libnftables_context(struct kernel_nft *nft)
 {
-    if (nft->context != NULL)
-        nft_ctx_free(nft->context);
-    nft->context = NULL;
+    if (nft->libnftables_context != NULL)
+        nft_ctx_free(nft->libnftables_context);
+    nft->libnftables_context = NULL;
 }
 
 static void handle_idle_timer(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    free_context(timer->owner);
+    free_libnftables_context(timer->owner);
     (void)malloc_trim(0);
 }
 
@@ -301,6 +303,6 @@ void kernel_nft_close(struct kernel_nft *nft)
     loop_timer_cancel(nft->loop, &nft->idle_timer);
     loop_io_stop(nft->loop, &nft->io);
     kernel_netlink_close(nft->event_socket);
-    free_context(nft);
+    free_libnftables_context(nft);
     free(nft);
 }

@@ -25,7 +25,7 @@ struct kernel_nft_params {
      * program can remove it.
      */
     bool has_owner_flag;
-    const char *rejection_message; /* Log message for rejected commands. */
+    const char *rejection_log_message; /* Log message for rejected commands. */
     void *owner;
     /* Called from the event loop when another program may have removed part of the table. */
     void (*on_table_lost)(void *owner, struct monotime now);
@@ -52,19 +52,19 @@ int kernel_nft_replace_table(struct kernel_nft *nft, const char *commands, struc
  * Records that the kernel accepted the table, so that the next rejection is logged again. Do not
  * call it after merely removing the table, which succeeds even if the rules are unsupported.
  */
-void kernel_nft_reset_rejection_log(struct kernel_nft *nft);
+void kernel_nft_rearm_rejection_logging(struct kernel_nft *nft);
 
 /*
  * Returns the output of the last kernel_nft_run(). It can be fetched only once, and is valid until
  * the next run.
  */
-const char *kernel_nft_output(const struct kernel_nft *nft);
+const char *kernel_nft_get_output(const struct kernel_nft *nft);
 
 /*
  * Returns whether another program may have removed part of the table since the last call.
  * `*ret_removal_seen` is true if a removal was seen. It is false if netlink events were lost, which
  * happens while a very large ruleset is loaded.
  */
-bool kernel_nft_consume_table_loss(struct kernel_nft *nft, bool *ret_removal_seen);
+bool kernel_nft_check_and_clear_table_loss(struct kernel_nft *nft, bool *ret_removal_seen);
 
 #endif

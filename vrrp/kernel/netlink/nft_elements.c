@@ -36,11 +36,11 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
 }
 
 /* NLM_F_ACK makes the kernel acknowledge each command. Returns NULL if out of memory. */
-static struct nl_msg *new_set_message(const struct kernel_nft_set_update *change, int kind,
+static struct nl_msg *new_set_message(const struct kernel_nft_set_update *set_update, int kind,
                                       int flags, const char *set)
 {
-    struct nl_msg *message =
-        kernel_nft_query_new_message(kind, NLM_F_ACK | flags, change->family, change->table);
+    struct nl_msg *message = kernel_nft_query_new_message(kind, NLM_F_ACK | flags,
+                                                          set_update->family, set_update->table);
 
     if (message == NULL || nla_put_string(message, NFTA_SET_ELEM_LIST_SET, set) == 0)
         return message;
@@ -48,11 +48,11 @@ static struct nl_msg *new_set_message(const struct kernel_nft_set_update *change
     return NULL;
 }
 
-static struct nl_msg *new_element_message(const struct kernel_nft_set_update *change,
+static struct nl_msg *new_element_message(const struct kernel_nft_set_update *set_update,
                                           const struct kernel_nft_element *element)
 {
     struct nl_msg *message =
-        new_set_message(change, NFT_MSG_NEWSETELEM, NLM_F_CREATE, element->set);
+        new_set_message(set_update, NFT_MSG_NEWSETELEM, NLM_F_CREATE, element->set_name);
     const uint64_t timeout = htobe64((uint64_t)element->timeout_ms);
 
     if (message == NULL)
@@ -98,20 +98,21 @@ static struct nl_msg *new_batch_message(int kind)
     return NULL;
 }
 
-uint8_t *kernel_nft_elements_encode(const struct kernel_nft_set_update *change, uint32_t sequence,
-                                    size_t *ret_length)
+uint8_t *kernel_nft_elements_encode_transaction(const struct kernel_nft_set_update *set_update,
+                                                uint32_t sequence, size_t *ret_length)
 {
     struct kernel_string_builder text;
 
     if (!kernel_string_builder_begin(&text))
         return NULL;
     bool is_complete = append_message(text.file, new_batch_message(NFNL_MSG_BATCH_BEGIN), sequence);
-    for (size_t i = 0; i < change->set_count; i++)
+    for (size_t i = 0; i < set_update->set_count; i++)
         is_complete &= append_message(
-            text.file, new_set_message(change, NFT_MSG_DELSETELEM, 0, change->sets[i]), ++sequence);
-    for (size_t i = 0; i < change->element_count; i++)
-        is_complete &= append_message(text.file, new_element_message(change, &change->elements[i]),
-                                      ++sequence);
+            text.file, new_set_message(set_update, NFT_MSG_DELSETELEM, 0, set_update->set_names[i]),
+            ++sequence);
+    for (size_t i = 0; i < set_update->element_count; i++)
+        is_complete &= append_message(
+            text.file, new_element_message(set_update, &set_update->elements[i]), ++sequence);
     is_complete &= append_message(text.file, new_batch_message(NFNL_MSG_BATCH_END), ++sequence);
     uint8_t *bytes = (uint8_t *)kernel_string_builder_finish(&text);
     if (bytes != NULL && is_complete) {
@@ -126,7 +127,7 @@ uint8_t *kernel_nft_elements_encode(const struct kernel_nft_set_update *change, 
 struct transaction_acks {
     /* Range of the commands' sequence numbers; each command is acknowledged once. */
     uint32_t first_sequence, last_sequence;
-    size_t accepted_count;
+    size_t accepted_command_count;
     int error;
 };
 
@@ -140,19 +141,20 @@ static void handle_ack(void *owner, struct nlmsghdr *message)
             transaction_acks->last_sequence - transaction_acks->first_sequence)
         return;
     const int error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
-    transaction_acks->accepted_count += error == 0;
+    transaction_acks->accepted_command_count += error == 0;
     if (error != 0 && transaction_acks->error == 0)
         transaction_acks->error = error;
 }
 
-int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_set_update *change)
+int kernel_nft_elements_replace(struct nl_sock *socket,
+                                const struct kernel_nft_set_update *set_update)
 {
-    const size_t command_count = change->set_count + change->element_count;
+    const size_t command_count = set_update->set_count + set_update->element_count;
     const uint32_t sequence = nl_socket_use_seq(socket);
     struct transaction_acks transaction_acks = {sequence, sequence + (uint32_t)command_count + 1, 0,
                                                 0};
     size_t length;
-    uint8_t *bytes = kernel_nft_elements_encode(change, sequence, &length);
+    uint8_t *bytes = kernel_nft_elements_encode_transaction(set_update, sequence, &length);
     int count;
 
     if (bytes == NULL)
@@ -168,5 +170,5 @@ int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_
     while (count >= 0);
     if (send_result < 0 || transaction_acks.error != 0)
         return send_result < 0 ? -EIO : transaction_acks.error;
-    return transaction_acks.accepted_count == command_count ? 0 : -EIO;
+    return transaction_acks.accepted_command_count == command_count ? 0 : -EIO;
 }

@@ -21,7 +21,7 @@ struct nl_sock;
 #define KERNEL_NFT_ELEMENTS_KEY_BYTES 20
 
 struct kernel_nft_element {
-    const char *set;
+    const char *set_name;
     uint8_t key[KERNEL_NFT_ELEMENTS_KEY_BYTES];
     size_t key_bytes;
     int64_t timeout_ms;
@@ -30,7 +30,7 @@ struct kernel_nft_element {
 struct kernel_nft_set_update {
     uint8_t family; /* NFPROTO_* */
     const char *table;
-    const char *const *sets; /* Names of the nftables sets to flush. */
+    const char *const *set_names; /* Names of the nftables sets to flush. */
     size_t set_count;
     const struct kernel_nft_element *elements; /* Elements to add after the flush. */
     size_t element_count;
@@ -44,13 +44,14 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
  * Applies the change atomically. Returns 0, or a negative errno with nothing changed. `socket`
  * comes from kernel_nft_query_open().
  */
-int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_set_update *change);
+int kernel_nft_elements_replace(struct nl_sock *socket,
+                                const struct kernel_nft_set_update *set_update);
 
 /*
  * Encodes the transaction, with netlink sequence numbers that start at `sequence`. Returns a buffer
  * that the caller frees, or NULL if out of memory.
  */
-uint8_t *kernel_nft_elements_encode(const struct kernel_nft_set_update *change, uint32_t sequence,
-                                    size_t *ret_length);
+uint8_t *kernel_nft_elements_encode_transaction(const struct kernel_nft_set_update *set_update,
+                                                uint32_t sequence, size_t *ret_length);
 
 #endif

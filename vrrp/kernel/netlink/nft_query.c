@@ -18,7 +18,7 @@
 #include "base/fnv.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-struct nl_sock *kernel_nft_query_open(struct err *err)
+struct nl_sock *kernel_nft_query_open_socket(struct err *err)
 {
     return kernel_netlink_open(NETLINK_NETFILTER, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, err);
 }
@@ -86,8 +86,8 @@ static void read_element(struct nlattr *element, struct kernel_nft_query_state *
         nla_parse_nested(key, NFTA_DATA_VALUE, attrs[NFTA_SET_ELEM_KEY], NULL) < 0 ||
         key[NFTA_DATA_VALUE] == NULL || nla_len(key[NFTA_DATA_VALUE]) < (int)sizeof(ifindex))
         return;
-    if (query->handle != NULL)
-        query->handle(query->owner, nla_data(key[NFTA_DATA_VALUE]),
+    if (query->on_key != NULL)
+        query->on_key(query->owner, nla_data(key[NFTA_DATA_VALUE]),
                       (size_t)nla_len(key[NFTA_DATA_VALUE]));
     memcpy(&ifindex, nla_data(key[NFTA_DATA_VALUE]), sizeof(ifindex));
     if (query->key != KERNEL_NFT_QUERY_ANY_KEY && query->key != ifindex)
@@ -112,10 +112,11 @@ static void add_handle_to_fingerprint(struct kernel_nft_query_state *query,
 
 static void parse_counter(struct kernel_nft_query_state *query, struct nlmsghdr *message)
 {
-    struct nlattr *data = nlmsg_find_attr(message, sizeof(struct nfgenmsg), NFTA_OBJ_DATA);
+    struct nlattr *counter_attr = nlmsg_find_attr(message, sizeof(struct nfgenmsg), NFTA_OBJ_DATA);
     struct nlattr *attrs[NFTA_COUNTER_PACKETS + 1];
 
-    if (data == NULL || nla_parse_nested(attrs, NFTA_COUNTER_PACKETS, data, NULL) < 0)
+    if (counter_attr == NULL ||
+        nla_parse_nested(attrs, NFTA_COUNTER_PACKETS, counter_attr, NULL) < 0)
         return;
     query->counter.packets = read_be64(attrs[NFTA_COUNTER_PACKETS]);
     query->counter.bytes = read_be64(attrs[NFTA_COUNTER_BYTES]);
@@ -167,10 +168,11 @@ static int dump_set(struct nl_sock *socket, const struct kernel_nft_object_id *s
     return run_query(socket, message, query);
 }
 
-int kernel_nft_query_set_keys(struct nl_sock *socket, const struct kernel_nft_object_id *set,
-                              kernel_nft_query_key_handler *handle, void *owner)
+int kernel_nft_query_for_each_set_key(struct nl_sock *socket,
+                                      const struct kernel_nft_object_id *set,
+                                      kernel_nft_query_key_handler *on_key, void *owner)
 {
-    struct kernel_nft_query_state query = {.handle = handle, .owner = owner};
+    struct kernel_nft_query_state query = {.on_key = on_key, .owner = owner};
 
     return dump_set(socket, set, &query);
 }
@@ -196,9 +198,9 @@ int64_t kernel_nft_query_element_remaining_ms(struct nl_sock *socket,
                                               const struct kernel_nft_set_id *set, uint32_t key,
                                               int64_t *ret_age_ms)
 {
-    const struct kernel_nft_object_id object = {NFPROTO_NETDEV, set->table, set->name};
+    const struct kernel_nft_object_id object_id = {NFPROTO_NETDEV, set->table, set->name};
     struct kernel_nft_query_state query = {.key = key};
-    const int r = dump_set(socket, &object, &query);
+    const int r = dump_set(socket, &object_id, &query);
 
     if (r < 0)
         return r;

@@ -19,7 +19,7 @@ struct nl_sock;
 struct nlmsghdr;
 
 /* Opens the NETLINK_NETFILTER socket for queries; close it with kernel_netlink_close(). */
-struct nl_sock *kernel_nft_query_open(struct err *err);
+struct nl_sock *kernel_nft_query_open_socket(struct err *err);
 
 #define KERNEL_NFT_QUERY_ANY_KEY UINT32_MAX
 
@@ -60,8 +60,9 @@ typedef void kernel_nft_query_key_handler(void *owner, const uint8_t *key, size_
  * Passes the key of each element of an nftables set to `handle`. Only elements with a timeout are
  * reported. Returns 0 or a negative errno; some keys may have been passed before a failure.
  */
-int kernel_nft_query_set_keys(struct nl_sock *socket, const struct kernel_nft_object_id *set,
-                              kernel_nft_query_key_handler *handle, void *owner);
+int kernel_nft_query_for_each_set_key(struct nl_sock *socket,
+                                      const struct kernel_nft_object_id *set,
+                                      kernel_nft_query_key_handler *on_key, void *owner);
 
 struct kernel_nft_query_counter {
     uint64_t packets, bytes;
@@ -89,7 +90,7 @@ struct kernel_nft_query_state {
     bool is_done;
     struct kernel_nft_query_counter counter;
     /* Called with the key of every set element; may be NULL. */
-    kernel_nft_query_key_handler *handle;
+    kernel_nft_query_key_handler *on_key;
     void *owner;
 };
 

@@ -21,21 +21,21 @@
  * the circuit breaker, because each dump scans the host's whole connection table: 3 ms on a host
  * with much memory.
  */
-struct list_request {
+struct socket_list_request {
     struct nlmsghdr header;
     struct inet_diag_req body;
 };
 
-struct destroy_request {
+struct socket_destroy_request {
     struct nlmsghdr header;
     struct inet_diag_req_v2 body;
 };
 
 /* State of a request in progress. */
-struct diag_query {
+struct sock_diag_query {
     struct nl_sock *socket;
     /* A second netlink socket, to destroy TCP sockets while the first one is reading the dump. */
-    struct nl_sock *destroy_netlink_socket;
+    struct nl_sock *netlink_for_destroy_requests;
     uint32_t sequence;
     bool is_done;
     int error;
@@ -57,7 +57,7 @@ static struct address read_address(uint8_t family, const __be32 bytes[4])
     return address_from_bytes(family, &ipv6);
 }
 
-static void handle_socket(const struct diag_query *diag_query,
+static void handle_socket(const struct sock_diag_query *sock_diag_query,
                           const struct inet_diag_msg *diag_message)
 {
     const struct kernel_socket socket = {
@@ -70,28 +70,28 @@ static void handle_socket(const struct diag_query *diag_query,
         .uid = diag_message->idiag_uid,
         .family = diag_message->idiag_family,
         .id = diag_message->id,
-        .destroy_netlink_socket = diag_query->destroy_netlink_socket,
+        .netlink_for_destroy_requests = sock_diag_query->netlink_for_destroy_requests,
     };
 
-    diag_query->handle(diag_query->owner, &socket);
+    sock_diag_query->handle(sock_diag_query->owner, &socket);
 }
 
 static void handle_message(void *owner, struct nlmsghdr *message)
 {
-    struct diag_query *diag_query = owner;
+    struct sock_diag_query *sock_diag_query = owner;
     const void *body = NLMSG_DATA(message);
 
-    if (message->nlmsg_seq != diag_query->sequence)
+    if (message->nlmsg_seq != sock_diag_query->sequence)
         return; /* The message belongs to an earlier request that failed. */
     if (message->nlmsg_type == NLMSG_DONE) {
-        diag_query->is_done = true;
+        sock_diag_query->is_done = true;
     } else if (message->nlmsg_type == NLMSG_ERROR &&
                message->nlmsg_len >= NLMSG_LENGTH(sizeof(struct nlmsgerr))) {
-        diag_query->is_done = true;
-        diag_query->error = ((const struct nlmsgerr *)body)->error;
-    } else if (message->nlmsg_type == TCPDIAG_GETSOCK && diag_query->handle != NULL &&
+        sock_diag_query->is_done = true;
+        sock_diag_query->error = ((const struct nlmsgerr *)body)->error;
+    } else if (message->nlmsg_type == TCPDIAG_GETSOCK && sock_diag_query->handle != NULL &&
                message->nlmsg_len >= NLMSG_LENGTH(sizeof(struct inet_diag_msg))) {
-        handle_socket(diag_query, body);
+        handle_socket(sock_diag_query, body);
     }
 }
 
@@ -99,54 +99,55 @@ static void handle_message(void *owner, struct nlmsghdr *message)
  * Sends the request and reads the reply. The kernel replies synchronously, so there is no need to
  * wait.
  */
-static int run_request(struct diag_query *diag_query, struct nlmsghdr *request)
+static int run_request(struct sock_diag_query *sock_diag_query, struct nlmsghdr *request)
 {
     int count = 0;
 
-    diag_query->sequence = nl_socket_use_seq(diag_query->socket);
-    request->nlmsg_seq = diag_query->sequence;
-    if (send(kernel_netlink_fd(diag_query->socket), request, request->nlmsg_len, 0) < 0)
+    sock_diag_query->sequence = nl_socket_use_seq(sock_diag_query->socket);
+    request->nlmsg_seq = sock_diag_query->sequence;
+    if (send(kernel_netlink_fd(sock_diag_query->socket), request, request->nlmsg_len, 0) < 0)
         return -errno;
-    while (!diag_query->is_done && count >= 0) {
-        count = kernel_netlink_receive(diag_query->socket, handle_message, diag_query);
+    while (!sock_diag_query->is_done && count >= 0) {
+        count = kernel_netlink_receive(sock_diag_query->socket, handle_message, sock_diag_query);
         if (count == -EINTR)
             count = 0;
     }
-    return diag_query->is_done ? diag_query->error : count;
+    return sock_diag_query->is_done ? sock_diag_query->error : count;
 }
 
-int kernel_sockets_for_each(enum kernel_sockets_state_filter states,
+int kernel_sockets_for_each(enum kernel_sockets_state_filter state_filter,
                             void (*handle)(void *owner, const struct kernel_socket *socket),
                             void *owner)
 {
-    struct list_request request = {
+    struct socket_list_request request = {
         .header = {.nlmsg_len = sizeof(request),
                    .nlmsg_type = TCPDIAG_GETSOCK,
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        .body = {.idiag_states =
-                     states == KERNEL_SOCKETS_OPEN ? OPEN_TCP_STATES : OPEN_OR_CLOSING_TCP_STATES},
+        .body = {.idiag_states = state_filter == KERNEL_SOCKETS_OPEN ? OPEN_TCP_STATES
+                                                                     : OPEN_OR_CLOSING_TCP_STATES},
     };
     struct err err;
-    struct diag_query diag_query = {
+    struct sock_diag_query sock_diag_query = {
         .socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
-        .destroy_netlink_socket =
+        .netlink_for_destroy_requests =
             kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
         .handle = handle,
         .owner = owner,
     };
-    const int r = diag_query.socket == NULL || diag_query.destroy_netlink_socket == NULL
-                      ? -EIO
-                      : run_request(&diag_query, &request.header);
+    const int r =
+        sock_diag_query.socket == NULL || sock_diag_query.netlink_for_destroy_requests == NULL
+            ? -EIO
+            : run_request(&sock_diag_query, &request.header);
 
-    kernel_netlink_close(diag_query.socket);
-    kernel_netlink_close(diag_query.destroy_netlink_socket);
+    kernel_netlink_close(sock_diag_query.socket);
+    kernel_netlink_close(sock_diag_query.netlink_for_destroy_requests);
     return r;
 }
 
 int kernel_sockets_destroy(const struct kernel_socket *socket)
 {
-    struct diag_query diag_query = {.socket = socket->destroy_netlink_socket};
-    struct destroy_request request = {
+    struct sock_diag_query sock_diag_query = {.socket = socket->netlink_for_destroy_requests};
+    struct socket_destroy_request request = {
         .header = {.nlmsg_len = sizeof(request),
                    .nlmsg_type = SOCK_DESTROY,
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK},
@@ -156,7 +157,7 @@ int kernel_sockets_destroy(const struct kernel_socket *socket)
                  .id = socket->id},
     };
 
-    return run_request(&diag_query, &request.header);
+    return run_request(&sock_diag_query, &request.header);
 }
 
 /*
@@ -169,12 +170,13 @@ int kernel_sockets_check_destroy_support(void)
     const struct kernel_socket dummy_socket = {
         .family = AF_INET,
         .id = {.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}},
-        .destroy_netlink_socket =
+        .netlink_for_destroy_requests =
             kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
     };
-    const int r =
-        dummy_socket.destroy_netlink_socket == NULL ? -EIO : kernel_sockets_destroy(&dummy_socket);
+    const int r = dummy_socket.netlink_for_destroy_requests == NULL
+                      ? -EIO
+                      : kernel_sockets_destroy(&dummy_socket);
 
-    kernel_netlink_close(dummy_socket.destroy_netlink_socket);
+    kernel_netlink_close(dummy_socket.netlink_for_destroy_requests);
     return r == -ENOENT ? 0 : r;
 }

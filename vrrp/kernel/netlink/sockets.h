@@ -23,9 +23,9 @@ struct kernel_socket {
     uint32_t unacked_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
     uint8_t retransmits;    /* Consecutive retransmissions or window probes. */
     uid_t uid;
-    uint8_t family;                         /* Address family of the socket itself. */
-    struct inet_diag_sockid id;             /* Identifies the socket to the kernel. */
-    struct nl_sock *destroy_netlink_socket; /* Netlink socket for kernel_sockets_destroy(). */
+    uint8_t family;                               /* Address family of the socket itself. */
+    struct inet_diag_sockid id;                   /* Identifies the socket to the kernel. */
+    struct nl_sock *netlink_for_destroy_requests; /* Netlink socket for kernel_sockets_destroy(). */
 };
 
 enum kernel_sockets_state_filter {
@@ -38,7 +38,7 @@ enum kernel_sockets_state_filter {
  * Passes each TCP socket in these states to `handle`, which may destroy it. Returns 0 or a negative
  * errno; some sockets may have been passed before a failure.
  */
-int kernel_sockets_for_each(enum kernel_sockets_state_filter states,
+int kernel_sockets_for_each(enum kernel_sockets_state_filter state_filter,
                             void (*handle)(void *owner, const struct kernel_socket *socket),
                             void *owner);
 

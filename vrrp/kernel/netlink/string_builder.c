@@ -4,20 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool kernel_string_builder_begin(struct kernel_string_builder *text)
+bool kernel_string_builder_begin(struct kernel_string_builder *builder)
 {
-    *text = (struct kernel_string_builder){0};
-    text->file = open_memstream(&text->bytes, &text->length);
-    return text->file != NULL;
+    *builder = (struct kernel_string_builder){0};
+    builder->file = open_memstream(&builder->bytes, &builder->length);
+    return builder->file != NULL;
 }
 
-char *kernel_string_builder_finish(struct kernel_string_builder *text)
+char *kernel_string_builder_finish(struct kernel_string_builder *builder)
 {
-    const bool has_error = ferror(text->file) != 0;
+    const bool has_error = ferror(builder->file) != 0;
 
-    if (fclose(text->file) == 0 && !has_error)
-        return text->bytes;
-    free(text->bytes);
+    if (fclose(builder->file) == 0 && !has_error)
+        return builder->bytes;
+    free(builder->bytes);
     return NULL;
 }
 
@@ -26,11 +26,11 @@ char *kernel_string_builder_concat(const char *first, const char *second)
     if (first == NULL || second == NULL)
         return NULL;
     const size_t first_bytes = strlen(first), second_bytes = strlen(second);
-    char *joined = malloc(first_bytes + second_bytes + 1);
+    char *joined_text = malloc(first_bytes + second_bytes + 1);
 
-    if (joined == NULL)
+    if (joined_text == NULL)
         return NULL;
-    memcpy(joined, first, first_bytes);
-    memcpy(joined + first_bytes, second, second_bytes + 1);
-    return joined;
+    memcpy(joined_text, first, first_bytes);
+    memcpy(joined_text + first_bytes, second, second_bytes + 1);
+    return joined_text;
 }

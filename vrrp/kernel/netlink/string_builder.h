@@ -15,10 +15,10 @@ struct kernel_string_builder {
 };
 
 /* Returns false if out of memory. */
-bool kernel_string_builder_begin(struct kernel_string_builder *text);
+bool kernel_string_builder_begin(struct kernel_string_builder *builder);
 
 /* Returns the string, which the caller frees, or NULL if out of memory. */
-char *kernel_string_builder_finish(struct kernel_string_builder *text);
+char *kernel_string_builder_finish(struct kernel_string_builder *builder);
 
 /*
  * Returns the concatenation, which the caller frees, or NULL if out of memory or if either argument

@@ -21,7 +21,7 @@ bool kernel_vmac_device_is_ours(const struct kernel_link_info *link)
     uint8_t mac[KERNEL_MAC_BYTES];
     char name[IFNAMSIZ];
 
-    kernel_message_virtual_mac(family, link->mac[5], mac);
+    kernel_message_get_virtual_mac(family, link->mac[5], mac);
     return link->macvlan_mode == MACVLAN_MODE_VEPA && memcmp(mac, link->mac, sizeof(mac)) == 0 &&
            kernel_vmac_device_format_name(family, link->mac[5], link->parent_ifindex, name) &&
            strcmp(name, link->name) == 0;

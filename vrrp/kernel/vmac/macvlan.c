@@ -30,25 +30,25 @@
  * linux/if_link.h, linux/ip.h.
  */
 
-struct link_requester;
+struct link_request_socket;
 
 struct macvlan_spec {
-    uint32_t parent;
+    uint32_t parent_ifindex;
     char name[IFNAMSIZ];
     uint8_t mac[KERNEL_MAC_BYTES];
 };
 
 #define RECEIVE_BUFFER_BYTES (64 * 1024)
 /* Higher than the metric 256 of the kernel's own link-local routes, so that those are preferred. */
-#define ROUTE_METRIC 1024
+#define LINK_LOCAL_ROUTE_METRIC 1024
 
-struct link_requester {
+struct link_request_socket {
     struct nl_sock *socket;
 };
 
-static int open_requester(struct link_requester **ret_requester, struct err *err)
+static int open_request_socket(struct link_request_socket **ret_requester, struct err *err)
 {
-    struct link_requester *requester = calloc(1, sizeof(*requester));
+    struct link_request_socket *requester = calloc(1, sizeof(*requester));
 
     if (requester == NULL)
         return err_set(err, ENOMEM, "no memory for requests to the kernel");
@@ -62,7 +62,7 @@ static int open_requester(struct link_requester **ret_requester, struct err *err
 }
 
 /* Accepts NULL. */
-static void close_requester(struct link_requester *requester)
+static void close_request_socket(struct link_request_socket *requester)
 {
     if (requester == NULL)
         return;
@@ -77,34 +77,34 @@ static struct nl_msg *new_link_message(int type, int flags, const struct ifinfom
 
 static bool append_macvlan_info(struct nl_msg *message)
 {
-    struct nlattr *info = nla_nest_start(message, IFLA_LINKINFO);
+    struct nlattr *link_info_attr = nla_nest_start(message, IFLA_LINKINFO);
 
-    if (info == NULL || nla_put_string(message, IFLA_INFO_KIND, "macvlan") < 0)
+    if (link_info_attr == NULL || nla_put_string(message, IFLA_INFO_KIND, "macvlan") < 0)
         return false;
     struct nlattr *data = nla_nest_start(message, IFLA_INFO_DATA);
     if (data == NULL || nla_put_u32(message, IFLA_MACVLAN_MODE, MACVLAN_MODE_VEPA) < 0)
         return false;
     nla_nest_end(message, data);
-    nla_nest_end(message, info);
+    nla_nest_end(message, link_info_attr);
     return true;
 }
 
 /* Creates a macvlan in vepa mode; it is initially down. */
-static int request_create_macvlan(struct link_requester *requester,
-                                  const struct macvlan_spec *device)
+static int create_macvlan_link(struct link_request_socket *requester,
+                               const struct macvlan_spec *device)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC};
     struct nl_msg *message = new_link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &header);
     const bool is_complete =
         message != NULL && nla_put_string(message, IFLA_IFNAME, device->name) == 0 &&
-        nla_put_u32(message, IFLA_LINK, device->parent) == 0 &&
+        nla_put_u32(message, IFLA_LINK, device->parent_ifindex) == 0 &&
         nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 &&
         append_macvlan_info(message);
 
     return kernel_netlink_send_and_wait(requester->socket, message, is_complete);
 }
 
-static int request_link_up(struct link_requester *requester, uint32_t ifindex)
+static int set_link_up(struct link_request_socket *requester, uint32_t ifindex)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC,
                                      .ifi_index = (int)ifindex,
@@ -115,7 +115,7 @@ static int request_link_up(struct link_requester *requester, uint32_t ifindex)
                                         new_link_message(RTM_SETLINK, 0, &header), true);
 }
 
-static int request_remove_link(struct link_requester *requester, uint32_t ifindex)
+static int remove_link(struct link_request_socket *requester, uint32_t ifindex)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
 
@@ -161,8 +161,8 @@ static bool append_sysctls(struct nl_msg *message, const struct kernel_link_sysc
 }
 
 /* Sets arp_ignore and arp_announce on an interface, and rp_filter if its value is not 0. */
-static int request_set_sysctls(struct link_requester *requester, uint32_t ifindex,
-                               const struct kernel_link_sysctls *sysctls)
+static int set_link_sysctls(struct link_request_socket *requester, uint32_t ifindex,
+                            const struct kernel_link_sysctls *sysctls)
 {
     struct nlattr *nested_attrs[2];
     struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET, nested_attrs);
@@ -176,7 +176,7 @@ static int request_set_sysctls(struct link_requester *requester, uint32_t ifinde
 /*
  * Disables automatic IPv6 addresses. The kernel then also omits the route to link-local neighbours.
  */
-static int request_disable_addr_gen(struct link_requester *requester, uint32_t ifindex)
+static int disable_ipv6_address_generation(struct link_request_socket *requester, uint32_t ifindex)
 {
     struct nlattr *nested_attrs[2];
     struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET6, nested_attrs);
@@ -194,7 +194,7 @@ static int request_disable_addr_gen(struct link_requester *requester, uint32_t i
  * removes it when the device is deleted or goes down. Its metric is higher than that of the parent
  * interface's route. NLM_F_REPLACE is not used, because it would replace another device's route.
  */
-static int request_link_local_route(struct link_requester *requester, uint32_t ifindex)
+static int add_link_local_route(struct link_request_socket *requester, uint32_t ifindex)
 {
     static const uint8_t link_local_prefix[16] = {0xfe, 0x80};
     struct rtmsg header = {.rtm_family = AF_INET6,
@@ -209,7 +209,7 @@ static int request_link_local_route(struct link_requester *requester, uint32_t i
         message != NULL && nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
         nla_put(message, RTA_DST, sizeof(link_local_prefix), link_local_prefix) == 0 &&
         nla_put_u32(message, RTA_OIF, ifindex) == 0 &&
-        nla_put_u32(message, RTA_PRIORITY, ROUTE_METRIC) == 0;
+        nla_put_u32(message, RTA_PRIORITY, LINK_LOCAL_ROUTE_METRIC) == 0;
     const int r = kernel_netlink_send_and_wait(requester->socket, message, is_complete);
 
     return r == -EEXIST ? 0 : r;
@@ -224,16 +224,17 @@ static int request_link_local_route(struct link_requester *requester, uint32_t i
 
 struct kernel_macvlan_manager {
     struct kernel_macvlan_params params;
-    struct link_requester *requester;
-    bool is_outdated;    /* Virtual routers or links have changed since the last reconciliation. */
-    bool made_changes;   /* The current reconciliation round has changed something in the kernel. */
-    struct monotime now; /* Time of the current call. */
+    struct link_request_socket *requester;
+    bool needs_reconcile; /* Virtual routers or links have changed since the last reconciliation. */
+    bool
+        has_changed_kernel_state; /* The current reconciliation round has changed something in the kernel. */
+    struct monotime now;          /* Time of the current call. */
     char boot_id[BOOT_ID_BYTES];
     struct kernel_saved_sysctls saved_sysctls;
-    char text[KERNEL_SAVED_SYSCTLS_BYTES];
+    char text[KERNEL_SAVED_SYSCTLS_FILE_BYTES];
     struct monotime retry_at; /* When to retry failed steps. */
     /* After a failure, the earliest time to retry removing unused devices and restoring sysctls. */
-    struct monotime cleanup_not_before;
+    struct monotime cleanup_retry_at;
     struct log_limit failure_log_limit, sysctl_failure_log_limit;
 };
 
@@ -243,33 +244,34 @@ struct kernel_macvlan_manager {
  * Writes the original values to the file; it is called before any sysctl is changed. The file is on
  * a tmpfs, so it lasts until reboot, like the sysctl changes.
  */
-static int save_sysctls(struct kernel_macvlan_manager *macvlan, struct err *err)
+static int save_sysctls(struct kernel_macvlan_manager *manager, struct err *err)
 {
-    const struct file_replace_params target = {.path = macvlan->params.saved_sysctls_path,
+    const struct file_replace_params target = {.path = manager->params.saved_sysctls_path,
                                                .mode = 0600};
     const size_t length =
-        kernel_saved_sysctls_format(&macvlan->saved_sysctls, macvlan->boot_id, macvlan->text);
+        kernel_saved_sysctls_format(&manager->saved_sysctls, manager->boot_id, manager->text);
 
-    if (macvlan->saved_sysctls.count == 0) {
-        if (unlink(macvlan->params.saved_sysctls_path) < 0 && errno != ENOENT)
-            return err_set_from_errno(err, "cannot remove %s", macvlan->params.saved_sysctls_path);
+    if (manager->saved_sysctls.count == 0) {
+        if (unlink(manager->params.saved_sysctls_path) < 0 && errno != ENOENT)
+            return err_set_from_errno(err, "cannot remove %s", manager->params.saved_sysctls_path);
         return 0;
     }
-    const int r = file_replace(AT_FDCWD, &target, macvlan->text, length);
+    const int r = file_replace(AT_FDCWD, &target, manager->text, length);
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", target.path, strerror(-r)) : 0;
 }
 
-static void load_sysctls(struct kernel_macvlan_manager *macvlan)
+static void load_sysctls(struct kernel_macvlan_manager *manager)
 {
     struct file file;
     struct err err;
 
-    if (file_read(macvlan->params.saved_sysctls_path, KERNEL_SAVED_SYSCTLS_BYTES, &file, &err) < 0)
+    if (file_read(manager->params.saved_sysctls_path, KERNEL_SAVED_SYSCTLS_FILE_BYTES, &file,
+                  &err) < 0)
         return;
-    if (!kernel_saved_sysctls_parse(&macvlan->saved_sysctls, macvlan->boot_id, file.bytes))
+    if (!kernel_saved_sysctls_parse(&manager->saved_sysctls, manager->boot_id, file.bytes))
         log_info("former values of sysctls are of another boot, and ignored" LOG_ID(
                      "what sysctls were is of another boot, and is forgotten"),
-                 "file=%s", macvlan->params.saved_sysctls_path);
+                 "file=%s", manager->params.saved_sysctls_path);
     file_free(&file);
 }
 
@@ -285,55 +287,55 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
 }
 
 int kernel_macvlan_open(const struct kernel_macvlan_params *params,
-                        struct kernel_macvlan_manager **ret_macvlan, struct err *err)
+                        struct kernel_macvlan_manager **ret_manager, struct err *err)
 {
-    struct kernel_macvlan_manager *macvlan = calloc(1, sizeof(*macvlan));
+    struct kernel_macvlan_manager *manager = calloc(1, sizeof(*manager));
 
-    if (macvlan == NULL)
+    if (manager == NULL)
         return err_set(err, ENOMEM, "no memory for virtual MAC addresses");
-    macvlan->params = *params;
-    macvlan->retry_at = MONOTIME_NEVER;
-    int r = read_boot_id(macvlan->boot_id, err);
+    manager->params = *params;
+    manager->retry_at = MONOTIME_NEVER;
+    int r = read_boot_id(manager->boot_id, err);
     if (r == 0)
-        r = open_requester(&macvlan->requester, err);
+        r = open_request_socket(&manager->requester, err);
     if (r < 0) {
-        kernel_macvlan_close(macvlan);
+        kernel_macvlan_close(manager);
         return r;
     }
-    load_sysctls(macvlan);
-    *ret_macvlan = macvlan;
+    load_sysctls(manager);
+    *ret_manager = manager;
     return 0;
 }
 
-void kernel_macvlan_close(struct kernel_macvlan_manager *macvlan)
+void kernel_macvlan_close(struct kernel_macvlan_manager *manager)
 {
-    if (macvlan == NULL)
+    if (manager == NULL)
         return;
-    close_requester(macvlan->requester);
-    free(macvlan);
+    close_request_socket(manager->requester);
+    free(manager);
 }
 
 /* Sysctls of the parent interface. */
 
-static int set_parent_arp_sysctls(struct kernel_macvlan_manager *macvlan,
+static int set_parent_arp_sysctls(struct kernel_macvlan_manager *manager,
                                   const struct kernel_link_info *link, struct err *err)
 {
     const struct kernel_link_sysctls required_sysctls =
         kernel_saved_sysctls_required_values(&link->sysctls);
 
-    if (kernel_saved_sysctls_is_same(&required_sysctls, &link->sysctls))
+    if (kernel_saved_sysctls_are_equal(&required_sysctls, &link->sysctls))
         return 0;
-    if (kernel_saved_sysctls_find(&macvlan->saved_sysctls, link->ifindex) == NULL) {
-        if (!kernel_saved_sysctls_save(&macvlan->saved_sysctls, link))
+    if (kernel_saved_sysctls_find(&manager->saved_sysctls, link->ifindex) == NULL) {
+        if (!kernel_saved_sysctls_save(&manager->saved_sysctls, link))
             return err_set(err, ENOSPC, "too many interfaces with virtual MAC addresses");
-        const int r = save_sysctls(macvlan, err);
+        const int r = save_sysctls(manager, err);
         if (r < 0) {
-            kernel_saved_sysctls_remove_entry(&macvlan->saved_sysctls,
-                                              macvlan->saved_sysctls.count - 1);
+            kernel_saved_sysctls_remove_entry(&manager->saved_sysctls,
+                                              manager->saved_sysctls.count - 1);
             return r;
         }
     }
-    const int r = request_set_sysctls(macvlan->requester, link->ifindex, &required_sysctls);
+    const int r = set_link_sysctls(manager->requester, link->ifindex, &required_sysctls);
     if (r < 0)
         return err_set(err, -r, "cannot set arp_ignore and arp_announce of %s: %s", link->name,
                        strerror(-r));
@@ -341,7 +343,7 @@ static int set_parent_arp_sysctls(struct kernel_macvlan_manager *macvlan,
              "interface=%s arp_ignore=%u arp_announce=%u before=%u,%u", link->name,
              required_sysctls.arp_ignore, required_sysctls.arp_announce, link->sysctls.arp_ignore,
              link->sysctls.arp_announce);
-    macvlan->made_changes = true;
+    manager->has_changed_kernel_state = true;
     return 0;
 }
 
@@ -349,20 +351,19 @@ static int set_parent_arp_sysctls(struct kernel_macvlan_manager *macvlan,
  * Restores an interface's original sysctls, if the interface still exists, and removes its saved
  * entry.
  */
-static int restore_interface_sysctls(struct kernel_macvlan_manager *macvlan,
+static int restore_interface_sysctls(struct kernel_macvlan_manager *manager,
                                      const struct kernel_state *state, size_t position,
                                      struct err *err)
 {
     const struct kernel_saved_sysctls_entry *saved_entry =
-        &macvlan->saved_sysctls.entries[position];
+        &manager->saved_sysctls.entries[position];
     const struct kernel_link_entry *entry =
         kernel_link_find_by_index(&state->links, saved_entry->ifindex);
 
     if (entry != NULL) {
         const struct kernel_link_sysctls restored_sysctls = kernel_saved_sysctls_values_to_restore(
             &saved_entry->original_values, &entry->link.sysctls);
-        const int r =
-            request_set_sysctls(macvlan->requester, saved_entry->ifindex, &restored_sysctls);
+        const int r = set_link_sysctls(manager->requester, saved_entry->ifindex, &restored_sysctls);
         if (r < 0 && r != -ENODEV)
             return err_set(err, -r, "cannot restore the sysctls of %s: %s", entry->link.name,
                            strerror(-r));
@@ -371,24 +372,24 @@ static int restore_interface_sysctls(struct kernel_macvlan_manager *macvlan,
                  "interface=%s arp_ignore=%u arp_announce=%u", entry->link.name,
                  restored_sysctls.arp_ignore, restored_sysctls.arp_announce);
     }
-    kernel_saved_sysctls_remove_entry(&macvlan->saved_sysctls, position);
-    return save_sysctls(macvlan, err);
+    kernel_saved_sysctls_remove_entry(&manager->saved_sysctls, position);
+    return save_sysctls(manager, err);
 }
 
 /* Creating, configuring and removing devices. */
 
-static void log_sysctl_failure(struct kernel_macvlan_manager *macvlan, const char *path)
+static void log_sysctl_failure(struct kernel_macvlan_manager *manager, const char *path)
 {
     uint64_t suppressed_count;
 
-    if (log_limit_allows(&macvlan->sysctl_failure_log_limit, NS_PER_S, macvlan->now,
+    if (log_limit_allows(&manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
                          &suppressed_count))
         log_warning("a sysctl of the virtual MAC address's device cannot be set",
                     "sysctl=%s error=\"%s\" suppressed=%llu", path, strerror(errno),
                     (unsigned long long)suppressed_count);
 }
 
-static bool write_sysctl(struct kernel_macvlan_manager *macvlan, const char *device,
+static bool write_sysctl(struct kernel_macvlan_manager *manager, const char *device,
                          const char *name, const char *value)
 {
     char path[128];
@@ -399,7 +400,7 @@ static bool write_sysctl(struct kernel_macvlan_manager *macvlan, const char *dev
         return false; /* The kernel has no IPv6. */
     if (fd >= 0 && write(fd, value, strlen(value)) >= 0)
         return true;
-    log_sysctl_failure(macvlan, path);
+    log_sysctl_failure(manager, path);
     return false;
 }
 
@@ -407,78 +408,79 @@ static bool write_sysctl(struct kernel_macvlan_manager *macvlan, const char *dev
  * Copies the parent's IPv6 forwarding setting to the device, so that both send the same Router flag
  * to neighbours (RFC 4861 section 7.2.4).
  */
-static bool copy_ipv6_forwarding_from_parent(struct kernel_macvlan_manager *macvlan,
+static bool copy_ipv6_forwarding_from_parent(struct kernel_macvlan_manager *manager,
                                              const struct kernel_link_info *device,
                                              const struct kernel_link_info *parent)
 {
-    return write_sysctl(macvlan, device->name, "forwarding", parent->is_ipv6_router ? "1" : "0");
+    return write_sysctl(manager, device->name, "forwarding", parent->is_ipv6_router ? "1" : "0");
 }
 
 /*
  * Sets the device's IPv6 sysctls. Address autoconfiguration is disabled, because several hosts use
  * the same virtual MAC address. On an IPv4 device, IPv6 is disabled entirely.
  */
-static void set_ipv6_sysctls(struct kernel_macvlan_manager *macvlan, const struct kernel_goal *goal,
+static void set_ipv6_sysctls(struct kernel_macvlan_manager *manager, const struct kernel_goal *goal,
                              const struct kernel_link_info *device,
                              const struct kernel_link_info *parent)
 {
     if (goal->family != AF_INET6) {
-        (void)write_sysctl(macvlan, device->name, "disable_ipv6",
+        (void)write_sysctl(manager, device->name, "disable_ipv6",
                            "1"); /* The result is ignored, because write_sysctl() logs a failure. */
         return;
     }
-    (void)write_sysctl(macvlan, device->name, "accept_ra", "0");
-    (void)write_sysctl(macvlan, device->name, "autoconf", "0");
-    (void)copy_ipv6_forwarding_from_parent(macvlan, device, parent);
+    (void)write_sysctl(manager, device->name, "accept_ra", "0");
+    (void)write_sysctl(manager, device->name, "autoconf", "0");
+    (void)copy_ipv6_forwarding_from_parent(manager, device, parent);
 }
 
 /*
  * Restores the IPv6 forwarding setting and the link-local route, which can change while the device
  * is up. A sysctl that cannot be set is not retried.
  */
-static int reconcile_ipv6_settings(struct kernel_macvlan_manager *macvlan,
+static int reconcile_ipv6_settings(struct kernel_macvlan_manager *manager,
                                    struct kernel_link_entry *device,
                                    const struct kernel_link_info *parent)
 {
     if (device->link.is_ipv6_router != parent->is_ipv6_router)
-        macvlan->made_changes |= copy_ipv6_forwarding_from_parent(macvlan, &device->link, parent);
+        manager->has_changed_kernel_state |=
+            copy_ipv6_forwarding_from_parent(manager, &device->link, parent);
     if (device->has_link_local_route)
         return 0;
-    const int r = request_link_local_route(macvlan->requester, device->link.ifindex);
+    const int r = add_link_local_route(manager->requester, device->link.ifindex);
     if (r == 0)
         device->has_link_local_route = true;
     return r;
 }
 
-static int configure_device(struct kernel_macvlan_manager *macvlan, const struct kernel_goal *goal,
+static int configure_device(struct kernel_macvlan_manager *manager, const struct kernel_goal *goal,
                             const struct kernel_link_info *device,
                             const struct kernel_link_info *parent)
 {
     const struct kernel_link_sysctls sysctls = {.arp_ignore = KERNEL_VMAC_DEVICE_ARP_IGNORE,
                                                 .rp_filter = KERNEL_VMAC_DEVICE_RP_FILTER};
     const bool is_down = kernel_vmac_device_state(device) == KERNEL_VMAC_DEVICE_DOWN;
-    int r = request_set_sysctls(macvlan->requester, device->ifindex, &sysctls);
+    int r = set_link_sysctls(manager->requester, device->ifindex, &sysctls);
 
     if (r == 0 && is_down) {
-        set_ipv6_sysctls(macvlan, goal, device, parent);
-        r = request_disable_addr_gen(macvlan->requester, device->ifindex);
+        set_ipv6_sysctls(manager, goal, device, parent);
+        r = disable_ipv6_address_generation(manager->requester, device->ifindex);
         if (r < 0 && goal->family != AF_INET6)
             r = 0; /* Ignore the error for an IPv4 device, because the kernel may have no IPv6. */
     }
     if (r == 0 && is_down)
-        r = request_link_up(macvlan->requester, device->ifindex);
+        r = set_link_up(manager->requester, device->ifindex);
     return r;
 }
 
-static int create_device(struct kernel_macvlan_manager *macvlan, const struct kernel_goal *goal,
+static int create_device(struct kernel_macvlan_manager *manager, const struct kernel_goal *goal,
                          const struct kernel_link_info *parent, struct err *err)
 {
-    struct macvlan_spec device = {.parent = parent->ifindex};
+    struct macvlan_spec device = {.parent_ifindex = parent->ifindex};
 
     if (!kernel_vmac_device_format_name(goal->family, goal->vrid, parent->ifindex, device.name))
         return err_set(err, ENAMETOOLONG, "no name for a device on %s", parent->name);
-    kernel_message_virtual_mac(goal->family, goal->vrid, device.mac);
-    const int r = request_create_macvlan(macvlan->requester, &device);
+    kernel_message_get_virtual_mac(goal->family, goal->vrid, device.mac);
+    const int r = create_macvlan_link(manager->requester, &device);
     if (r < 0)
         return err_set(err, -r, "cannot make %s on %s: %s", device.name, parent->name,
                        strerror(-r));
@@ -488,7 +490,7 @@ static int create_device(struct kernel_macvlan_manager *macvlan, const struct ke
     return 0;
 }
 
-static int reconcile_device(struct kernel_macvlan_manager *macvlan,
+static int reconcile_device(struct kernel_macvlan_manager *manager,
                             const struct kernel_state *state, const struct kernel_goal *goal,
                             struct err *err)
 {
@@ -497,18 +499,18 @@ static int reconcile_device(struct kernel_macvlan_manager *macvlan,
 
     if (parent == NULL)
         return 0;
-    int r = set_parent_arp_sysctls(macvlan, &parent->link, err);
+    int r = set_parent_arp_sysctls(manager, &parent->link, err);
     if (r < 0)
         return r;
     if (device == NULL) {
-        macvlan->made_changes = true;
-        return create_device(macvlan, goal, &parent->link, err);
+        manager->has_changed_kernel_state = true;
+        return create_device(manager, goal, &parent->link, err);
     }
     if (kernel_vmac_device_state(&device->link) != KERNEL_VMAC_DEVICE_READY) {
-        macvlan->made_changes = true;
-        r = configure_device(macvlan, goal, &device->link, &parent->link);
+        manager->has_changed_kernel_state = true;
+        r = configure_device(manager, goal, &device->link, &parent->link);
     } else if (goal->family == AF_INET6) {
-        r = reconcile_ipv6_settings(macvlan, device, &parent->link);
+        r = reconcile_ipv6_settings(manager, device, &parent->link);
     }
     if (r == -ENODEV || r == -ENETDOWN)
         return 0; /* The device is being removed; the next event will report that. */
@@ -521,18 +523,18 @@ static int reconcile_device(struct kernel_macvlan_manager *macvlan,
 
 static bool is_device_in_use(const struct kernel_state *state, const struct kernel_link_entry *link)
 {
-    for (size_t i = 0; i < state->desired.goal_count; i++) {
-        const struct kernel_goal *goal = &state->desired.goals[i].goal;
+    for (size_t i = 0; i < state->desired.router_count; i++) {
+        const struct kernel_goal *goal = &state->desired.routers[i].goal;
         if (goal->virtual_mac && kernel_link_find_router_device(&state->links, goal) == link)
             return true;
     }
     return false;
 }
 
-static int remove_device(struct kernel_macvlan_manager *macvlan,
+static int remove_device(struct kernel_macvlan_manager *manager,
                          const struct kernel_link_info *link, struct err *err)
 {
-    const int r = request_remove_link(macvlan->requester, link->ifindex);
+    const int r = remove_link(manager->requester, link->ifindex);
 
     if (r < 0 && r != -ENODEV)
         return err_set(err, -r, "cannot remove %s: %s", link->name, strerror(-r));
@@ -544,7 +546,7 @@ static int remove_device(struct kernel_macvlan_manager *macvlan,
  * Removes the macvlan devices that no virtual router uses, or all of them with `remove_all`.
  * Continues after a failure and returns the last error.
  */
-static int remove_unused_devices(struct kernel_macvlan_manager *macvlan,
+static int remove_unused_devices(struct kernel_macvlan_manager *manager,
                                  const struct kernel_state *state, bool remove_all, struct err *err)
 {
     int r = 0;
@@ -555,8 +557,8 @@ static int remove_unused_devices(struct kernel_macvlan_manager *macvlan,
         if (!kernel_vmac_device_is_ours(&entry->link) ||
             (!remove_all && is_device_in_use(state, entry)))
             continue;
-        macvlan->made_changes = true;
-        const int error = remove_device(macvlan, &entry->link, err);
+        manager->has_changed_kernel_state = true;
+        const int error = remove_device(manager, &entry->link, err);
         if (error < 0)
             r = error;
     }
@@ -567,8 +569,8 @@ static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex
 {
     const struct kernel_link_entry *entry = kernel_link_find_by_index(&state->links, ifindex);
 
-    for (size_t i = 0; entry != NULL && i < state->desired.goal_count; i++) {
-        const struct kernel_goal *goal = &state->desired.goals[i].goal;
+    for (size_t i = 0; entry != NULL && i < state->desired.router_count; i++) {
+        const struct kernel_goal *goal = &state->desired.routers[i].goal;
         if (goal->virtual_mac && strcmp(goal->interface, entry->link.name) == 0)
             return true;
     }
@@ -579,106 +581,106 @@ static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex
  * Restores the sysctls of parent interfaces that no longer need the changes. Call it after removing
  * the devices, or the parent would briefly answer ARP for their addresses.
  */
-static int restore_unused_parent_sysctls(struct kernel_macvlan_manager *macvlan,
+static int restore_unused_parent_sysctls(struct kernel_macvlan_manager *manager,
                                          const struct kernel_state *state, bool restore_all,
                                          struct err *err)
 {
-    for (size_t i = 0; i < macvlan->saved_sysctls.count;) {
-        if (!restore_all && is_macvlan_parent(state, macvlan->saved_sysctls.entries[i].ifindex)) {
+    for (size_t i = 0; i < manager->saved_sysctls.count;) {
+        if (!restore_all && is_macvlan_parent(state, manager->saved_sysctls.entries[i].ifindex)) {
             i++;
             continue;
         }
-        macvlan->made_changes = true;
-        const int r = restore_interface_sysctls(macvlan, state, i, err);
+        manager->has_changed_kernel_state = true;
+        const int r = restore_interface_sysctls(manager, state, i, err);
         if (r < 0)
             return r;
     }
     return 0;
 }
 
-void kernel_macvlan_mark_outdated(struct kernel_macvlan_manager *macvlan)
+void kernel_macvlan_request_reconcile(struct kernel_macvlan_manager *manager)
 {
-    macvlan->is_outdated = true;
+    manager->needs_reconcile = true;
 }
 
-static void log_failure(struct kernel_macvlan_manager *macvlan, const struct err *err)
+static void log_failure(struct kernel_macvlan_manager *manager, const struct err *err)
 {
     uint64_t suppressed_count;
 
-    if (log_limit_allows(&macvlan->failure_log_limit, NS_PER_S, macvlan->now, &suppressed_count))
+    if (log_limit_allows(&manager->failure_log_limit, NS_PER_S, manager->now, &suppressed_count))
         log_err("a virtual MAC address is not as wanted, trying again",
                 "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed_count);
 }
 
-static struct monotime log_and_get_retry_time(struct kernel_macvlan_manager *macvlan,
+static struct monotime log_and_get_retry_time(struct kernel_macvlan_manager *manager,
                                               const struct err *err)
 {
-    log_failure(macvlan, err);
-    return monotime_add(macvlan->now, RETRY_DELAY_NS);
+    log_failure(manager, err);
+    return monotime_add(manager->now, RETRY_DELAY_NS);
 }
 
 /*
  * Creates or updates the device of each virtual router. A failure is retried later and does not
  * block the other devices.
  */
-static void reconcile_devices(struct kernel_macvlan_manager *macvlan,
+static void reconcile_devices(struct kernel_macvlan_manager *manager,
                               const struct kernel_state *state)
 {
     struct err err;
 
-    for (size_t i = 0; i < state->desired.goal_count; i++) {
-        struct kernel_desired_router *desired_goal = &state->desired.goals[i];
+    for (size_t i = 0; i < state->desired.router_count; i++) {
+        struct kernel_desired_router *desired_router = &state->desired.routers[i];
 
-        if (!desired_goal->goal.virtual_mac)
+        if (!desired_router->goal.virtual_mac)
             continue;
-        if (monotime_is_deadline_reached(desired_goal->device_retry_at, macvlan->now) &&
-            reconcile_device(macvlan, state, &desired_goal->goal, &err) < 0)
-            desired_goal->device_retry_at = log_and_get_retry_time(macvlan, &err);
-        if (!monotime_is_deadline_reached(desired_goal->device_retry_at, macvlan->now))
-            macvlan->retry_at = monotime_min(macvlan->retry_at, desired_goal->device_retry_at);
+        if (monotime_is_deadline_reached(desired_router->device_retry_at, manager->now) &&
+            reconcile_device(manager, state, &desired_router->goal, &err) < 0)
+            desired_router->device_retry_at = log_and_get_retry_time(manager, &err);
+        if (!monotime_is_deadline_reached(desired_router->device_retry_at, manager->now))
+            manager->retry_at = monotime_min(manager->retry_at, desired_router->device_retry_at);
     }
 }
 
-static void clean_up_unused_devices(struct kernel_macvlan_manager *macvlan,
+static void clean_up_unused_devices(struct kernel_macvlan_manager *manager,
                                     const struct kernel_state *state)
 {
     struct err err;
 
-    if (monotime_is_deadline_reached(macvlan->cleanup_not_before, macvlan->now) &&
-        (remove_unused_devices(macvlan, state, false, &err) < 0 ||
-         restore_unused_parent_sysctls(macvlan, state, false, &err) < 0))
-        macvlan->cleanup_not_before = log_and_get_retry_time(macvlan, &err);
-    if (!monotime_is_deadline_reached(macvlan->cleanup_not_before, macvlan->now))
-        macvlan->retry_at = monotime_min(macvlan->retry_at, macvlan->cleanup_not_before);
+    if (monotime_is_deadline_reached(manager->cleanup_retry_at, manager->now) &&
+        (remove_unused_devices(manager, state, false, &err) < 0 ||
+         restore_unused_parent_sysctls(manager, state, false, &err) < 0))
+        manager->cleanup_retry_at = log_and_get_retry_time(manager, &err);
+    if (!monotime_is_deadline_reached(manager->cleanup_retry_at, manager->now))
+        manager->retry_at = monotime_min(manager->retry_at, manager->cleanup_retry_at);
 }
 
-struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *macvlan,
+struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *manager,
                                          struct monotime now)
 {
-    const struct kernel_state *state = macvlan->params.state;
+    const struct kernel_state *state = manager->params.state;
 
-    macvlan->now = now;
-    macvlan->is_outdated |= monotime_is_deadline_reached(macvlan->retry_at, now);
+    manager->now = now;
+    manager->needs_reconcile |= monotime_is_deadline_reached(manager->retry_at, now);
     for (int round = 0; round < RECONCILE_ROUNDS_MAX; round++) {
-        if (!macvlan->is_outdated)
-            return macvlan->retry_at;
-        macvlan->is_outdated = macvlan->made_changes = false;
-        macvlan->retry_at = MONOTIME_NEVER;
-        reconcile_devices(macvlan, state);
-        if (state->reconciler.has_all_goals)
-            clean_up_unused_devices(macvlan, state);
-        if (macvlan->made_changes)
-            macvlan->params.read_events(macvlan->params.owner);
+        if (!manager->needs_reconcile)
+            return manager->retry_at;
+        manager->needs_reconcile = manager->has_changed_kernel_state = false;
+        manager->retry_at = MONOTIME_NEVER;
+        reconcile_devices(manager, state);
+        if (state->reconciler.has_complete_desired_state)
+            clean_up_unused_devices(manager, state);
+        if (manager->has_changed_kernel_state)
+            manager->params.read_events(manager->params.owner);
     }
     return now;
 }
 
-void kernel_macvlan_remove_all(struct kernel_macvlan_manager *macvlan)
+void kernel_macvlan_remove_all(struct kernel_macvlan_manager *manager)
 {
     struct err err;
 
-    if (remove_unused_devices(macvlan, macvlan->params.state, true, &err) < 0 ||
-        restore_unused_parent_sysctls(macvlan, macvlan->params.state, true, &err) < 0)
+    if (remove_unused_devices(manager, manager->params.state, true, &err) < 0 ||
+        restore_unused_parent_sysctls(manager, manager->params.state, true, &err) < 0)
         log_err("devices or sysctls of virtual MAC addresses are left behind" LOG_ID(
                     "what virtual MAC addresses need is left behind"),
                 "reason=\"%s\"", err.text);

@@ -40,18 +40,18 @@ struct kernel_macvlan_params {
 };
 
 int kernel_macvlan_open(const struct kernel_macvlan_params *params,
-                        struct kernel_macvlan_manager **ret_macvlan, struct err *err);
+                        struct kernel_macvlan_manager **ret_manager, struct err *err);
 /* Accepts NULL. Leaves the devices in place. */
-void kernel_macvlan_close(struct kernel_macvlan_manager *macvlan);
+void kernel_macvlan_close(struct kernel_macvlan_manager *manager);
 
 /* Call when virtual routers or links may have changed. */
-void kernel_macvlan_mark_outdated(struct kernel_macvlan_manager *macvlan);
+void kernel_macvlan_request_reconcile(struct kernel_macvlan_manager *manager);
 
 /* Updates the devices if anything has changed. Returns when to call it again. */
-struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *macvlan,
+struct monotime kernel_macvlan_reconcile(struct kernel_macvlan_manager *manager,
                                          struct monotime now);
 
 /* Removes regha's macvlan devices and restores the sysctls, for an orderly shutdown. */
-void kernel_macvlan_remove_all(struct kernel_macvlan_manager *macvlan);
+void kernel_macvlan_remove_all(struct kernel_macvlan_manager *manager);
 
 #endif

@@ -39,8 +39,8 @@ kernel_saved_sysctls_values_to_restore(const struct kernel_link_sysctls *origina
     return restored_values;
 }
 
-bool kernel_saved_sysctls_is_same(const struct kernel_link_sysctls *a,
-                                  const struct kernel_link_sysctls *b)
+bool kernel_saved_sysctls_are_equal(const struct kernel_link_sysctls *a,
+                                    const struct kernel_link_sysctls *b)
 {
     return a->arp_ignore == b->arp_ignore && a->arp_announce == b->arp_announce;
 }
@@ -59,7 +59,7 @@ bool kernel_saved_sysctls_save(struct kernel_saved_sysctls *saved_sysctls,
 {
     if (kernel_saved_sysctls_find(saved_sysctls, link->ifindex) != NULL)
         return true;
-    if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_MAX)
+    if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_INTERFACES_MAX)
         return false;
     struct kernel_saved_sysctls_entry *entry = &saved_sysctls->entries[saved_sysctls->count++];
     *entry = (struct kernel_saved_sysctls_entry){.ifindex = link->ifindex,
@@ -74,7 +74,7 @@ void kernel_saved_sysctls_remove_entry(struct kernel_saved_sysctls *saved_sysctl
 }
 
 size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysctls,
-                                   const char *boot_id, char text[KERNEL_SAVED_SYSCTLS_BYTES])
+                                   const char *boot_id, char text[KERNEL_SAVED_SYSCTLS_FILE_BYTES])
 {
     size_t used_bytes =
         (size_t)snprintf(text, KERNEL_SAVED_SYSCTLS_LINE_BYTES, "boot %.40s\n", boot_id);
@@ -117,7 +117,7 @@ bool kernel_saved_sysctls_parse(struct kernel_saved_sysctls *saved_sysctls, cons
     for (text += boot_id_line_length; *text != '\0'; text += length + 1) {
         struct kernel_saved_sysctls_entry *entry = &saved_sysctls->entries[saved_sysctls->count];
 
-        if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_MAX ||
+        if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_INTERFACES_MAX ||
             !parse_entry_line(entry, text, &length)) {
             saved_sysctls->count = 0;
             return false;

@@ -13,10 +13,10 @@
 
 #include "vrrp/kernel/address/observer.h"
 
-#define KERNEL_SAVED_SYSCTLS_MAX        512
-#define KERNEL_SAVED_SYSCTLS_LINE_BYTES 64
-#define KERNEL_SAVED_SYSCTLS_BYTES                                                                 \
-    ((KERNEL_SAVED_SYSCTLS_MAX + 1) * KERNEL_SAVED_SYSCTLS_LINE_BYTES)
+#define KERNEL_SAVED_SYSCTLS_INTERFACES_MAX 512
+#define KERNEL_SAVED_SYSCTLS_LINE_BYTES     64
+#define KERNEL_SAVED_SYSCTLS_FILE_BYTES                                                            \
+    ((KERNEL_SAVED_SYSCTLS_INTERFACES_MAX + 1) * KERNEL_SAVED_SYSCTLS_LINE_BYTES)
 
 struct kernel_saved_sysctls_entry {
     uint32_t ifindex;
@@ -26,7 +26,7 @@ struct kernel_saved_sysctls_entry {
 
 struct kernel_saved_sysctls {
     size_t count;
-    struct kernel_saved_sysctls_entry entries[KERNEL_SAVED_SYSCTLS_MAX];
+    struct kernel_saved_sysctls_entry entries[KERNEL_SAVED_SYSCTLS_INTERFACES_MAX];
 };
 
 /*
@@ -44,8 +44,8 @@ struct kernel_link_sysctls
 kernel_saved_sysctls_values_to_restore(const struct kernel_link_sysctls *original_values,
                                        const struct kernel_link_sysctls *current_values);
 
-bool kernel_saved_sysctls_is_same(const struct kernel_link_sysctls *a,
-                                  const struct kernel_link_sysctls *b);
+bool kernel_saved_sysctls_are_equal(const struct kernel_link_sysctls *a,
+                                    const struct kernel_link_sysctls *b);
 
 /* Returns NULL if nothing is saved for this interface. */
 const struct kernel_saved_sysctls_entry *
@@ -61,7 +61,7 @@ void kernel_saved_sysctls_remove_entry(struct kernel_saved_sysctls *saved_sysctl
 
 /* Serialises the saved values with the boot ID. Returns the length. */
 size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysctls,
-                                   const char *boot_id, char text[KERNEL_SAVED_SYSCTLS_BYTES]);
+                                   const char *boot_id, char text[KERNEL_SAVED_SYSCTLS_FILE_BYTES]);
 
 /*
  * Parses saved values. Returns false, with nothing loaded, if the text is from another boot or

@@ -15,14 +15,14 @@
  *
  * Source: nft(8). Limitations of nft 1.0.6 are described at the affected rules.
  */
-#ifndef VRRP_KERNEL_GUARD_RULES_H
-#define VRRP_KERNEL_GUARD_RULES_H
+#ifndef VRRP_KERNEL_FENCING_FENCING_RULES_H
+#define VRRP_KERNEL_FENCING_FENCING_RULES_H
 
 #include "vrrp/kernel/address/desired.h"
 #include "vrrp/kernel/address/link.h"
 #include "vrrp/kernel/netlink/nft_elements.h"
 
-#define KERNEL_GUARD_RULES_TABLE "regha"
+#define KERNEL_FENCING_NFT_TABLE "regha"
 
 /*
  * The self-fencing rules stay in effect this long after their last renewal. If regha dies, they
@@ -30,34 +30,34 @@
  * for its lifetime, plus an eighth, plus one renewal period. With many addresses, both lifetimes
  * are multiplied by the same factor.
  */
-#define KERNEL_GUARD_RULES_LIFETIME_S          14
-#define KERNEL_GUARD_RULES_REFRESH_INTERVAL_NS (3 * NS_PER_S)
+#define KERNEL_FENCING_RULES_LIFETIME_S        14
+#define KERNEL_FENCING_RULES_RENEW_INTERVAL_NS (3 * NS_PER_S)
 
 /*
  * Returns nft commands that replace the self-fencing table. Returns "" if no virtual router uses
  * self-fencing, and NULL if out of memory.
  */
-char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
-                                      const struct kernel_links *links);
+char *kernel_fencing_rules_format_table(const struct kernel_desired_state *desired,
+                                        const struct kernel_links *links);
 
 /*
  * kernel_guard_rules_advert_set_name() returns the name of the nftables set of interfaces on which this
  * VRID recently sent an advert.
  */
-#define KERNEL_GUARD_RULES_SET_NAME_BYTES 16
-const char *kernel_guard_rules_advert_set_name(const struct kernel_goal *goal,
-                                               char name[KERNEL_GUARD_RULES_SET_NAME_BYTES]);
+#define KERNEL_FENCING_NFT_SET_NAME_BYTES 16
+const char *kernel_fencing_rules_advert_set_name(const struct kernel_goal *goal,
+                                                 char name[KERNEL_FENCING_NFT_SET_NAME_BYTES]);
 
 /*
  * Name of the nftables set of interfaces that recently sent adverts without regha's firewall mark.
  * Such adverts still keep the addresses unblocked.
  */
-#define KERNEL_GUARD_RULES_UNMARKED_ADVERT_SET "unmarked"
+#define KERNEL_FENCING_NO_FWMARK_ADVERT_SET "unmarked"
 
 /* Returns the self-fencing timeout: how long after an advert the addresses stay unblocked. */
-int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal);
+int64_t kernel_fencing_rules_timeout_ms(const struct kernel_goal *goal);
 
-struct kernel_guard_grace_period_callback {
+struct kernel_fencing_grace_period_callback {
     void *owner;
     /*
      * Returns how many more milliseconds the addresses may be used on this interface without an
@@ -70,33 +70,32 @@ struct kernel_guard_grace_period_callback {
  * Returns nft commands that keep the addresses of recently advertising Active routers unblocked.
  * Run them in the same transaction that installs a new table.
  */
-char *
-kernel_guard_rules_format_grace_periods(const struct kernel_desired *desired,
-                                        const struct kernel_links *links,
-                                        const struct kernel_guard_grace_period_callback *source);
+char *kernel_fencing_rules_format_grace_periods(
+    const struct kernel_desired_state *desired, const struct kernel_links *links,
+    const struct kernel_fencing_grace_period_callback *grace_period);
 
 /* Returns commands that extend the validity of the rules. */
-char *kernel_guard_rules_format_refresh(const struct kernel_desired *desired,
-                                        const struct kernel_links *links);
+char *kernel_fencing_rules_format_renewal(const struct kernel_desired_state *desired,
+                                          const struct kernel_links *links);
 
 /*
  * The rules apply only to interfaces in this nftables set, whose elements expire. The function
  * below fills in `elements` to renew the set, and returns their count. `elements` needs space for
  * one entry per link.
  */
-#define KERNEL_GUARD_RULES_ENABLED_LINK_SET "guarding"
-size_t kernel_guard_rules_build_refresh_elements(const struct kernel_desired *desired,
-                                                 const struct kernel_links *links,
-                                                 struct kernel_nft_element *elements);
+#define KERNEL_FENCING_ENABLED_INTERFACE_SET "guarding"
+size_t kernel_fencing_rules_build_renewal_elements(const struct kernel_desired_state *desired,
+                                                   const struct kernel_links *links,
+                                                   struct kernel_nft_element *elements);
 
 /* Returns commands that remove the table, whether or not it exists. */
-const char *kernel_guard_rules_removal_commands(void);
+const char *kernel_fencing_rules_removal_commands(void);
 
 /*
  * Whether self-fencing can be applied to this virtual router: it is enabled, the interface exists,
  * and nft can parse the interface's name.
  */
-bool kernel_guard_rules_apply_to_router(const struct kernel_links *links,
-                                        const struct kernel_goal *goal);
+bool kernel_fencing_rules_can_cover_router(const struct kernel_links *links,
+                                           const struct kernel_goal *goal);
 
 #endif

@@ -26,36 +26,38 @@
  * - If the kernel rejects the table (there is no egress hook before Linux 5.16), this is logged
  *   once. The addresses then get a shorter lifetime instead; see address/reconcile.h.
  */
-#ifndef VRRP_KERNEL_GUARD_GUARD_H
-#define VRRP_KERNEL_GUARD_GUARD_H
+#ifndef VRRP_KERNEL_FENCING_SELF_FENCING_H
+#define VRRP_KERNEL_FENCING_SELF_FENCING_H
 
 #include "base/err.h"
 #include "base/loop.h"
 #include "vrrp/kernel/address/state.h"
 
-struct kernel_guard;
+struct kernel_self_fencing;
 
-struct kernel_guard_params {
+struct kernel_self_fencing_params {
     const struct kernel_state *state;
     void *owner;
     /* Called when the self-fencing table may have been installed or removed. */
-    void (*on_change)(void *owner, struct monotime now);
+    void (*on_table_change)(void *owner, struct monotime now);
 };
 
-int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *params,
-                      struct kernel_guard **ret_guard, struct err *err);
-void kernel_guard_close(struct kernel_guard *guard); /* Accepts NULL. Leaves the rules installed. */
+int kernel_self_fencing_open(struct loop *loop, const struct kernel_self_fencing_params *params,
+                             struct kernel_self_fencing **ret_fencing, struct err *err);
+void kernel_self_fencing_close(
+    struct kernel_self_fencing *fencing); /* Accepts NULL. Leaves the rules installed. */
 
 /* Updates the self-fencing table if virtual routers or interfaces have changed. */
-void kernel_guard_update_table(struct kernel_guard *guard, struct monotime now);
+void kernel_self_fencing_update_table(struct kernel_self_fencing *fencing, struct monotime now);
 
 /* Removes the table for an orderly shutdown. */
-void kernel_guard_remove_table(struct kernel_guard *guard);
+void kernel_self_fencing_remove_table(struct kernel_self_fencing *fencing);
 
 /* Whether the installed self-fencing rules cover this virtual router's addresses. */
-bool kernel_guard_protects_router(const struct kernel_guard *guard, const struct kernel_goal *goal);
+bool kernel_self_fencing_covers_router(const struct kernel_self_fencing *fencing,
+                                       const struct kernel_goal *goal);
 
 /* Returns how often the rules were restored after another program removed them. */
-uint64_t kernel_guard_rebuild_count(const struct kernel_guard *guard);
+uint64_t kernel_self_fencing_table_restore_count(const struct kernel_self_fencing *fencing);
 
 #endif

@@ -7,8 +7,8 @@
  * connections (SYN hold). The last client that requested addresses is monitored: if it disconnects
  * or stops sending keepalives, the addresses expire at the end of their lifetime.
  */
-#ifndef VRRP_KERNEL_GOALS_H
-#define VRRP_KERNEL_GOALS_H
+#ifndef VRRP_KERNEL_GOAL_SERVER_H
+#define VRRP_KERNEL_GOAL_SERVER_H
 
 #include <sys/types.h>
 
@@ -18,19 +18,20 @@
 
 struct kernel_goal_server;
 
-struct kernel_goals_params {
+struct kernel_goal_server_params {
     const char *socket_path;
     uid_t vrrp_uid;
     uid_t reghad_uid;
     gid_t group;
-    struct systemd_notifier *service;
+    struct systemd_notifier *systemd_notifier;
 };
 
-int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *params,
-                      struct monotime now, struct kernel_goal_server **ret_goals, struct err *err);
+int kernel_goal_server_open(struct loop *loop, const struct kernel_goal_server_params *params,
+                            struct monotime now, struct kernel_goal_server **ret_server,
+                            struct err *err);
 
 /* Removes the addresses and rules for an orderly shutdown. */
-void kernel_goals_stop(struct kernel_goal_server *goals, struct monotime now);
-void kernel_goals_close(struct kernel_goal_server *goals); /* Accepts NULL. */
+void kernel_goal_server_stop(struct kernel_goal_server *server, struct monotime now);
+void kernel_goal_server_close(struct kernel_goal_server *server); /* Accepts NULL. */
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/guard/rules.h"
+#include "vrrp/kernel/fencing/fencing_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,19 +17,19 @@
  * How long an interface stays in the nftables set that records adverts sent without regha's
  * firewall mark.
  */
-#define UNMARKED_ADVERT_TIMEOUT_S 10
+#define NO_FWMARK_ADVERT_SET_TIMEOUT_S 10
 
 #define REMOVE_TABLE_COMMANDS                                                                      \
-    "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"                                              \
-    "delete table netdev " KERNEL_GUARD_RULES_TABLE "\n"
+    "add table netdev " KERNEL_FENCING_NFT_TABLE "\n"                                              \
+    "delete table netdev " KERNEL_FENCING_NFT_TABLE "\n"
 
-const char *kernel_guard_rules_removal_commands(void)
+const char *kernel_fencing_rules_removal_commands(void)
 {
     return REMOVE_TABLE_COMMANDS;
 }
 
 /* Whether the name is safe inside a quoted nft string. */
-static bool is_safe_name(const char *name)
+static bool is_safe_in_nft_string(const char *name)
 {
     static const char safe_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:@-";
@@ -37,10 +37,10 @@ static bool is_safe_name(const char *name)
     return name[0] != '\0' && name[strspn(name, safe_chars)] == '\0';
 }
 
-bool kernel_guard_rules_apply_to_router(const struct kernel_links *links,
-                                        const struct kernel_goal *goal)
+bool kernel_fencing_rules_can_cover_router(const struct kernel_links *links,
+                                           const struct kernel_goal *goal)
 {
-    return goal->guard_ns > 0 && is_safe_name(goal->interface) &&
+    return goal->fencing_timeout_ns > 0 && is_safe_in_nft_string(goal->interface) &&
            kernel_link_find(links, goal->interface) != NULL;
 }
 
@@ -55,10 +55,10 @@ static uint32_t advert_fwmark(const struct kernel_goal *goal)
            goal->vrid;
 }
 
-int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal)
+int64_t kernel_fencing_rules_timeout_ms(const struct kernel_goal *goal)
 {
     const int64_t rounded_ms =
-        goal->guard_ns / NS_PER_MS / KERNEL_TIMER_TICK_MS * KERNEL_TIMER_TICK_MS;
+        goal->fencing_timeout_ns / NS_PER_MS / KERNEL_TIMER_TICK_MS * KERNEL_TIMER_TICK_MS;
 
     return MAX(rounded_ms, KERNEL_TIMER_TICK_MS);
 }
@@ -75,10 +75,10 @@ static const char *format_chain_suffix(const struct kernel_goal *goal, uint32_t 
 
 static void write_router_chains(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
-    const char *const table = "netdev " KERNEL_GUARD_RULES_TABLE;
-    char advert_set_name[KERNEL_GUARD_RULES_SET_NAME_BYTES], chain_suffix[CHAIN_SUFFIX_BYTES];
+    const char *const table = "netdev " KERNEL_FENCING_NFT_TABLE;
+    char advert_set_name[KERNEL_FENCING_NFT_SET_NAME_BYTES], chain_suffix[CHAIN_SUFFIX_BYTES];
 
-    kernel_guard_rules_advert_set_name(goal, advert_set_name);
+    kernel_fencing_rules_advert_set_name(goal, advert_set_name);
     format_chain_suffix(goal, ifindex, chain_suffix);
     fprintf(file, "add set %s %s { typeof meta oif; size 1024; flags dynamic,timeout; }\n", table,
             advert_set_name);
@@ -96,7 +96,7 @@ static void write_router_chains(FILE *file, const struct kernel_goal *goal, uint
      * and 3.
      */
     fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
-            table, chain_suffix, advert_set_name, (long long)kernel_guard_rules_timeout_ms(goal));
+            table, chain_suffix, advert_set_name, (long long)kernel_fencing_rules_timeout_ms(goal));
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
             advert_fwmark(goal), chain_suffix);
     fprintf(file, "add chain %s pulse_%s\n", table, chain_suffix);
@@ -110,15 +110,16 @@ static void write_router_chains(FILE *file, const struct kernel_goal *goal, uint
  * Writes a rule that recognizes adverts by VRID and local source address. Without it, another
  * program's rule that strips the firewall mark would fence a healthy Active node.
  */
-static void write_unmarked_advert_rule(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
+static void write_advert_without_fwmark_rule(FILE *file, const struct kernel_goal *goal,
+                                             uint32_t ifindex)
 {
     char chain_suffix[CHAIN_SUFFIX_BYTES];
 
     fprintf(file,
-            "add rule netdev " KERNEL_GUARD_RULES_TABLE " unmarked_%d meta oif %u @th,8,8 %u "
-            "@th,16,8 != 0 update @" KERNEL_GUARD_RULES_UNMARKED_ADVERT_SET
+            "add rule netdev " KERNEL_FENCING_NFT_TABLE " unmarked_%d meta oif %u @th,8,8 %u "
+            "@th,16,8 != 0 update @" KERNEL_FENCING_NO_FWMARK_ADVERT_SET
             " { meta oif timeout %ds } goto advert_%s\n",
-            ip_version(goal), ifindex, goal->vrid, UNMARKED_ADVERT_TIMEOUT_S,
+            ip_version(goal), ifindex, goal->vrid, NO_FWMARK_ADVERT_SET_TIMEOUT_S,
             format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
@@ -126,11 +127,11 @@ static void write_unmarked_advert_rule(FILE *file, const struct kernel_goal *goa
  * Writes a rule that checks Neighbor Advertisements for this address. Each address needs its own
  * rule, because nft 1.0.6 cannot look up the target address in a set.
  */
-static void write_na_target_rule(FILE *file, const struct address *address, uint32_t ifindex,
-                                 const char *chain_suffix)
+static void write_neighbor_advert_rule(FILE *file, const struct address *address, uint32_t ifindex,
+                                       const char *chain_suffix)
 {
     fprintf(file,
-            "add rule netdev " KERNEL_GUARD_RULES_TABLE
+            "add rule netdev " KERNEL_FENCING_NFT_TABLE
             " local_6 meta oif %u icmpv6 type nd-neighbor-advert @th,64,128 0x",
             ifindex);
     for (size_t i = 0; i < ADDRESS_IPV6_BYTES; i++)
@@ -143,24 +144,24 @@ static void write_na_target_rule(FILE *file, const struct address *address, uint
  * that leaves by another interface, such as an asymmetrically routed reply, cannot mislead hosts on
  * the virtual router's link.
  */
-static void write_guarded_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
-                                  const struct address *address)
+static void write_fencing_map_element(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
+                                      const struct address *address)
 {
     char chain_suffix[CHAIN_SUFFIX_BYTES], text[ADDRESS_TEXT_BYTES];
 
     format_chain_suffix(goal, ifindex, chain_suffix);
     fprintf(file,
-            "add element netdev " KERNEL_GUARD_RULES_TABLE
+            "add element netdev " KERNEL_FENCING_NFT_TABLE
             " guarded_%d { %u . %s : goto check_%s }\n",
             ip_version(goal), ifindex, address_format_host(address, text), chain_suffix);
     if (goal->family == AF_INET6)
-        write_na_target_rule(file, address, ifindex, chain_suffix);
+        write_neighbor_advert_rule(file, address, ifindex, chain_suffix);
 }
 
 static void write_egress_chain(FILE *file, const struct kernel_link_entry *link)
 {
     fprintf(file,
-            "add chain netdev " KERNEL_GUARD_RULES_TABLE
+            "add chain netdev " KERNEL_FENCING_NFT_TABLE
             " out_%u { type filter hook egress device \"%s\" priority 0; policy accept; }\n",
             link->link.ifindex, link->link.name);
 }
@@ -172,13 +173,13 @@ static void write_egress_chain(FILE *file, const struct kernel_link_entry *link)
 static void write_interface_rules(FILE *file, const struct kernel_link_entry *link)
 {
     const unsigned ifindex = link->link.ifindex;
-    const char *const rule_prefix = "add rule netdev " KERNEL_GUARD_RULES_TABLE;
+    const char *const rule_prefix = "add rule netdev " KERNEL_FENCING_NFT_TABLE;
 
     write_egress_chain(file, link);
     fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule_prefix, ifindex);
     fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule_prefix, ifindex);
     fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule_prefix, ifindex,
-            KERNEL_LB_MARK_REPLY);
+            KERNEL_LB_FWMARK_REPLY);
     fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule_prefix,
             ifindex);
     fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule_prefix,
@@ -206,19 +207,19 @@ static void write_arp_only_interface_rules(FILE *file, const struct kernel_link_
 {
     write_egress_chain(file, link);
     fprintf(file,
-            "add rule netdev " KERNEL_GUARD_RULES_TABLE
+            "add rule netdev " KERNEL_FENCING_NFT_TABLE
             " out_%u meta protocol arp meta oif @guarding goto local_arp\n",
             link->link.ifindex);
 }
 
 /* Whether a virtual router with self-fencing is on this interface. */
-static bool has_self_fencing_router(const struct kernel_desired *desired,
+static bool has_self_fencing_router(const struct kernel_desired_state *desired,
                                     const struct kernel_link_entry *link)
 {
-    for (size_t i = 0; i < desired->goal_count; i++)
-        if (desired->goals[i].goal.guard_ns > 0 &&
-            strcmp(desired->goals[i].goal.interface, link->link.name) == 0)
-            return is_safe_name(link->link.name);
+    for (size_t i = 0; i < desired->router_count; i++)
+        if (desired->routers[i].goal.fencing_timeout_ns > 0 &&
+            strcmp(desired->routers[i].goal.interface, link->link.name) == 0)
+            return is_safe_in_nft_string(link->link.name);
     return false;
 }
 
@@ -229,7 +230,7 @@ static bool has_self_fencing_router(const struct kernel_desired *desired,
  */
 static bool may_answer_arp(const struct kernel_link_entry *link)
 {
-    return link->had_ipv4 && link->link.uses_arp && is_safe_name(link->link.name);
+    return link->has_ever_had_ipv4 && link->link.uses_arp && is_safe_in_nft_string(link->link.name);
 }
 
 /*
@@ -244,24 +245,24 @@ static void write_macvlan_ingress_chain(FILE *file, const struct kernel_goal *go
     char chain_suffix[CHAIN_SUFFIX_BYTES];
 
     fprintf(file,
-            "add chain netdev " KERNEL_GUARD_RULES_TABLE
+            "add chain netdev " KERNEL_FENCING_NFT_TABLE
             " in_%u { type filter hook ingress device \"%s\" priority 0; policy accept; }\n",
             device_ifindex, device->link.name);
     fprintf(file,
-            "add rule netdev " KERNEL_GUARD_RULES_TABLE
+            "add rule netdev " KERNEL_FENCING_NFT_TABLE
             " in_%u meta iif and 0 or %u @guarding goto check_%s\n",
             device_ifindex, ifindex, format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
 /* A virtual address that the self-fencing rules cover, with its interface and virtual router. */
-struct guarded_address {
+struct fencing_address {
     uint32_t ifindex;
     const struct kernel_goal *goal;
     const struct kernel_desired_address *desired_address;
 };
 
-static int compare_interface_and_address(const struct guarded_address *left,
-                                         const struct guarded_address *right)
+static int compare_interface_and_address(const struct fencing_address *left,
+                                         const struct fencing_address *right)
 {
     const struct address *address = &left->desired_address->address;
 
@@ -274,85 +275,85 @@ static int compare_interface_and_address(const struct guarded_address *left,
 }
 
 /* Sorts by interface and address. Duplicates stay in the order of their virtual routers. */
-static int compare_guarded_addresses(const void *left, const void *right)
+static int compare_fencing_addresses(const void *left, const void *right)
 {
-    const struct guarded_address *a = left, *b = right;
+    const struct fencing_address *a = left, *b = right;
     const int order = compare_interface_and_address(a, b);
 
     return order != 0 ? order : a->desired_address < b->desired_address ? -1 : 1;
 }
 
 /* Writes each address only once, because nft rejects the whole table for a duplicate. */
-static void write_guarded_addresses(FILE *file, struct guarded_address *addresses, size_t count)
+static void write_fencing_map_elements(FILE *file, struct fencing_address *addresses, size_t count)
 {
-    qsort(addresses, count, sizeof(*addresses), compare_guarded_addresses);
+    qsort(addresses, count, sizeof(*addresses), compare_fencing_addresses);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || compare_interface_and_address(&addresses[i - 1], &addresses[i]) != 0)
-            write_guarded_address(file, addresses[i].goal, addresses[i].ifindex,
-                                  &addresses[i].desired_address->address);
+            write_fencing_map_element(file, addresses[i].goal, addresses[i].ifindex,
+                                      &addresses[i].desired_address->address);
 }
 
 /* Returns false if out of memory. */
-static bool write_all_router_rules(FILE *file, const struct kernel_desired *desired,
+static bool write_all_router_rules(FILE *file, const struct kernel_desired_state *desired,
                                    const struct kernel_links *links)
 {
-    struct guarded_address *addresses = calloc(desired->address_count + 1, sizeof(*addresses));
+    struct fencing_address *addresses = calloc(desired->address_count + 1, sizeof(*addresses));
     size_t count = 0;
 
     if (addresses == NULL)
         return false;
-    for (size_t i = 0; i < desired->goal_count; i++) {
-        const struct kernel_desired_router *entry = &desired->goals[i];
+    for (size_t i = 0; i < desired->router_count; i++) {
+        const struct kernel_desired_router *entry = &desired->routers[i];
         const struct kernel_goal *goal = &entry->goal;
 
-        if (!kernel_guard_rules_apply_to_router(links, goal))
+        if (!kernel_fencing_rules_can_cover_router(links, goal))
             continue;
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
         write_router_chains(file, goal, ifindex);
-        write_unmarked_advert_rule(file, goal, ifindex);
+        write_advert_without_fwmark_rule(file, goal, ifindex);
         const struct kernel_link_entry *device = kernel_link_find_router_device(links, goal);
         if (goal->virtual_mac && device != NULL)
             write_macvlan_ingress_chain(file, goal, ifindex, device);
         for (size_t j = entry->first_address_index;
              j < entry->first_address_index + goal->address_count; j++)
-            addresses[count++] = (struct guarded_address){ifindex, goal, &desired->addresses[j]};
+            addresses[count++] = (struct fencing_address){ifindex, goal, &desired->addresses[j]};
     }
-    write_guarded_addresses(file, addresses, count);
+    write_fencing_map_elements(file, addresses, count);
     free(addresses);
     return true;
 }
 
-char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
-                                      const struct kernel_links *links)
+char *kernel_fencing_rules_format_table(const struct kernel_desired_state *desired,
+                                        const struct kernel_links *links)
 {
     static const char table_preamble[] = REMOVE_TABLE_COMMANDS
-        "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"
-        "add map netdev " KERNEL_GUARD_RULES_TABLE
+        "add table netdev " KERNEL_FENCING_NFT_TABLE "\n"
+        "add map netdev " KERNEL_FENCING_NFT_TABLE
         " adverts { typeof meta oif . meta mark : verdict; }\n"
-        "add map netdev " KERNEL_GUARD_RULES_TABLE
+        "add map netdev " KERNEL_FENCING_NFT_TABLE
         " guarded_4 { typeof meta oif . ip saddr : verdict; }\n"
-        "add map netdev " KERNEL_GUARD_RULES_TABLE
+        "add map netdev " KERNEL_FENCING_NFT_TABLE
         " guarded_6 { typeof meta oif . ip6 saddr : verdict; }\n"
-        "add set netdev " KERNEL_GUARD_RULES_TABLE " guarding { typeof meta oif; flags timeout; }\n"
-        "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_4\n"
-        "add rule netdev " KERNEL_GUARD_RULES_TABLE " local_4 meta oif . ip saddr vmap @guarded_4\n"
-        "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_6\n"
-        "add rule netdev " KERNEL_GUARD_RULES_TABLE
+        "add set netdev " KERNEL_FENCING_NFT_TABLE " guarding { typeof meta oif; flags timeout; }\n"
+        "add chain netdev " KERNEL_FENCING_NFT_TABLE " local_4\n"
+        "add rule netdev " KERNEL_FENCING_NFT_TABLE " local_4 meta oif . ip saddr vmap @guarded_4\n"
+        "add chain netdev " KERNEL_FENCING_NFT_TABLE " local_6\n"
+        "add rule netdev " KERNEL_FENCING_NFT_TABLE
         " local_6 meta oif . ip6 saddr vmap @guarded_6\n"
-        "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_arp\n"
-        "add set netdev " KERNEL_GUARD_RULES_TABLE " " KERNEL_GUARD_RULES_UNMARKED_ADVERT_SET
+        "add chain netdev " KERNEL_FENCING_NFT_TABLE " local_arp\n"
+        "add set netdev " KERNEL_FENCING_NFT_TABLE " " KERNEL_FENCING_NO_FWMARK_ADVERT_SET
         " { typeof meta oif; size 1024; flags dynamic,timeout; }\n"
-        "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_4\n"
-        "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_6\n";
+        "add chain netdev " KERNEL_FENCING_NFT_TABLE " unmarked_4\n"
+        "add chain netdev " KERNEL_FENCING_NFT_TABLE " unmarked_6\n";
     struct kernel_string_builder text;
-    bool has_guarded_link = false;
+    bool has_fencing_link = false;
 
-    for (size_t i = 0; i < links->count && !has_guarded_link; i++)
-        has_guarded_link = has_self_fencing_router(desired, &links->entries[i]);
+    for (size_t i = 0; i < links->count && !has_fencing_link; i++)
+        has_fencing_link = has_self_fencing_router(desired, &links->entries[i]);
     if (!kernel_string_builder_begin(&text))
         return NULL;
-    fputs(has_guarded_link ? table_preamble : "", text.file);
-    for (size_t i = 0; i < links->count && has_guarded_link; i++) {
+    fputs(has_fencing_link ? table_preamble : "", text.file);
+    for (size_t i = 0; i < links->count && has_fencing_link; i++) {
         const struct kernel_link_entry *link = &links->entries[i];
 
         if (has_self_fencing_router(desired, link))
@@ -360,7 +361,7 @@ char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
         else if (may_answer_arp(link))
             write_arp_only_interface_rules(text.file, link);
     }
-    const bool is_complete = !has_guarded_link || write_all_router_rules(text.file, desired, links);
+    const bool is_complete = !has_fencing_link || write_all_router_rules(text.file, desired, links);
     char *table = kernel_string_builder_finish(&text);
     if (is_complete)
         return table;
@@ -368,72 +369,72 @@ char *kernel_guard_rules_format_table(const struct kernel_desired *desired,
     return NULL;
 }
 
-const char *kernel_guard_rules_advert_set_name(const struct kernel_goal *goal,
-                                               char name[KERNEL_GUARD_RULES_SET_NAME_BYTES])
+const char *kernel_fencing_rules_advert_set_name(const struct kernel_goal *goal,
+                                                 char name[KERNEL_FENCING_NFT_SET_NAME_BYTES])
 {
-    snprintf(name, KERNEL_GUARD_RULES_SET_NAME_BYTES, "alive_%d_%u", ip_version(goal), goal->vrid);
+    snprintf(name, KERNEL_FENCING_NFT_SET_NAME_BYTES, "alive_%d_%u", ip_version(goal), goal->vrid);
     return name;
 }
 
-char *
-kernel_guard_rules_format_grace_periods(const struct kernel_desired *desired,
-                                        const struct kernel_links *links,
-                                        const struct kernel_guard_grace_period_callback *source)
+char *kernel_fencing_rules_format_grace_periods(
+    const struct kernel_desired_state *desired, const struct kernel_links *links,
+    const struct kernel_fencing_grace_period_callback *grace_period)
 {
     struct kernel_string_builder text;
 
     if (!kernel_string_builder_begin(&text))
         return NULL;
-    for (size_t i = 0; i < desired->goal_count; i++) {
-        const struct kernel_goal *goal = &desired->goals[i].goal;
-        char name[KERNEL_GUARD_RULES_SET_NAME_BYTES];
+    for (size_t i = 0; i < desired->router_count; i++) {
+        const struct kernel_goal *goal = &desired->routers[i].goal;
+        char name[KERNEL_FENCING_NFT_SET_NAME_BYTES];
 
-        if (!goal->should_own || !kernel_guard_rules_apply_to_router(links, goal))
+        if (!goal->should_own_addresses || !kernel_fencing_rules_can_cover_router(links, goal))
             continue;
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
-        const int64_t remaining_ms = source->remaining_ms(source->owner, goal, ifindex);
+        const int64_t remaining_ms = grace_period->remaining_ms(grace_period->owner, goal, ifindex);
         if (remaining_ms > 0)
             /*
              * Set both the element's full timeout and its remaining time, because their difference
              * is later read as the age of the last advert.
              */
             fprintf(text.file,
-                    "add element netdev " KERNEL_GUARD_RULES_TABLE
+                    "add element netdev " KERNEL_FENCING_NFT_TABLE
                     " %s { %u timeout %lldms expires %lldms }\n",
-                    kernel_guard_rules_advert_set_name(goal, name), ifindex,
-                    (long long)kernel_guard_rules_timeout_ms(goal), (long long)remaining_ms);
+                    kernel_fencing_rules_advert_set_name(goal, name), ifindex,
+                    (long long)kernel_fencing_rules_timeout_ms(goal), (long long)remaining_ms);
     }
     return kernel_string_builder_finish(&text);
 }
 
-static uint32_t rules_lifetime_s(const struct kernel_desired *desired)
+static uint32_t rules_lifetime_s(const struct kernel_desired_state *desired)
 {
-    return KERNEL_GUARD_RULES_LIFETIME_S * kernel_reconcile_lifetime_factor(desired->address_count);
+    return KERNEL_FENCING_RULES_LIFETIME_S *
+           kernel_reconcile_lifetime_multiplier(desired->address_count);
 }
 
-char *kernel_guard_rules_format_refresh(const struct kernel_desired *desired,
-                                        const struct kernel_links *links)
+char *kernel_fencing_rules_format_renewal(const struct kernel_desired_state *desired,
+                                          const struct kernel_links *links)
 {
     struct kernel_string_builder text;
 
     if (!kernel_string_builder_begin(&text))
         return NULL;
-    fputs("flush set netdev " KERNEL_GUARD_RULES_TABLE " guarding\n", text.file);
+    fputs("flush set netdev " KERNEL_FENCING_NFT_TABLE " guarding\n", text.file);
     for (size_t i = 0; i < links->count; i++) {
         const struct kernel_link_entry *link = &links->entries[i];
 
         if (may_answer_arp(link) || has_self_fencing_router(desired, link))
             fprintf(text.file,
-                    "add element netdev " KERNEL_GUARD_RULES_TABLE " guarding { %u timeout %us }\n",
+                    "add element netdev " KERNEL_FENCING_NFT_TABLE " guarding { %u timeout %us }\n",
                     link->link.ifindex, rules_lifetime_s(desired));
     }
     return kernel_string_builder_finish(&text);
 }
 
 /* The key is the interface index in host byte order. */
-size_t kernel_guard_rules_build_refresh_elements(const struct kernel_desired *desired,
-                                                 const struct kernel_links *links,
-                                                 struct kernel_nft_element *elements)
+size_t kernel_fencing_rules_build_renewal_elements(const struct kernel_desired_state *desired,
+                                                   const struct kernel_links *links,
+                                                   struct kernel_nft_element *elements)
 {
     size_t count = 0;
 
@@ -443,7 +444,7 @@ size_t kernel_guard_rules_build_refresh_elements(const struct kernel_desired *de
 
         if (!may_answer_arp(link) && !has_self_fencing_router(desired, link))
             continue;
-        *element = (struct kernel_nft_element){.set = KERNEL_GUARD_RULES_ENABLED_LINK_SET,
+        *element = (struct kernel_nft_element){.set_name = KERNEL_FENCING_ENABLED_INTERFACE_SET,
                                                .key_bytes = sizeof(link->link.ifindex),
                                                .timeout_ms = rules_lifetime_s(desired) * 1000};
         memcpy(element->key, &link->link.ifindex, sizeof(link->link.ifindex));

@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/goal_server.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/ipc/channel.h"
+#include "base/log.h"
+#include "base/os/process.h"
+#include "vrrp/kernel/address/reconcile.h"
+#include "vrrp/kernel/addresses.h"
+#include "vrrp/kernel/breaker/breaker.h"
+#include "vrrp/kernel/clients/syn_hold.h"
+#include "vrrp/kernel/lb/lb.h"
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/netlink/nft_query.h"
+
+#define REPORT_INTERVAL_NS NS_PER_S
+/*
+ * Delay after startup before the nftables tables of a previous regha-net are removed. By then their
+ * set elements have timed out, and reghad has sent its desired state.
+ */
+#define STALE_RULES_CLEANUP_DELAY_NS (3 * NS_PER_S)
+/*
+ * Maximum number of messages in one update of the desired state; equal to the IPC channel's limit.
+ */
+#define MESSAGES_PER_UPDATE_MAX 1024
+
+static const struct wire_layout *const goal_layouts[] = {
+    &kernel_message_address_goal, &kernel_message_breaker_goal, &kernel_message_syn_hold_goal,
+    &kernel_message_lb_goal, NULL};
+
+struct kernel_goal_server {
+    struct kernel_goal_server_params params;
+    struct loop *loop;
+    struct channel_server *channel;
+    struct kernel_address_manager *addresses;
+    struct kernel_breaker *breaker;
+    struct kernel_syn_hold *syn_hold;
+    struct kernel_load_balancer *load_balancer;
+    /* The client that last requested addresses; NULL if it has disconnected. */
+    const struct channel_peer *address_requesting_client;
+    /*
+     * reghad's connection, which receives the circuit breaker and load-balancing status; NULL if
+     * not connected.
+     */
+    struct channel_peer *reghad_connection;
+    bool is_keepalive_overdue; /* `address_client` is connected but sends no keepalives. */
+    struct loop_timer report_timer;
+    struct loop_timer stale_rules_timer;
+    struct log_limit rejection_log_limit;
+};
+
+static void broadcast_status(void *owner, const struct wire_layout *layout, const void *state)
+{
+    const struct kernel_goal_server *server = owner;
+
+    /* `server` is NULL during the initial netlink dump, which runs before the socket is opened. */
+    if (server->channel != NULL)
+        channel_broadcast(server->channel, layout, state);
+}
+
+/*
+ * Sends a status to one client. The result is ignored because the channel disconnects the client on
+ * failure.
+ */
+static void send_status_to_client(void *owner, const struct wire_layout *layout, const void *state)
+{
+    (void)channel_send(owner, layout, state, -1);
+}
+
+static void send_breaker_status(void *owner, const struct kernel_breaker_status *status)
+{
+    const struct kernel_goal_server *server = owner;
+
+    if (server->reghad_connection != NULL)
+        (void)channel_send(server->reghad_connection, &kernel_message_breaker_status, status, -1);
+}
+
+static void send_lb_status(void *owner, const struct kernel_lb_status *status)
+{
+    const struct kernel_goal_server *server = owner;
+
+    if (server->reghad_connection != NULL)
+        (void)channel_send(server->reghad_connection, &kernel_message_lb_status, status, -1);
+}
+
+static void handle_connected(void *owner, struct channel_peer *peer)
+{
+    struct kernel_goal_server *server = owner;
+    const struct kernel_status_sink client_sink = {peer, send_status_to_client};
+    struct process_stats state;
+
+    process_read_stats(server->loop, &state);
+    (void)channel_send(peer, &process_stats_layout, &state, -1);
+    kernel_addresses_send_snapshot(server->addresses, &client_sink);
+    if (channel_peer_get_uid(peer) == server->params.reghad_uid) {
+        server->reghad_connection = peer;
+        send_breaker_status(server, kernel_breaker_status(server->breaker));
+    }
+}
+
+static bool may_set_addresses(const struct kernel_goal_server *server, uid_t uid)
+{
+    return uid == server->params.vrrp_uid || uid == 0 || uid == geteuid();
+}
+
+static bool may_set_nftables_rules(const struct kernel_goal_server *server, uid_t uid)
+{
+    return uid == server->params.reghad_uid || uid == 0 || uid == geteuid();
+}
+
+/*
+ * Logs that a client's desired state was rejected. The client is not notified, because the protocol
+ * has no error reply.
+ */
+static void log_rejected_goals(struct kernel_goal_server *server, const struct channel_peer *peer,
+                               const char *reason, struct monotime now)
+{
+    char quoted_reason[ERR_TEXT_BYTES];
+    uint64_t suppressed_count;
+
+    if (log_limit_allows(&server->rejection_log_limit, NS_PER_S, now, &suppressed_count))
+        log_err("goals were refused, the former ones stay", "user=%u reason=\"%s\" suppressed=%llu",
+                (unsigned)channel_peer_get_uid(peer),
+                log_quote(reason, quoted_reason, sizeof(quoted_reason)),
+                (unsigned long long)suppressed_count);
+}
+
+/*
+ * Whether the received update is for the circuit breaker. reghad sends the breaker's desired state
+ * as a separate update, which has one message or is empty.
+ */
+static bool is_breaker_goal(const struct kernel_goal_server *server,
+                            const struct channel_peer *peer,
+                            const struct channel_desired_state *received_goals)
+{
+    if (received_goals->count == 0)
+        return channel_peer_get_uid(peer) == server->params.reghad_uid;
+    return received_goals->messages[0].layout == &kernel_message_breaker_goal;
+}
+
+static void handle_breaker_goal(struct kernel_goal_server *server, struct channel_peer *peer,
+                                const struct channel_desired_state *received_goals,
+                                struct monotime now)
+{
+    static const struct kernel_breaker_goal empty_goal;
+
+    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) || received_goals->count > 1) {
+        log_rejected_goals(server, peer, "one goal of the circuit breaker, from reghad", now);
+        return;
+    }
+    server->reghad_connection = peer;
+    kernel_breaker_set_goal(
+        server->breaker,
+        received_goals->count == 1 ? received_goals->messages[0].value : &empty_goal, now);
+}
+
+static bool is_syn_hold_goal(const struct channel_desired_state *received_goals)
+{
+    return received_goals->count > 0 &&
+           received_goals->messages[0].layout == &kernel_message_syn_hold_goal;
+}
+
+static void handle_syn_hold_goal(struct kernel_goal_server *server, struct channel_peer *peer,
+                                 const struct channel_desired_state *received_goals,
+                                 struct monotime now)
+{
+    struct kernel_syn_hold_status status;
+
+    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) || received_goals->count > 1) {
+        log_rejected_goals(server, peer, "one goal of a hand-over, from reghad", now);
+        return;
+    }
+    kernel_syn_hold_set_goal(server->syn_hold, received_goals->messages[0].value, now, &status);
+    (void)channel_send(peer, &kernel_message_syn_hold_status, &status, -1);
+}
+
+static void handle_lb_goals(struct kernel_goal_server *server, struct channel_peer *peer,
+                            const struct kernel_lb_goals *lb_ports, struct monotime now)
+{
+    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer))) {
+        log_rejected_goals(server, peer, "goals of shared ports come from reghad", now);
+        return;
+    }
+    server->reghad_connection = peer;
+    kernel_lb_set_goals(server->load_balancer, lb_ports, now);
+}
+
+static bool has_only_address_goals(const struct channel_desired_state *received_goals)
+{
+    for (size_t i = 0; i < received_goals->count; i++)
+        if (received_goals->messages[i].layout != &kernel_message_address_goal)
+            return false;
+    return received_goals->count <= MESSAGES_PER_UPDATE_MAX;
+}
+
+static void handle_goals(void *owner, struct channel_peer *peer,
+                         const struct channel_desired_state *received_goals, struct monotime now)
+{
+    struct kernel_goal_server *server = owner;
+    const struct kernel_goal *address_goals[MESSAGES_PER_UPDATE_MAX];
+    const struct kernel_desired_update update = {address_goals, received_goals->count,
+                                                 received_goals->is_partial};
+    struct kernel_lb_goals lb_ports;
+    struct err err;
+
+    if (kernel_message_extract_lb_goals(received_goals, &lb_ports)) {
+        handle_lb_goals(server, peer, &lb_ports, now);
+        return;
+    }
+    if (is_breaker_goal(server, peer, received_goals)) {
+        handle_breaker_goal(server, peer, received_goals, now);
+        return;
+    }
+    if (is_syn_hold_goal(received_goals)) {
+        handle_syn_hold_goal(server, peer, received_goals, now);
+        return;
+    }
+    if (!may_set_addresses(server, channel_peer_get_uid(peer))) {
+        log_rejected_goals(server, peer, "this user only listens", now);
+        return;
+    }
+    if (received_goals->count == 0 && received_goals->is_partial) {
+        kernel_addresses_record_keepalive(server->addresses, now);
+        return;
+    }
+    if (!has_only_address_goals(received_goals)) {
+        log_rejected_goals(server, peer, "too many goals, or of two kinds", now);
+        return;
+    }
+    for (size_t i = 0; i < received_goals->count; i++)
+        address_goals[i] = received_goals->messages[i].value;
+    if (kernel_addresses_set_goals(server->addresses, &update, now, &err) < 0) {
+        log_rejected_goals(server, peer, err.text, now);
+        return;
+    }
+    server->address_requesting_client = peer;
+}
+
+static void handle_connection_closed(void *owner, struct channel_peer *peer, struct monotime now)
+{
+    struct kernel_goal_server *server = owner;
+
+    /*
+     * The circuit breaker needs no cleanup when reghad disconnects, because its nftables set
+     * elements time out.
+     */
+    if (server->reghad_connection == peer)
+        server->reghad_connection = NULL;
+    if (server->address_requesting_client != peer)
+        return;
+    server->address_requesting_client = NULL;
+    const uint32_t lifetime_factor = kernel_reconcile_lifetime_multiplier(
+        kernel_addresses_get_state(server->addresses)->desired.address_count);
+    log_warning("regha-vrrp is gone, the addresses stay for a while", "at_most_seconds=%lld",
+                (long long)(KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS / NS_PER_S +
+                            KERNEL_SELF_FENCING_ADDRESS_LIFETIME_S * lifetime_factor));
+    kernel_addresses_handle_disconnect(server->addresses, now);
+}
+
+static void handle_report_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_goal_server *server = timer->owner;
+    const struct kernel_addresses_summary summary =
+        kernel_addresses_summary(server->addresses, now);
+    const bool is_keepalive_overdue =
+        summary.is_keepalive_overdue && server->address_requesting_client != NULL;
+    struct process_stats state;
+
+    if (is_keepalive_overdue && !server->is_keepalive_overdue)
+        log_warning("regha-vrrp gives no sign of life, the addresses are no longer renewed" LOG_ID(
+                        "regha-vrrp stands still, the addresses end"),
+                    "");
+    server->is_keepalive_overdue = is_keepalive_overdue;
+    process_read_stats(server->loop, &state);
+    channel_broadcast(server->channel, &process_stats_layout, &state);
+    kernel_addresses_report_counters(server->addresses, now);
+    systemd_notify_status(server->params.systemd_notifier,
+                          "%zu addresses of %zu out of %zu virtual routers are here%s%s",
+                          summary.address_count, summary.active_router_count, summary.router_count,
+                          summary.unconverged_router_count > 0 ? ", not all as wanted" : "",
+                          summary.is_keepalive_overdue ? ", regha-vrrp is away" : "");
+    /* If the timer cannot be set (-ENOMEM), only the periodic reports stop. */
+    (void)loop_timer_set(server->loop, timer, monotime_add(now, REPORT_INTERVAL_NS));
+}
+
+static void remove_stale_rules(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_goal_server *server = timer->owner;
+    struct err err;
+    struct nl_sock *query_socket = kernel_nft_query_open_socket(&err);
+
+    if (query_socket == NULL) {
+        log_warning("rules that a killed regha-net may have left are not removed" LOG_ID(
+                        "nobody looks for what a former regha-net has left"),
+                    "reason=\"%s\"", err.text);
+        return;
+    }
+    kernel_syn_hold_remove_stale_table(server->syn_hold, query_socket, now);
+    kernel_breaker_remove_stale_table(server->breaker, query_socket, now);
+    kernel_netlink_close(query_socket);
+}
+
+static int open_ipc_socket(struct kernel_goal_server *server, struct err *err)
+{
+    const struct channel_server_params channel_params = {
+        .path = server->params.socket_path,
+        .allowed_uids = {server->params.vrrp_uid, server->params.reghad_uid},
+        .allowed_uid_count = 2,
+        .group = server->params.group,
+        .desired_state_layouts = goal_layouts,
+        .owner = server,
+        .on_connected = handle_connected,
+        .on_desired_state_received = handle_goals,
+        .on_disconnected = handle_connection_closed,
+    };
+
+    return channel_server_open(server->loop, &channel_params, &server->channel, err);
+}
+
+static int open_load_balancer(struct kernel_goal_server *server, struct err *err)
+{
+    const struct kernel_lb_params params = {
+        .state = kernel_addresses_get_state(server->addresses),
+        .health_probe_uid = server->params.reghad_uid,
+        .owner = server,
+        .on_status = send_lb_status,
+    };
+
+    return kernel_lb_open(server->loop, &params, &server->load_balancer, err);
+}
+
+int kernel_goal_server_open(struct loop *loop, const struct kernel_goal_server_params *params,
+                            struct monotime now, struct kernel_goal_server **ret_server,
+                            struct err *err)
+{
+    struct kernel_goal_server *server = calloc(1, sizeof(*server));
+
+    if (server == NULL)
+        return err_set(err, ENOMEM, "no memory for goals");
+    const struct kernel_status_sink broadcast_sink = {server, broadcast_status};
+    const struct kernel_breaker_params breaker_params = {
+        .exempt_uid = params->reghad_uid,
+        .owner = server,
+        .on_status_change = send_breaker_status,
+    };
+    server->params = *params;
+    server->loop = loop;
+    loop_timer_init(&server->report_timer, "tick", handle_report_timer, server);
+    loop_timer_init(&server->stale_rules_timer, "leftovers", remove_stale_rules, server);
+    int r = kernel_addresses_new(loop, &broadcast_sink, now, &server->addresses, err);
+    if (r == 0)
+        r = kernel_breaker_open(loop, &breaker_params, &server->breaker, err);
+    if (r == 0)
+        r = kernel_syn_hold_open(loop, &server->syn_hold, err);
+    if (r == 0)
+        r = open_load_balancer(server, err);
+    if (r == 0)
+        r = open_ipc_socket(server, err);
+    if (r < 0) {
+        kernel_goal_server_close(server);
+        return r;
+    }
+    handle_report_timer(&server->report_timer, now);
+    /* On -ENOMEM, stale rules stay installed but have no effect. */
+    (void)loop_timer_set(loop, &server->stale_rules_timer,
+                         monotime_add(now, STALE_RULES_CLEANUP_DELAY_NS));
+    *ret_server = server;
+    return 0;
+}
+
+void kernel_goal_server_stop(struct kernel_goal_server *server, struct monotime now)
+{
+    const size_t unremoved_count = kernel_addresses_remove_all(server->addresses, now);
+
+    kernel_breaker_remove_table(server->breaker, now);
+    kernel_syn_hold_remove_table(server->syn_hold, now);
+    kernel_lb_set_goals(server->load_balancer, &(struct kernel_lb_goals){0}, now);
+    if (unremoved_count > 0)
+        log_err("addresses could not be removed, they end with their lifetime", "addresses=%zu",
+                unremoved_count);
+}
+
+void kernel_goal_server_close(struct kernel_goal_server *server)
+{
+    if (server == NULL)
+        return;
+    loop_timer_cancel(server->loop, &server->report_timer);
+    loop_timer_cancel(server->loop, &server->stale_rules_timer);
+    /*
+     * Clear `address_client` first, so that closing the server does not log that regha-vrrp is
+     * gone.
+     */
+    server->address_requesting_client = NULL;
+    channel_server_close(server->channel);
+    kernel_breaker_close(server->breaker);
+    kernel_syn_hold_close(server->syn_hold);
+    kernel_lb_close(server->load_balancer);
+    kernel_addresses_free(server->addresses);
+    free(server);
+}
