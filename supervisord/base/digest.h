@@ -13,7 +13,10 @@
 
 void digest_compute(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
 
-/* Whether `text` is exactly 64 lower-case hexadecimal digits, and thus safe as a file name. */
+/*
+ * Whether `text` is exactly 64 lower-case hexadecimal digits. Such a string is safe to use as a
+ * file name.
+ */
 bool digest_is_valid(const char *text);
 
 #endif

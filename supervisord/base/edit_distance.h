@@ -19,7 +19,7 @@
 size_t edit_distance_compute(const char *from, const char *to);
 
 /*
- * Compares the candidates `best_match` (the best so far, or NULL) and `name`, and returns the one
+ * Compares `best_match` (the best candidate so far, or NULL) with `candidate`, and returns the one
  * that is closer to `input`. Returns NULL if neither is within three edits of `input`.
  */
 const char *edit_distance_pick_closer(const char *input, const char *best_match,

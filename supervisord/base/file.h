@@ -33,7 +33,7 @@ enum file_replace_flag {
     FILE_REPLACE_FSYNC_DIRECTORY = 1 << 1,
     FILE_REPLACE_IGNORE_UMASK = 1 << 2,
     /*
-     * Set the file's owner and group. Unless FILE_IGNORE_UMASK is also set, the file gets only the
+     * Set the file's owner and group. Unless FILE_REPLACE_IGNORE_UMASK is also set, the file gets only the
      * owner's permission bits of `mode`.
      */
     FILE_REPLACE_SET_OWNER = 1 << 3,
@@ -44,14 +44,14 @@ struct file_replace_params {
     /* Path of the temporary file; NULL means `path` with ".new" appended. */
     const char *temporary_path;
     mode_t mode;
-    unsigned flags; /* Bit mask of enum file_flag. */
-    uid_t owner;    /* `owner` and `group` are used only if FILE_SET_OWNER is set. */
+    unsigned flags; /* Bit mask of enum file_replace_flag. */
+    uid_t owner;    /* `owner` and `group` are used only if FILE_REPLACE_SET_OWNER is set. */
     gid_t group;
 };
 
 /*
  * Replaces a file atomically by writing a temporary file and renaming it. Both paths are relative
- * to `directory`, which may be AT_FDCWD. A leftover temporary file is removed first, so a symbolic
+ * to `dir_fd`, which may be AT_FDCWD. A leftover temporary file is removed first, so a symbolic
  * link at that path is never followed.
  *
  * Returns 0 or a negative errno. After a failure before the rename, the old file is unchanged and

@@ -241,8 +241,8 @@ static bool write_to_sink(enum log_level level, const char *message, const char 
     if (log_state.sink == SINK_JOURNAL && send_to_journal(level, message, pairs))
         return true;
     /*
-     * If the journal socket's queue is full, do not fall back to stderr, because journald reads
-     * that too.
+     * If the journal socket's queue is full, drop the line. Writing it to stderr would not help,
+     * because stderr also leads to the overloaded journald.
      */
     if (log_state.sink == SINK_JOURNAL && errno == EAGAIN)
         return false;

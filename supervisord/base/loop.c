@@ -259,7 +259,8 @@ int loop_run(struct loop *loop)
 
 void loop_stop(struct loop *loop, int status)
 {
-    loop->exit_status = status; /* The loop checks this at the end of the current iteration. */
+    /* The loop notices the status and stops at the end of the current iteration. */
+    loop->exit_status = status;
 }
 
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)

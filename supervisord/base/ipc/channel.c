@@ -24,7 +24,7 @@
  * buffer.
  *
  * Sending never blocks and never invokes a callback. If the other end is gone or reads too slowly,
- * on_broken() is called later, from the event loop.
+ * on_connection_failed() is called later, from the event loop.
  */
 
 /*
@@ -155,7 +155,7 @@ static void connection_close(struct connection *connection)
         *connection->was_closed_in_callback = true;
 }
 
-/* Marks the connection as broken. on_broken() runs later, from the event loop. */
+/* Marks the connection as broken. on_connection_failed() runs later, from the event loop. */
 static void connection_mark_broken(struct connection *connection)
 {
     if (connection->is_broken || connection->io.fd < 0)
@@ -197,7 +197,7 @@ static int enqueue_message(struct connection *connection, const uint8_t *bytes, 
 
 /*
  * Sends a message, or queues it if the socket is full. The caller keeps ownership of `fd` (or
- * passes -1). Returns 0 or a negative errno; a send error also triggers on_broken().
+ * passes -1). Returns 0 or a negative errno; a send error also triggers on_connection_failed().
  */
 static int connection_send(struct connection *connection, const uint8_t *bytes, size_t length_bytes,
                            int fd)
@@ -388,7 +388,7 @@ struct channel_client {
     bool is_ready;
     struct monotime ready_since;
     uint32_t commit_sequence;
-    /* Number of desired-state messages sent since the last channel_client_commit(). */
+    /* Number of desired-state messages sent since the last channel_client_commit_goals(). */
     uint16_t goal_count;
     struct sockaddr_un address;
 };

@@ -168,8 +168,8 @@ static void decode_array(struct cursor *cursor, const struct wire_field *field, 
     uint8_t *const stored_count = (uint8_t *)value + field->count_offset;
 
     /*
-     * A layout may list the same array twice, to add members in a later version. Both entries must
-     * then have the same element count.
+     * A later version adds members to an array's elements by listing the array a second time in the
+     * layout. Both occurrences must have the same element count.
      */
     if (cursor->error == 0 &&
         (count > field->max || (*stored_count != 0 && *stored_count != count)))

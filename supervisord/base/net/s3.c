@@ -199,7 +199,7 @@ bool s3_uses_proxy(const struct s3_config *config)
            resolve_endpoint(config, &target, &ignored_err) == 0 && select_proxy(config, &target)[0];
 }
 
-/* Headers and query parameters. */
+/* Collecting the headers and query parameters of an S3 request. */
 
 /* Inserts a header or query parameter in sorted order. Does nothing if `value` is NULL. */
 static void insert_sorted_field(struct fields *fields, const char *name, const char *value)
@@ -437,8 +437,8 @@ static int sign_request(struct message *message, struct err *err)
                   message->request->presigned_lifetime_s ? "UNSIGNED-PAYLOAD"
                                                          : message->payload_hash);
     /*
-     * Check the size once, here: the URL and each header line are at most as long as the canonical
-     * request plus the signature.
+     * This one size check also covers the URL and the header lines, which are built later in the
+     * same buffer. None of them is longer than the canonical request plus the signature.
      */
     if (buf.length + sizeof(message->signature) + sizeof("https://?&X-Amz-Signature=") > buf.size)
         return err_set(err, E2BIG, "the S3 request is too long");

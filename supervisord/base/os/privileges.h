@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * os/confine - drops the privileges that a program does not need.
+ * os/privileges - drops the privileges that a program does not need.
  *
- * It is called once at startup, before any untrusted input is read. Source: capabilities(7),
- * prctl(2).
+ * privileges_drop() is called once at startup, before any untrusted input is read. Source:
+ * capabilities(7), prctl(2).
  */
 #ifndef SUPERVISORD_BASE_OS_PRIVILEGES_H
 #define SUPERVISORD_BASE_OS_PRIVILEGES_H

@@ -62,15 +62,15 @@ extern const struct wire_layout process_stats_layout;
 int64_t process_read_start_time_ticks(pid_t pid);
 
 /*
- * Sets the nice value to `nice` (-20 to -1), unless the priority is already that high. Call it
- * while still root. Failure is ignored, because a container may forbid the change and a systemd
- * unit has already made it.
+ * Sets the nice value to `nice_value` (-20 to -1), unless the priority is already that high. Call
+ * it while still root. Failure is ignored, because a container may forbid the change, and under
+ * systemd the unit has already set the nice value.
  */
 void process_raise_priority(int nice_value);
 
 /*
  * Makes `signal` exit the process immediately with status 0. As after kill -9, nothing is cleaned
- * up, so that the restarted daemon can take over what this process left in place.
+ * up, so that a restarted daemon can take over the state that this process leaves behind.
  */
 void process_exit_on_signal(int signal);
 
@@ -95,7 +95,7 @@ int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal)
 
 /*
  * Runs `run` in a child process, for work that may block, such as disk I/O. The return value of
- * `run` is the child's exit status. Returns a descriptor for process_child_reap() that becomes
+ * `run` is the child's exit status. Returns a descriptor for process_reap_child() that becomes
  * readable when the child exits, or a negative errno.
  */
 int process_start_child(int (*run)(void *argument), void *argument);

@@ -59,7 +59,10 @@ static inline int close_range(unsigned first, unsigned last, int flags)
 #endif
 
 #if !__GLIBC_PREREQ(2, 32)
-/* Fallback that always returns NULL, meaning "no name". Callers print the signal number anyway. */
+/*
+ * Fallback for glibc before 2.32. It returns NULL, which means that the signal has no name; callers
+ * also print the signal number.
+ */
 static inline const char *sigabbrev_np(int signal)
 {
     (void)signal;
