@@ -109,9 +109,9 @@ static void record_failure(struct probe_state *state, struct monotime started_at
 }
 
 /*
- * Handles an inconclusive attempt. A probe that is down becomes unknown if the server responds
- * again but rejects the credentials or lacks the health endpoint. Such a response does not show
- * whether the server works for its clients.
+ * Handles an attempt that neither succeeded nor failed. If the probe is down and its server
+ * repeatedly rejects the credentials or lacks the health endpoint, the health becomes unknown: the
+ * server responds again, but the responses do not show whether it works for its clients.
  */
 static void record_inconclusive_attempt(struct probe_state *state, struct monotime ended_at)
 {

@@ -14,13 +14,15 @@
 /* Resets the health to unknown, or to not applicable. Statistics counters are kept. */
 void probe_health_reset(struct probe_state *state, bool is_applicable, struct monotime now);
 
-/* Records an attempt that ran from `started` to `ended`. Returns whether the health changed. */
+/*
+ * Records an attempt that ran from `started_at` to `ended_at`. Returns whether the health changed.
+ */
 bool probe_health_record_attempt(struct probe_state *state, const struct probe_verdict *verdict,
                                  struct monotime started_at, struct monotime ended_at);
 
 /*
- * Returns true if the latest results contradict the probe's health, but `rise` or `fall` has not
- * been reached yet.
+ * Returns true if the latest results contradict the probe's health, but there are not yet enough of
+ * them in a row (`rise` successes or `fall` failures) to change it.
  */
 bool probe_health_change_is_pending(const struct probe_state *state);
 

@@ -27,9 +27,10 @@ enum probe_json_result {
 };
 
 /*
- * Looks up `expected->json_pointer` and compares its value with `expected->json_value`. A string is
- * compared as is, any other value in serialized form; "" matches everything. `ret_found` receives
- * the value, truncated and without control characters, or "" if there is none.
+ * Looks up `expectation->json_pointer` and compares its value with `expectation->json_value`. A
+ * string is compared as is, any other value in serialized form; "" matches everything.
+ * `ret_found_value` receives the value, truncated and without control characters, or "" if there is
+ * none.
  */
 enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
                                               const struct probe_expected_response *expectation,
@@ -40,7 +41,7 @@ enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
  * - PROBE_JSON_MATCH if all components selected by the probe's parameters are healthy.
  * - PROBE_JSON_MISMATCH if some are not; `ret_unhealthy` names them, with the error of the first
  *   one.
- * - PROBE_JSON_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
+ * - PROBE_JSON_VALUE_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
  *   no list.
  */
 enum probe_json_result

@@ -113,9 +113,9 @@ struct probe_state {
     enum probe_failure_origin
         failure_origin; /* Registry probes: where the last failure originated. */
     /*
-     * Why the probe cannot pull an image. Set after `fall` consecutive attempts with a failed pull,
-     * or at once while the probe is down. While the probe is up, the problem may affect only this
-     * node and not the clients.
+     * Why the probe's image pull fails. Set after `fall` consecutive attempts with a failed pull,
+     * or at once while the probe is down. The probe can still be up, because an error that may
+     * affect only this node and not the clients does not fail an attempt.
      */
     enum probe_pull_error pull_error;
     unsigned consecutive_pull_errors; /* Consecutive attempts in which an image pull was blocked. */
@@ -130,8 +130,7 @@ struct probe_state {
      */
     unsigned streak_length;
     /*
-     * The outcome, success or failure, that `consecutive_count` counts; UNKNOWN if there is none
-     * yet.
+     * The outcome, success or failure, that `streak_length` counts; UNKNOWN if there is none yet.
      */
     enum probe_outcome streak_outcome;
     /*
@@ -162,11 +161,11 @@ struct probe_state {
      * not debounced.
      */
     enum probe_storage_access read_access, write_access;
-    /* When `readable` last changed; meaningless while it is UNKNOWN. */
+    /* When `read_access` last changed; meaningless while it is UNKNOWN. */
     struct monotime read_access_changed_at;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
-    /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY_LENGTH). */
+    /* Ring buffer of recent outcomes. The latest is at history_next_index - 1 (modulo PROBE_HISTORY_LENGTH). */
     uint8_t outcome_history[PROBE_HISTORY_LENGTH];
     unsigned history_next_index, history_count;
 };
@@ -174,8 +173,8 @@ struct probe_state {
 /* How the command of an exec probe terminated. */
 enum probe_exec_termination {
     PROBE_EXEC_NO_RESULT,        /* No result yet. */
-    PROBE_EXEC_EXITED,           /* Exited with status `code`. */
-    PROBE_EXEC_KILLED_BY_SIGNAL, /* Killed by signal `code`. */
+    PROBE_EXEC_EXITED,           /* Exited; `status_or_signal` is the exit status. */
+    PROBE_EXEC_KILLED_BY_SIGNAL, /* Killed; `status_or_signal` is the signal number. */
     PROBE_EXEC_TIMEOUT,
     PROBE_EXEC_NOT_STARTED, /* Not permitted, or could not be started. */
 };
@@ -188,8 +187,8 @@ struct probe_exec_result {
 
 /*
  * Runs the commands of exec probes through regha-launcher, because reghad may not start processes.
- * run() returns 0 or a negative errno. The result arrives through probe_set_deliver_exec_result(), unless
- * the launcher is not running.
+ * run_command() returns 0 or a negative errno. The result arrives through
+ * probe_set_deliver_exec_result(), unless the launcher is not running.
  */
 struct probe_exec_runner {
     void *owner;
@@ -197,8 +196,9 @@ struct probe_exec_runner {
 };
 
 /*
- * Callback that supplies a registry's S3 settings to the s3 probes that use its credentials. find()
- * returns 0, or -ENOENT if the registry's configuration has no S3 credentials or is not loaded yet.
+ * Callback that supplies a registry's S3 settings to the s3 probes that use its credentials.
+ * get_s3_config() returns 0, or -ENOENT if the registry's configuration has no S3 credentials or is
+ * not loaded yet.
  */
 struct probe_s3_config_source {
     void *owner;
@@ -209,7 +209,7 @@ struct probe_set;
 
 /*
  * Called after each probe attempt. The callback may call any probe_set function except
- * probe_set_free(). If it calls probe_set_apply_params(), removed probes are freed immediately.
+ * probe_set_free(). If it calls probe_set_reconfigure(), removed probes are freed immediately.
  */
 typedef void probe_set_attempt_done_fn(void *owner, const struct probe_state *state,
                                        bool health_changed, struct monotime now);
@@ -237,8 +237,8 @@ void probe_set_update_applicability(struct probe_set *set, size_t probe_index, b
                                     struct monotime now);
 
 /*
- * Sets a grace period for a target that has just been started. Until the target has responded once,
- * failures of attempts that start before `until` are ignored.
+ * Sets a grace period for a probed service that has just been started. While the probe's health is
+ * unknown, failures of attempts that start before `ends_at` are ignored.
  */
 void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime ends_at);
 
@@ -251,7 +251,7 @@ void probe_set_run_probe_now(struct probe_set *set, const char *name, struct mon
 
 /*
  * Sets the callback that supplies S3 credentials at each attempt. Call this before
- * probe_set_apply_params().
+ * probe_set_reconfigure().
  */
 void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source);
 
@@ -261,16 +261,13 @@ void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_confi
 void probe_set_use_exec_runner(struct probe_set *set, struct probe_exec_runner runner);
 
 /*
- * Delivers the result of attempt `serial` of exec probe `name`. Ignored if that attempt is already
- * over.
+ * Delivers the result of the attempt `attempt_id` of the exec probe `name`. Ignored if that attempt
+ * is already over.
  */
 void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t attempt_id,
                                    const struct probe_exec_result *result, struct monotime now);
 
-/*
- * Returns the serial number of the probe's running attempt, or 0 if it is idle or not an exec
- * probe.
- */
+/* Returns the ID of the probe's running attempt, or 0 if it is idle or not an exec probe. */
 uint32_t probe_set_get_exec_attempt_id(const struct probe_set *set, size_t probe_index);
 
 size_t probe_set_count(const struct probe_set *set);

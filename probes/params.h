@@ -117,7 +117,7 @@ struct probe_params {
     struct probe_expected_response expected;
     char host_header[PROBE_HOST_BYTES]; /* http probes: overrides the Host header, unless "". */
     struct probe_bucket_params bucket;
-    /* Harbor probes: bytes used in `components`; 0 selects all components. */
+    /* Harbor probes: bytes used in `harbor_components`; 0 selects all components. */
     size_t harbor_components_bytes;
     char harbor_components[PROBE_PATH_BYTES]; /* Consecutive NUL-terminated names. */
     /* Name of the secret file that holds the credentials, or "". */

@@ -68,8 +68,8 @@ void probe_request_build_curl_connect_to(const struct probe_params *params,
                                          char text[PROBE_REQUEST_URL_BYTES]);
 
 /*
- * Builds the URL for requesting a pull token from the server named in `challenge`, the parsed and
- * validated WWW-Authenticate header. Returns false if the URL is too long.
+ * Builds the URL for requesting a pull token from the server named in `auth_challenge`, the parsed
+ * and validated WWW-Authenticate header. Returns false if the URL is too long.
  */
 bool probe_request_build_token_url(const struct probe_params *params,
                                    const struct probe_auth_challenge *auth_challenge,

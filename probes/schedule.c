@@ -5,7 +5,7 @@
 #include "probes/message.h"
 
 #define FIXED_POINT_ONE           1024
-#define JITTER_FIXED_POINT        102 /* 10 % of FRACTION_SCALE. */
+#define JITTER_FIXED_POINT        102 /* Jitter of 10 %, in units of 1/FIXED_POINT_ONE. */
 #define START_TIME_GRANULARITY_NS (4 * NS_PER_MS)
 /* The minimum pause between two attempts is the probe's interval divided by this number. */
 #define MIN_PAUSE_INTERVAL_DIVISOR 20
@@ -29,8 +29,8 @@ uint64_t probe_schedule_compute_jitter_seed(uint64_t process_seed, const char *n
 }
 
 /*
- * Multiplies `duration_ns` by a random factor between `min_fraction` and `max_fraction`, which are
- * in units of 1/FRACTION_SCALE.
+ * Multiplies `duration_ns` by a random factor between `min_factor` and `max_factor`, which are in
+ * units of 1/FIXED_POINT_ONE.
  */
 static int64_t scale_randomly(int64_t duration_ns, int64_t min_factor, int64_t max_factor,
                               uint64_t random_bits)
@@ -82,8 +82,8 @@ probe_schedule_next_start_time(const struct probe_params *params, uint64_t seed,
 }
 
 /*
- * Assumes that every attempt times out. All attempts but the first run at the faster rate that
- * applies while a probe is counting failures towards `fall`.
+ * The worst case is that every attempt times out. After its first failure a probe runs more often,
+ * so the later attempts use the shorter period.
  */
 int64_t probe_schedule_max_time_for_attempts_ns(const struct probe_params *params,
                                                 unsigned attempts)

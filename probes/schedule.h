@@ -25,7 +25,10 @@ struct probe_schedule_last_attempt {
     uint64_t attempt_number; /* Attempt number, starting at 1. */
     struct monotime started_at;
     struct monotime ended_at;
-    /* The latest results contradict the probe's health, but `rise` or `fall` is not reached yet. */
+    /*
+     * The latest results contradict the probe's health, but there are not yet enough of them in a
+     * row to change it.
+     */
     bool health_change_pending;
 };
 
@@ -38,8 +41,8 @@ probe_schedule_next_start_time(const struct probe_params *params, uint64_t seed,
                                const struct probe_schedule_last_attempt *last_attempt);
 
 /*
- * Returns the start time of an unscheduled attempt: now, but at least 1/20 of the interval after
- * `last_ended`.
+ * Returns the start time of an unscheduled attempt: now, but at least 1/20 of the probe's interval
+ * after `last_ended_at`.
  */
 struct monotime probe_schedule_earliest_start_time(const struct probe_params *params,
                                                    struct monotime last_ended_at,

@@ -176,7 +176,7 @@ static int create_prober(struct probe *probe)
     return ops->open != NULL ? ops->open(probe->prober) : 0;
 }
 
-/* Schedules the first attempt at `first_start`. Returns 0 or -ENOMEM. */
+/* Schedules the first attempt at `first_start_at`. Returns 0 or -ENOMEM. */
 static int start_probe(struct probe *probe, struct monotime first_start_at)
 {
     probe->attempt_count = 0;

@@ -20,9 +20,9 @@ struct socket_watch {
 };
 
 /*
- * Transfers are spread over several libcurl multi handles (shards). libcurl scans all cached
- * connections of a multi handle once per second, and restarts the scan for each dead one. With a
- * single handle and a thousand connections that close together, this takes 100 ms.
+ * Transfers are spread over several libcurl multi handles to keep each connection cache small.
+ * libcurl scans a handle's cache once per second and restarts the scan for each dead connection.
+ * With a single handle and a thousand connections that close together, the scan would take 100 ms.
  */
 #define MULTI_HANDLE_INDEX_BITS 4
 #define MULTI_HANDLE_COUNT      (1 << MULTI_HANDLE_INDEX_BITS)
@@ -230,8 +230,8 @@ void probe_curl_loop_free(struct probe_curl_loop *curl_loop)
 }
 
 /*
- * Maps a handle to a fixed shard by Fibonacci hashing: the multiplier is 2^64 divided by the golden
- * ratio.
+ * Maps an easy handle to a fixed multi handle by Fibonacci hashing: the multiplier is 2^64 divided
+ * by the golden ratio.
  */
 static struct multi_handle *get_multi_handle(struct probe_curl_loop *curl_loop,
                                              const void *easy_handle)

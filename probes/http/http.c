@@ -240,8 +240,8 @@ static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
     enum probe_transfer_result result = classify_result(http, code);
 
     /*
-     * Keep a successful connect-only transfer in the curl loop until it is stopped, so that its
-     * connection stays usable.
+     * Keep the libcurl handle of a successful tcp or redis connect registered until the request is
+     * stopped, because its connection is usable only while it is registered.
      */
     if (!http->connect_only || was_abandoned || result != PROBE_TRANSFER_DONE) {
         probe_curl_loop_remove_transfer(http->prober->curl_loop, http->easy, now);

@@ -41,8 +41,8 @@ struct probe_http_request {
      * check the host name.
      */
     bool is_third_party_server;
-    const char *user, *password; /* For PROBE_HTTP_BASIC. */
-    const char *token;           /* For PROBE_HTTP_BEARER. */
+    const char *user, *password; /* For PROBE_HTTP_AUTH_BASIC. */
+    const char *token;           /* For PROBE_HTTP_AUTH_BEARER. */
     /*
      * For S3 requests: the settings with which `s3_request` is signed and sent; otherwise NULL. If
      * set, the members above are ignored, except for the scheme of `url`.
@@ -67,7 +67,7 @@ int probe_http_start_request(struct probe_http_client *http,
                              const struct probe_http_request *request, struct monotime now);
 
 /*
- * Cancels the request if it is still running. If you need probe_http_get_stage(), call it before this.
+ * Cancels the request if it is still running. If you need probe_http_get_transfer_stage(), call it before this.
  */
 void probe_http_stop_request(struct probe_http_client *http, struct monotime now);
 

@@ -21,7 +21,7 @@ struct probe_redirect {
          * A loopback address. It works on this node, but a remote client would connect to itself.
          */
         PROBE_REDIRECT_LOOPBACK,
-        /* The probe follows only the next two kinds of redirect. */
+        /* The probe follows only SAME_ORIGIN and THIRD_PARTY redirects. */
         /* Same scheme, host and port as the registry, so credentials may be sent. */
         PROBE_REDIRECT_SAME_ORIGIN,
         PROBE_REDIRECT_THIRD_PARTY,

@@ -112,8 +112,8 @@ static void append_www_authenticate(struct probe_reply *reply, struct slice valu
 }
 
 /*
- * Stores the S3 version ID. The ID "null" is ignored, because the next write replaces that version
- * anyway.
+ * Stores the S3 version ID of a written object. The ID "null" is ignored: S3 overwrites that
+ * version on the next write, so the probe need not delete it.
  */
 static void store_version_id(struct probe_reply *reply, struct slice value)
 {
@@ -176,7 +176,7 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
             HEADER_KIND_VERSION_ID
         } kind;
         size_t offset;
-        /* For HEADER_FLAG: the flag is set only if the header's value starts with this prefix. */
+        /* For HEADER_KIND_FLAG: the flag is set only if the header's value starts with this prefix. */
         const char *prefix;
     } known_headers[] = {
         {"docker-distribution-api-version:", HEADER_KIND_FLAG,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs exec probes. reghad may not start processes, so regha-launcher runs the command. Each
- * attempt has a serial number; a result with any other number is stale and ignored.
+ * attempt has an ID; a result with any other ID is stale and ignored.
  */
 #include <errno.h>
 
@@ -11,7 +11,7 @@ struct exec_prober {
     struct probe_prober prober;
     bool awaits_result;
     /*
-     * Serial number of the attempt. It starts at an arbitrary value, so that results meant for a
+     * ID of the attempt. The counter starts at an arbitrary value, so that results meant for a
      * previous reghad process do not match.
      */
     uint32_t attempt_id;

@@ -39,7 +39,7 @@ struct request {
 };
 
 struct reply {
-    uint32_t request_id; /* Serial number of the request being answered. */
+    uint32_t request_id; /* ID of the request being answered. */
     struct probe_file_observation observation;
 };
 

@@ -60,8 +60,8 @@ extern const struct probe_prober_ops probe_exec_prober_ops, probe_file_prober_op
     probe_ping_prober_ops, probe_redis_prober_ops, probe_http_prober_ops;
 
 /*
- * Exec probes only: deliver the result of attempt `serial`, and get the serial number of the
- * running attempt (0 if none).
+ * Exec probes only: deliver the result of the attempt `attempt_id`, and get the ID of the running
+ * attempt (0 if none).
  */
 void probe_exec_handle_result(struct probe_prober *prober, uint32_t attempt_id,
                               const struct probe_exec_result *result, struct monotime now);

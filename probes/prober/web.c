@@ -41,7 +41,7 @@ struct http_prober {
     unsigned step;
     struct monotime attempt_started_at;
     struct probe_http_observation observation;
-    /* Valid if observation.credentials is PROBE_WEB_CREDENTIALS_LOADED. */
+    /* Valid if observation.credential_state is PROBE_HTTP_CREDENTIALS_LOADED. */
     struct probe_credential credential;
     struct token *token; /* NULL if this probe never needs a token. */
     char *redirect_url;  /* URL of the last redirect; NULL unless the probe tests image pulls. */
@@ -198,9 +198,9 @@ static void inspect_pull_response(struct http_prober *http, const struct probe_r
 }
 
 /*
- * Parses bearer tokens and JSON in the response and matches the body pattern. This is not left to
- * the evaluators in verdict/, because they must be free of side effects and may not call json-c or
- * regexec().
+ * Parses bearer tokens and JSON in the response and matches the body pattern. The functions that
+ * evaluate the response later cannot do this, because they must be free of side effects and may not
+ * call json-c or regexec().
  */
 static void inspect_response(struct http_prober *http, struct monotime now)
 {

@@ -85,9 +85,9 @@ struct probe_http_observation {
     /* Version ID of the written object; "" if the bucket keeps no versions. */
     char version_id[PROBE_REPLY_VERSION_ID_BYTES];
     /*
-     * The write had a wrong checksum on purpose, so that the storage checks it but stores nothing.
-     * This avoids piling up object versions while an earlier one cannot be deleted; see
-     * probes/bucket.h.
+     * The S3 write had a wrong checksum on purpose, so that the storage checks the request but
+     * stores nothing. The probe does this while it cannot delete an earlier version of its test
+     * object, so that versions do not pile up.
      */
     bool is_dry_run_write;
     /* Progress of the image pull that a registry probe performs as a test. */
@@ -123,9 +123,10 @@ struct probe_observation {
     enum probe_transfer_result transfer;
     enum probe_transfer_stage stage;
     int64_t elapsed_ns;
-    int64_t timeout_lateness_ns; /* How late reghad handled the attempt's timeout. */
-    bool has_arp_entry;          /* Ping probes: no echo reply, but the target has an ARP entry. */
-    const char *detail;          /* Error message for a failed transfer, or "". */
+    /* Time by which reghad's timer for the attempt's timeout fired late. */
+    int64_t timeout_lateness_ns;
+    bool has_arp_entry; /* Ping probes: no echo reply, but the target has an ARP entry. */
+    const char *detail; /* Error message for a failed transfer, or "". */
     const struct probe_reply *reply; /* HTTP response received so far; NULL for non-HTTP probes. */
     /* Additional observations of an HTTP-based probe; NULL for other probes. */
     const struct probe_http_observation *http;
@@ -142,7 +143,7 @@ struct probe_verdict {
     size_t cause_text_offset;
     enum probe_failure_origin failure_origin;
     enum probe_pull_error pull_error;
-    /* A server responded, so `storage_untested` and the MinIO values below are valid. */
+    /* A server responded, so `storage_test_skipped` and the MinIO values below are valid. */
     bool server_responded;
     bool storage_test_skipped;
     unsigned next_step; /* Step to run next, if the verdict is not final yet. */

@@ -41,14 +41,14 @@ __attribute__((format(printf, 2, 3))) void
 probe_outcome_append_message(struct probe_verdict *verdict, const char *format, ...);
 
 /*
- * Appends a message that the response comes from the wrong kind of server. `expected` describes the
- * right kind.
+ * Appends a message that the response comes from the wrong kind of server. `expected_server`
+ * describes the right kind.
  */
 void probe_outcome_append_wrong_server_text(struct probe_verdict *verdict,
                                             const struct probe_reply *reply,
                                             const char *expected_server);
 
-/* Like probe_outcome_append_wrong_server(), but also sets the outcome to failure. */
+/* Like probe_outcome_append_wrong_server_text(), but also sets the outcome to failure. */
 bool probe_outcome_fail_as_wrong_server(struct probe_verdict *verdict,
                                         const struct probe_reply *reply,
                                         const char *expected_server);

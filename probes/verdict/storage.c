@@ -175,8 +175,9 @@ static bool evaluate_s3_write(const struct probe_observation *observation,
     const char *const code = get_error_code(reply, code_buffer);
 
     /*
-     * A dry-run write sends a wrong checksum on purpose so that nothing is stored, and 400 is the
-     * expected status. The error code varies by product: BadDigest or InvalidDigest.
+     * While an old version of the test object cannot be deleted, the probe writes with a wrong
+     * checksum so that nothing is stored. Status 400 is the expected reply; the error code varies
+     * by product (BadDigest or InvalidDigest).
      */
     if (observation->http->is_dry_run_write && reply->status == 400 &&
         !is_storage_full(reply, code)) {
