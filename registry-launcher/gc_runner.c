@@ -66,8 +66,8 @@ static int start_gc_process(struct registry_gc_runner *gc_runner,
                                                     .argument = &gc_exec_args};
 
     /*
-     * Kill any earlier regha-gc process: reghad requests a new one only after abandoning the
-     * previous one.
+     * Kill any earlier regha-gc process: reghad requests a new one only after it has given up on
+     * the previous one.
      */
     registry_program_runner_kill(&gc_runner->runners[0]);
     registry_program_runner_kill(&gc_runner->runners[1]);

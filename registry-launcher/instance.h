@@ -8,7 +8,7 @@
  *
  * - `config_capture`: reads the registry's configuration files as the registry's user, for reghad;
  * - `bundle_selector`: selects the configuration to start with and writes it to a directory;
- * - `port`: checks whether the listen port is free, and which process owns it if not;
+ * - `port_checker`: checks whether the listen port is free, and which process owns it if not;
  * - `processes` or `unit`: the registry's processes, as children of the launcher or as systemd
  *   units.
  *
@@ -27,7 +27,7 @@ void registry_instance_init(struct registry_instance *instance,
                             const struct registry_goal *goal);
 
 /*
- * Applies a new desired state. `is_first_goal` marks the first one since reghad connected, whose
+ * Applies a new desired state. `is_first_since_connect` marks the first one since reghad connected, whose
  * restart_serial does not trigger a restart.
  */
 void registry_instance_set_desired_state(struct registry_instance *instance,

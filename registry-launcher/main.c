@@ -281,9 +281,9 @@ static int exec_registry(const char *instance)
             .disable_descriptor_cache = goal.disable_descriptor_cache};
 
         /*
-         * A registry alternates between two systemd units, NAME and NAME:2. systemd labels the
-         * second unit's log lines with that unit's name, so in it the launcher opens a journal
-         * stream under the registry's name instead.
+         * A registry runs in one of two systemd units, NAME or NAME:2. In NAME:2, systemd would
+         * label the log lines with that unit's name. To keep one label for both, that unit opens
+         * its own journal stream under the registry's name.
          */
         registry_program_exec(&start, !is_alternate_unit, &failure);
     }

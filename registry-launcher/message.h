@@ -60,8 +60,8 @@ struct registry_goal {
     /* Changing this number restarts the registry and resets its crash history. */
     uint32_t restart_generation;
     /*
-     * This and the next two members are options for the registry's next start. They do not count as
-     * a configuration change.
+     * `readonly` and the two disable_* members are options for the registry's next start. Changing
+     * them does not count as a configuration change.
      */
     bool readonly;
     /*
@@ -102,7 +102,7 @@ struct registry_status {
         [192]; /* Why the local configuration files cannot be read; "" if they can. */
     /* Why the configuration bundle could not be written to disk; "" on success. */
     char bundle_write_error[192];
-    /* Serial number of the last completed registry_read_config_request. */
+    /* ID of the last completed registry_read_config_request. */
     uint32_t config_read_request_id;
     int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
 };
@@ -110,11 +110,11 @@ struct registry_status {
 /*
  * One-shot request to read this registry's configuration files now. If they have changed, the
  * launcher first sends their content as a configuration bundle. It then sends a status whose
- * `config_read_serial` is `serial`.
+ * `config_read_request_id` is `request_id`.
  */
 struct registry_read_config_request {
     char name[REGISTRY_NAME_BYTES];
-    uint32_t request_id; /* Must be greater than all previous serials. */
+    uint32_t request_id; /* Must be greater than all previous request IDs. */
 };
 
 /* One-shot request to run regha-gc for this registry, connected to the attached socket. */
@@ -154,7 +154,10 @@ enum registry_hook_state {
     REGISTRY_HOOK_STATE_BACKUP,
     REGISTRY_HOOK_STATE_FAULT,
     REGISTRY_HOOK_STATE_STOP,
-    /* The registry states follow: each is this value plus the enum registry_state. */
+    /*
+     * Hook states from here on describe a registry: each is this offset plus an enum
+     * registry_state.
+     */
     REGISTRY_HOOK_REGISTRY_STATE_OFFSET,
     REGISTRY_HOOK_STATE_COUNT = REGISTRY_HOOK_REGISTRY_STATE_OFFSET + REGISTRY_STATE_COUNT,
 };
@@ -186,7 +189,8 @@ struct registry_hook_goal {
 struct registry_hook_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
     bool is_registry_hook;
-    uint8_t state;            /* State for which the hook programs are running or last ran. */
+    /* The enum registry_hook_state for which the hook programs are running or last ran. */
+    uint8_t state;
     int64_t state_changed_ns; /* Time of the change to `state`. */
     bool is_running;
     uint32_t run_count;

@@ -90,7 +90,7 @@ struct registry_params {
 
 /*
  * Collects the environment settings of `params` as the argument for
- * registry_environment_file_compose().
+ * registry_environment_file_load_and_merge().
  */
 #define REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params)                                                 \
     ((struct registry_environment_source){(params)->environment, (params)->environment_bytes,      \

@@ -19,7 +19,7 @@ static void drop_expired_restarts(struct registry_restart_history *history, int6
 }
 
 /*
- * Returns the delay after `previous_count` earlier restarts: 0 at first, then first_delay_ns,
+ * Returns the delay after `restart_count` earlier restarts: 0 at first, then initial_delay_ns,
  * doubling up to max_delay_ns.
  */
 static int64_t backoff_delay_ns(const struct registry_restart_policy *policy, size_t restart_count)

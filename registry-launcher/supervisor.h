@@ -19,7 +19,7 @@ void registry_supervisor_free(struct registry_supervisor *supervisor);
 
 /*
  * The desired state of several registries. If `is_partial` is set, registries that are not listed
- * stay unchanged. `is_first_goal` marks the first such list since reghad connected. An invalid
+ * stay unchanged. `is_first_since_connect` marks the first such list since reghad connected. An invalid
  * entry is logged and ignored.
  */
 struct registry_supervisor_goal_list {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goal_check - validates the desired-state messages (goals) from reghad and splits their string
+ * validation - validates the desired-state messages (goals) from reghad and splits their string
  * lists.
  *
  * Pure: no I/O, clock or global state. The messages come from another process and are untrusted.
@@ -51,7 +51,7 @@ bool registry_validation_is_container_engine(const char *program);
  */
 bool registry_validation_is_string_list(const char *list, size_t list_bytes, size_t max_count);
 
-/* Like registry_goal_check_is_string_list(), and every string must be an absolute path. */
+/* Like registry_validation_is_string_list(), and every string must be an absolute path. */
 bool registry_validation_is_path_list(const char *list, size_t list_bytes, size_t max_count);
 
 #endif

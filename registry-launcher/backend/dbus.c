@@ -33,7 +33,7 @@
 _Static_assert(sizeof(PERMISSION_TEST_UNIT_INSTANCE) > REGISTRY_NAME_BYTES,
                "a registry may have this name");
 
-/* Indices of registry_dbus_watch.slots. */
+/* Indices of registry_dbus_watch.bus_slots. */
 enum slot {
     BUS_SLOT_SIGNAL_MATCH,
     BUS_SLOT_START_STOP_CALL,
@@ -89,7 +89,7 @@ static void update_bus_io_and_timer(struct registry_dbus *bus, struct monotime n
         loop_timer_cancel(bus->loop, &bus->timer);
 }
 
-/* Schedules an immediate dispatch, which sends queued calls and updates the awaited events. */
+/* Makes the next loop iteration process the D-Bus connection, which sends the queued calls. */
 static void schedule_bus_processing(struct registry_dbus *bus)
 {
     set_timer(bus, (struct monotime){0});

@@ -72,8 +72,8 @@ classify_exit(const struct registry_exec_backend *exec,
         return result;
     result.cause = exit_info->was_signaled ? REGISTRY_EXIT_SIGNALLED : REGISTRY_EXIT_ON_ITS_OWN;
     /*
-     * Attribute a SIGKILL that the launcher did not send to the OOM killer if the OOM kill count
-     * has risen. The kernel increments the count before it sends the signal.
+     * If the launcher did not send the SIGKILL and the host's OOM kill count has risen, the OOM
+     * killer sent it. The kernel increments the count before it sends the signal.
      */
     if (exit_info->was_signaled && exit_info->status_or_signal == SIGKILL && !exec->sigkill_sent &&
         registry_cgroup_read_host_oom_kills() != exec->oom_kills_baseline)

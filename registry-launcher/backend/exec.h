@@ -30,8 +30,9 @@ struct registry_exec_backend {
     struct registry_program_exec_failure
         exec_failure; /* Why the exec failed; the process is about to exit. */
     /*
-     * The host's OOM kill count at the second-to-last sample, which predates any kill of this
-     * process. A higher count at exit indicates an OOM kill.
+     * The host's OOM kill count at the second-to-last periodic sample. The last sample is no safe
+     * baseline, because it may already include the kill of this process. A higher count at exit
+     * indicates an OOM kill.
      */
     uint64_t oom_kills_baseline;
     /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backend/process_pair - the two processes that a registry can have: the current one, and an old
- * one that is draining its connections.
+ * backend/process_tracker - tracks the two processes that a registry can have: the current one, and
+ * an old one that is draining its connections.
  *
  * During a zero-downtime restart the old process drains in its own cgroup while the new one starts.
  * There is never a third process; the state machine enforces a deadline on the draining one.
@@ -23,7 +23,7 @@ struct registry_process_tracker {
     const struct registry_backend_callbacks *draining_callbacks;
 };
 
-/* In `draining_events`, only on_exited() is used; it is called when the draining process exits. */
+/* In `draining_callbacks`, only on_exited() is used; it is called when the draining process exits. */
 void registry_process_tracker_init(struct registry_process_tracker *tracker, struct loop *loop,
                                    const struct registry_backend_callbacks *callbacks,
                                    const struct registry_backend_callbacks *draining_callbacks,

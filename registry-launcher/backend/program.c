@@ -116,7 +116,7 @@ static bool build_argv_without_bundle(const struct registry_params *params,
 
 /*
  * Builds the registry's command line and environment from the configuration bundle, or from
- * `start->params` if there is no bundle.
+ * `start_params->params` if there is no bundle.
  */
 static bool build_argv_and_environment(const struct registry_backend_start_params *start_params,
                                        struct registry_bundle_dir_command_line *program,

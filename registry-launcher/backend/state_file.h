@@ -61,7 +61,7 @@ int registry_state_file_read(const char *dir, const char *name,
 
 void registry_state_file_remove(const char *dir, const char *name);
 
-/* Lists the registries that have a state file, up to REGISTRY_STATE_FILES_MAX. */
+/* Lists the registries that have a state file, up to REGISTRY_INSTANCES_MAX. */
 size_t registry_state_file_list(const char *dir,
                                 char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES]);
 

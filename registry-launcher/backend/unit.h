@@ -63,8 +63,8 @@ void registry_unit_init(struct registry_unit *unit, struct loop *loop, const cha
                         const struct registry_backend_callbacks *callbacks, void *owner);
 
 /*
- * Starts the registry's systemd unit and reports the outcome through `unit->events`. Fails if `bus`
- * is NULL.
+ * Starts the registry's systemd unit and reports the outcome through `unit->callbacks`. Fails if
+ * `bus` is NULL.
  */
 int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, const char *name,
                         struct err *err);

@@ -68,8 +68,8 @@ struct registry_config_capture {
      */
     bool should_hash_binary;
     bool refresh_pending;     /* Another read of the files was requested while one was running. */
-    uint32_t last_request_id; /* Serial of the last registry_config_capture_request(). */
-    uint32_t completed_request_id; /* Serial of the last completed request. */
+    uint32_t last_request_id; /* ID of the last registry_config_capture_request(). */
+    uint32_t completed_request_id; /* ID of the last completed request to read the files. */
     /* Result of the latest read of the files, successful or not, without its file descriptor. */
     struct registry_config_capture_result last_result;
     /* Describes the configuration bundle from the last successful read. */
@@ -91,8 +91,8 @@ void registry_config_capture_init(struct registry_config_capture *capture,
 void registry_config_capture_refresh(struct registry_config_capture *capture, struct monotime now);
 
 /*
- * Reads the configuration files at reghad's request. `completed_serial` becomes `serial` when that
- * read has finished.
+ * Reads the configuration files at reghad's request. `completed_request_id` becomes `request_id`
+ * when that read has finished.
  */
 void registry_config_capture_request(struct registry_config_capture *capture, uint32_t request_id,
                                      struct monotime now);

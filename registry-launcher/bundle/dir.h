@@ -36,7 +36,7 @@ struct registry_bundle_dir_write_job {
 
 /*
  * Starts writing the bundle in a helper process. Pass the helper's reply to
- * registry_bundle_dir_parse_reply().
+ * registry_bundle_dir_parse_write_reply().
  */
 int registry_bundle_dir_start_write(struct registry_helper_process *helper,
                                     const struct registry_bundle_dir_write_job *job,

@@ -117,8 +117,8 @@ static struct probe_command *add_probe_command(struct registry_exec_probes *prob
     probe_command->probes = probes;
     probe_command->goal = *goal;
     /*
-     * Start with a number that differs from the requested one, so that the first attempt is not
-     * skipped as a repeat.
+     * Start with a sequence number that differs from the requested one. An equal number would mean
+     * that the attempt has already run.
      */
     probe_command->attempt_sequence = ~goal->attempt_id;
     registry_program_runner_init(&probe_command->runner, probes->context->loop, "probe-command",

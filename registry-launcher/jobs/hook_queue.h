@@ -33,8 +33,8 @@ struct registry_hook_queue {
 };
 
 /*
- * Initializes the queue. `current` is the last state change for which the previous launcher ran the
- * hooks, or zero.
+ * Initializes the queue. `completed_change` is the last state change for which the previous
+ * launcher process ran the hooks, or zero.
  */
 void registry_hook_queue_init(struct registry_hook_queue *queue,
                               struct registry_hook_state_change completed_change);

@@ -24,7 +24,10 @@
 
 struct hook {
     struct registry_hooks *hooks;
-    /* If false, the hook is removed after its programs have run for the state STOP. */
+    /*
+     * False once the hook has left the configuration. Its programs then run one last time, with the
+     * state STOP, and it is freed.
+     */
     bool is_configured;
     struct registry_hook_goal
         latest_goal; /* The newest state and program list received from reghad. */
@@ -327,9 +330,9 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
 }
 
 /*
- * Returns true if `goal` only repeats the current state, so that the hook must not run again. This
- * happens after a restart of reghad or regha-vrrp. The start of a new registry process is never
- * treated as a repeat.
+ * Returns true if the message `goal` only repeats the state for which the hook was already
+ * triggered. reghad sends such a repeat after it or regha-vrrp has restarted. The start of a new
+ * registry process is never treated as a repeat.
  */
 static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
 {

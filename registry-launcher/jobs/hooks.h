@@ -22,8 +22,8 @@ void registry_hooks_free(struct registry_hooks *hooks);
 
 /*
  * Runs the hook programs for the states that reghad reports in `goals`, which has one entry per
- * virtual router or registry. Unless `partial` is set, hooks that are not listed run once more with
- * the state STOP and are then removed.
+ * virtual router or registry. Unless `is_partial_update` is set, hooks that are not listed run once
+ * more with the state STOP and are then removed.
  */
 void registry_hooks_set_goals(struct registry_hooks *hooks,
                               const struct registry_hook_goal *const *goals, size_t count,

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * port/port - checks whether a registry's ports are free, and finds the owner of one that is not.
+ * port/checker - checks whether a registry's ports are free, and finds the process that occupies a
+ * busy port.
  *
  * The check uses bind(2), so it is exact within this network namespace. A helper process running as
- * the registry's user searches for the owner: sock_diag(7) gives the socket and its user, the
- * socket's cgroup gives the unit, and /proc gives the process if that user may see it.
+ * the registry's user searches for the port's owner: sock_diag(7) gives the socket and its user,
+ * the socket's cgroup gives the unit, and /proc gives the process if that user may see it.
  */
 #ifndef REGISTRY_LAUNCHER_PORT_CHECKER_H
 #define REGISTRY_LAUNCHER_PORT_CHECKER_H
@@ -59,7 +60,7 @@ bool registry_port_checker_is_address_busy(const struct registry_listen_address 
 /*
  * Returns what is known about the process that occupies the port, such as "port 5000 is taken by
  * docker-registry (pid 123, docker-registry.service)". Also starts a background search for details,
- * which calls on_owner_found().
+ * which calls on_port_owner_found().
  */
 const char *registry_port_checker_describe_port_owner(struct registry_port_checker *checker,
                                                       struct monotime now);

@@ -37,7 +37,7 @@ enum registry_allowlist_result {
 struct registry_allowlist_query {
     const char *
         name; /* A registry name, REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD. */
-    const char *program; /* NULL matches any program. */
+    const char *program; /* Path of the program to look up; NULL matches any program. */
 };
 
 /*

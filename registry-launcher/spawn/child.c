@@ -35,8 +35,8 @@ static void reset_oom_score(void)
     CLEANUP(cleanup_close)
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     /*
-     * Ignore a failed write: if this process may not write the file, the launcher could not lower
-     * the score in the first place.
+     * A failed write is harmless: if this file is not writable here, it was not writable for the
+     * launcher either, so the OOM score was never lowered.
      */
     if (fd >= 0)
         (void)!write(fd, "0", 1);

@@ -11,8 +11,9 @@
 #include "registry-launcher/spawn/child.h"
 
 /* Message types, sent as the first byte of the helper's message. */
-#define MESSAGE_KIND_REPLY   'A'
-#define MESSAGE_KIND_FAILURE 'F' /* An error message follows. */
+#define MESSAGE_KIND_REPLY 'A'
+/* The helper process failed; the rest of its message is the error text. */
+#define MESSAGE_KIND_FAILURE 'F'
 
 /* Descriptor number of the child's socket; all higher descriptors are closed. */
 #define CHILD_SOCKET_FD 3

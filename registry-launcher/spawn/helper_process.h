@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * spawn/helper - runs a job in a child process because it needs the registry's user or may block.
+ * spawn/helper_process - runs a job in a child process because the job needs the registry's user or
+ * may block.
  *
  * The child switches to that user, does the job and replies with one message and at most one file
  * descriptor. At the deadline the child is killed and the caller's on_done() callback receives a
@@ -46,7 +47,7 @@ struct registry_helper_process {
     struct loop_timer timeout_timer;
 };
 
-/* A job for the helper process. run() sends its result with registry_helper_send_reply(). */
+/* A job for the helper process. run() sends its result with registry_helper_process_send_reply(). */
 struct registry_helper_process_job {
     const char *user;
     void (*run)(const void *argument, int socket);

@@ -19,7 +19,7 @@ struct registry_process {
     pid_t pid; /* 0 if there is no process. */
     /*
      * Becomes readable when the process exits. If the kernel has no pidfds, this is a pipe instead;
-     * see process_watch_open().
+     * see process_open_exit_fd().
      */
     int pidfd;
     bool is_child; /* The launcher is the parent and must reap the process. */
@@ -39,8 +39,8 @@ struct registry_process_exit_status {
 #define REGISTRY_PROCESS_NONE ((struct registry_process){.pidfd = -1})
 
 /*
- * Forks a child that runs `work` and exits with its return value. Returns 0, or a negative errno if
- * the child could not be started.
+ * Forks a child that runs `child_main` and exits with its return value. Returns 0, or a negative
+ * errno if the child could not be started.
  */
 int registry_process_start(int (*child_main)(void *argument), void *argument,
                            struct registry_process *ret_process, struct err *err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * spawn/runner - runs a short-lived program: a hook, the command of an exec probe, or regha-gc.
+ * spawn/program_runner - runs a short-lived program: a hook, the command of an exec probe, or
+ * regha-gc.
  *
  * A runner runs one program at a time. Each exec probe has its own runner, and so do the hooks of
  * each virtual router or registry. The child switches to the user from the allowlist and has none
