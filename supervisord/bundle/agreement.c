@@ -209,7 +209,8 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
         saved_report->last_voted_version = (struct bundle_consensus_version){.generation = 0};
         saved_report->lacks_vote_record = true;
         randombytes_buf(&saved_report->vote_record_id, sizeof(saved_report->vote_record_id));
-        saved_report->vote_record_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
+        /* Set the top bit, because an ID of 0 means unknown. */
+        saved_report->vote_record_id |= UINT64_C(1) << 63;
     }
     if (strcmp(saved_report->last_voted_version.digest, saved_report->current_version.digest) != 0)
         agreement->voted_bundle =

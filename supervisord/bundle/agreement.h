@@ -2,8 +2,8 @@
 /*
  * agreement - this node's state in the majority vote on the configuration bundle of one registry.
  *
- * bundles.h describes the protocol. The functions here only change the state and set is_dirty.
- * bundles_evaluate() later decides what to do.
+ * replication.h describes the protocol. The functions here only change the state and set
+ * needs_evaluation. bundle_replication_evaluate() later decides what to do.
  */
 #ifndef SUPERVISORD_BUNDLE_AGREEMENT_H
 #define SUPERVISORD_BUNDLE_AGREEMENT_H
@@ -56,9 +56,10 @@ struct bundle_replication {
 
 struct agreement {
     struct bundle_replication
-        *replication; /* NULL until agreement_load_from_disk() has loaded the saved state. */
+        *replication; /* NULL until bundle_agreement_load_from_disk() has loaded the saved state. */
     struct world_registry *registry;
-    bool needs_evaluation; /* The state has changed since the last bundles_evaluate(). */
+    /* The voting state has changed since the last bundle_replication_evaluate(). */
+    bool needs_evaluation;
     struct bundle_step_state state;
     /*
      * Message for operators on why publishing or activating a configuration bundle is delayed; NULL
@@ -77,20 +78,22 @@ struct agreement {
      */
     struct blob *local_bundle, *voted_bundle, *current_bundle;
     /*
-     * The digest of the superseded local files is still to be recorded, because a new bundle became
-     * current before those files had been read.
+     * The cluster adopted a new bundle before this node had read its local configuration files.
+     * Once they are read, their digest must be recorded as outdated, so that they are not published
+     * automatically.
      */
     bool must_record_outdated_files_digest;
     /*
-     * ID of the request in which a peer proposed the bundle version state.offer. The peer is
-     * waiting for our vote.
+     * ID of the request in which a peer proposed a bundle (state.pending_offer). The peer is
+     * waiting for this node's vote.
      */
     uint64_t peer_proposal_request_id;
     /*
-     * The bundle version in the last peer proposal that was logged. Prevents duplicate log lines.
+     * The last bundle version proposed by a peer that was logged. A repeated proposal is not logged
+     * again.
      */
     struct bundle_consensus_version last_logged_proposal;
-    /* The vote or negative errno with which this node replied to logged_offer. */
+    /* This node's vote on the last logged proposal, or a negative errno. */
     int last_logged_vote;
     uid_t proposer_uid; /* User who requested our proposal. */
     char last_refusal_reason
@@ -129,8 +132,8 @@ struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, 
 void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle);
 
 /*
- * agreement_vote_for_bundle() records this node's vote for a bundle version; check the version with
- * bundle_step_check_offer() first. agreement_commit_bundle() makes a version the current one after
+ * bundle_agreement_vote_for_version() records this node's vote for a bundle version; check the version with
+ * bundle_step_check_offer() first. bundle_agreement_commit_version() makes a version the current one after
  * a majority has voted for it.
  */
 void bundle_agreement_vote_for_version(struct agreement *agreement,
@@ -142,7 +145,7 @@ void bundle_agreement_commit_version(struct agreement *agreement,
 
 /*
  * Resumes voting on configuration bundles after this node lost its saved votes. To avoid voting
- * twice on a generation, it votes only on generations above `vote_floor`.
+ * twice on a generation, it votes only on generations above `generation_floor`.
  */
 void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t generation_floor,
                                     struct monotime now);

@@ -20,7 +20,7 @@ size_t bundle_diff_write(const struct bundle *local_bundle, const struct bundle 
 
 /*
  * Writes a short summary: the name of the first differing item and the number of other differing
- * items. `config` is the path that is shown for the configuration file.
+ * items. `config_path` is the path that is shown for the configuration file.
  */
 void bundle_diff_summarize(const struct bundle *local_bundle, const struct bundle *current_bundle,
                            const char *config_path, char *summary, size_t size_bytes);

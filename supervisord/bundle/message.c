@@ -63,8 +63,8 @@ static bool is_valid_version(const struct bundle_consensus_version *version)
 }
 
 /*
- * Validates a peer's result of verifying a new bundle. Control characters in its `reason` are
- * rejected, because that text is shown to operators.
+ * Validates a peer's report on whether its registry works with a new bundle. Control characters in
+ * its `reason` are rejected, because that text is shown to operators.
  */
 static bool is_valid_config_trial(const struct bundle_config_trial *config_trial)
 {

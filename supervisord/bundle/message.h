@@ -6,9 +6,9 @@
  * There are three messages:
  * - A state message holds a node's votes and current bundle for each of its registries.
  * - A version message names the bundle to fetch, commit or offer. In an offer, the bundle follows.
- * - A verification message reports whether each registry works with its newest bundle. It follows a
- *   state message, but only if the request had a body: older releases send no body and cannot
- *   decode it.
+ * - A config trial message reports whether each registry has proved to work with its newest bundle.
+ *   It follows a state message, but only if the request had a body: older releases send no body and
+ *   cannot decode it.
  *
  * Later releases may append fields, as described in base/ipc/wire.h.
  */
@@ -29,7 +29,10 @@ struct bundle_state_message_entry {
     char name[BUNDLE_MESSAGE_REGISTRY_NAME_BYTES];
     /* The sender's votes and current bundle for this registry. */
     struct bundle_consensus_node_report report;
-    /* ID of the requesting node's on-disk vote record, as last seen by the sender; 0 if unknown. */
+    /*
+     * The requesting node's vote_record_id as the replying node last saw it; 0 if unknown. This
+     * random ID changes when a node loses the votes that it saved on disk.
+     */
     uint64_t requester_vote_record_id;
 };
 
@@ -45,7 +48,10 @@ int bundle_message_encode_state(const struct bundle_state_message *state,
 int bundle_message_encode_config_trials(const struct bundle_state_message *state,
                                         uint8_t bytes[BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX]);
 
-/* Decodes a node's votes and current bundles, and the verification results if they follow. */
+/*
+ * Decodes a node's votes and current bundles. If a further message reports whether its registries
+ * work with their newest bundles, that is decoded too.
+ */
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
                                 struct bundle_state_message *ret_state);
 

@@ -98,8 +98,9 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
         return -ENOENT;
     memcpy(version.digest, blob->digest, sizeof(version.digest));
     /*
-     * Publishing the current bundle again is normally refused. It is allowed while that bundle is
-     * still being verified: the operator thereby accepts it and prevents an automatic rollback.
+     * Publishing the current bundle again is normally refused. It is allowed while the registry has
+     * not yet proved to work with that bundle: the operator thereby accepts the bundle and prevents
+     * an automatic rollback.
      */
     const bool is_already_current =
         strcmp(version.digest, current_version.digest) == 0 &&

@@ -12,8 +12,8 @@
 
 /*
  * Starts publishing the bundle of an earlier `generation`, or this node's local files if
- * `generation` is 0. The outcome appears in registry->bundle.attempt. Returns -EALREADY if the
- * bundle is already current.
+ * `generation` is 0. The outcome appears in registry->bundle.publish_attempt. Returns -EALREADY if
+ * the bundle is already current.
  */
 int bundle_publish_begin(struct world_registry *registry, uint64_t generation, uid_t uid,
                          struct err *err);

@@ -21,7 +21,8 @@
 /*
  * Sends requests about configuration bundles to the other nodes and handles their replies.
  *
- * Each request has a deadline. A reply only updates the registry's voting state and sets is_dirty.
+ * Each request has a deadline. A reply only updates the registry's voting state and marks it for
+ * evaluation.
  */
 
 #define REPLY_TIMEOUT_NS (2 * NS_PER_S)
@@ -522,9 +523,9 @@ static bool read_settings_from_active_bundle(const struct agreement *agreement,
 }
 
 /*
- * Whether the bundle that the registry should run with, or its is_ready or is_confirmed flag, has
- * changed since registry->bundle was last updated. Also logs when the bundle gains or loses its
- * confirmation by a majority.
+ * Whether the configuration bundle that the registry should run with has changed since the last
+ * evaluation, or has become known, or has gained or lost its confirmation by a majority. A change
+ * of the confirmation is also logged.
  */
 static bool has_active_bundle_changed(const struct agreement *agreement, struct monotime now)
 {

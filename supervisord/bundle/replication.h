@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundles - replicates each registry's configuration by majority agreement among the nodes.
+ * replication - replicates each registry's configuration by majority agreement among the nodes.
  *
  * A bundle is everything that determines a registry's behavior: its configuration, the files
  * referenced there, its arguments and its environment (base/bundle.h). The bundles of a registry
@@ -12,29 +12,30 @@
  * replies, and a majority of votes makes the generation current. All registries then start with
  * that bundle, or are restarted once, regardless of their node's local files. A failover therefore
  * never changes what clients see, and a file edited on only one node does no harm. If the registry
- * does not serve with a new bundle, the previous bundle is published again (policy/bundle_trial).
+ * does not work with a new bundle, the previous bundle is published again (policy/bundle_trial).
  * Without a cluster key, a disk or other nodes, registries still run, with the last known bundle or
  * their local files.
  *
  * `struct agreement` holds this node's state for one registry and is owned by struct
- * world_registry. `struct bundles` holds the state common to all registries and is owned by core/.
+ * world_registry. `struct bundle_replication` holds the state common to all registries and is owned
+ * by core/.
  *
- *     bundles    runs the consensus steps, sends requests      called by core
- *     publish    operator commands                             called by commands
- *     show       fills struct world_bundle                     read by console
- *     rollback   detects a failing bundle and rolls it back
- *     server     handles requests from other nodes
- *     agreement  the state, and saving and loading it
+ *     replication  runs the consensus steps, sends requests    called by core
+ *     publish      operator commands                           called by commands
+ *     status       fills struct world_bundle                   read by console
+ *     rollback     detects a failing bundle and rolls it back
+ *     server       handles requests from other nodes
+ *     agreement    the state, and saving and loading it
  *     store (files), message (wire format), blob (content)
  *
  * Each module calls only those below it. File changes, saves, replies, offers and commands update
- * an agreement and set is_dirty. At the end of the event loop iteration, bundles_evaluate()
- * executes the steps from policy/bundle_step for each dirty agreement. No code therefore acts on
- * state that a nested call has changed.
+ * an agreement and set needs_evaluation. At the end of the event loop iteration,
+ * bundle_replication_evaluate() executes the steps from policy/bundle_step for each such agreement.
+ * No code therefore acts on state that a nested call has changed.
  *
- * A timer polls the other nodes for their reports and marks all agreements dirty. It runs every 3 s
- * while all nodes agree, every second during a change, and more often while no majority is
- * reachable.
+ * A timer polls the other nodes for their reports and marks all agreements for evaluation. It runs
+ * every 3 s while all nodes agree, every second during a change, and more often while no majority
+ * is reachable.
  */
 #ifndef SUPERVISORD_BUNDLE_REPLICATION_H
 #define SUPERVISORD_BUNDLE_REPLICATION_H

@@ -17,7 +17,7 @@ void bundle_rollback_begin(struct agreement *agreement,
 
 /*
  * Logs a message if the registry has just proved to work with a newly published configuration
- * bundle. `previous_verification` is the state of that check before this evaluation.
+ * bundle. `previous_config_trial` is the state of that check before the current evaluation.
  */
 void bundle_rollback_log_config_trial_passed(
     const struct agreement *agreement, const struct bundle_config_trial *previous_config_trial,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * show - collects the replication status of a registry's configuration (struct world_bundle) for
+ * status - collects the replication status of a registry's configuration (struct world_bundle) for
  * `show` commands and metrics.
  */
 #ifndef SUPERVISORD_BUNDLE_STATUS_H
