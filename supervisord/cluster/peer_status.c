@@ -121,7 +121,7 @@ static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
     return address_from_bytes(family, tlv->read_buffer + tlv->used_bytes - length_bytes);
 }
 
-/* Encoding and decoding of the items. */
+/* Encoding and decoding the tag-length-value items of a peer status. */
 
 /*
  * Magic bytes at the start of a peer status. Change them if older readers would misinterpret a new
@@ -169,8 +169,8 @@ enum tag {
      */
     TLV_LB_PORT_STATUS = 11,
     /*
-     * Why image pulls fail: hash of the name of a probe listed earlier (4 bytes), enum
-     * probe_pull_error (1).
+     * Why image pulls fail on the node. Fields: hash of the name of the probe that detected it (4
+     * bytes), enum probe_pull_error (1). That probe's TLV_PROBE_RESULT comes earlier in the status.
      */
     TLV_IMAGE_PULL_ERROR = 12,
     /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
@@ -212,7 +212,7 @@ static void tlv_get_digest(struct tlv *tlv, char digest[PEER_STATUS_DIGEST_PREFI
         memset(digest, 0, PEER_STATUS_DIGEST_PREFIX_BYTES);
 }
 
-/* Encoding. */
+/* Encoding a peer status. */
 
 struct writer {
     uint8_t *bytes;

@@ -87,7 +87,8 @@ struct peer_status_lb_port {
     uint64_t connection_count, sent_bytes, received_bytes;
     uint32_t id;
     /*
-     * Number of client connections that the node has reset because no node had a socket for them.
+     * Number of load-balanced client connections that this node has reset because no node had a
+     * socket for them.
      */
     uint32_t orphaned_connection_reset_count;
     struct address address; /* The node's own address on the virtual router's link. */
@@ -102,8 +103,8 @@ struct peer_status_lb_port {
 
 struct peer_status {
     /*
-     * Sequence number that changes with each update of the status. The receiver counts the *_age_ns
-     * fields from the time at which it first saw this number.
+     * Sequence number that changes with each update of the status. The *_age_ns fields are relative
+     * to the moment at which the receiver first saw this number.
      */
     uint32_t sequence_number;
     char version[PEER_STATUS_VERSION_TEXT_BYTES];
@@ -114,7 +115,7 @@ struct peer_status {
     bool lb_ports_not_ready;
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
-    /* Number of entries in `advert_sources`; 0 if they were not reported or do not all fit. */
+    /* Number of entries in `advert_source_addresses`; 0 if they were not reported or do not all fit. */
     size_t advert_source_count;
     struct address advert_source_addresses
         [PEER_STATUS_ADVERT_SOURCES_MAX]; /* All source addresses of the node's adverts. */

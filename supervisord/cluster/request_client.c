@@ -86,7 +86,7 @@ static void complete_with_reply(struct pending_request *pending, struct monotime
     request_crypto_wipe_and_free(body, reply.body_bytes);
 }
 
-/* Connecting. */
+/* Connecting to the other node. */
 
 static int open_socket(const struct pending_request *pending)
 {

@@ -38,7 +38,11 @@ request_crypto_derive_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]
 
     (void)crypto_kdf_derive_from_key(subkey.bytes, sizeof(subkey.bytes), REQUEST_SUBKEY_ID,
                                      KDF_CONTEXT,
-                                     cluster_key); /* Fails only for invalid lengths. */
+                                     /*
+                                      * The result is ignored, because the key derivation fails only
+                                      * for invalid lengths.
+                                      */
+                                     cluster_key);
     return subkey;
 }
 
@@ -52,7 +56,8 @@ struct request_crypto_keypair request_crypto_keypair(void)
     struct request_crypto_keypair keypair;
 
     randombytes_buf(keypair.secret_key, sizeof(keypair.secret_key));
-    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret_key); /* Cannot fail. */
+    /* Computing the public key cannot fail. */
+    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret_key);
     return keypair;
 }
 
@@ -116,7 +121,7 @@ void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t seque
     encode_nonce(sequence, nonce);
     (void)crypto_aead_chacha20poly1305_ietf_encrypt(ciphertext, NULL, plaintext, plaintext_bytes,
                                                     NULL, 0, NULL, nonce,
-                                                    key->bytes); /* Cannot fail. */
+                                                    key->bytes); /* The encryption cannot fail. */
 }
 
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,

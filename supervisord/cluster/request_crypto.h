@@ -65,7 +65,7 @@ request_crypto_session(const struct request_crypto_key *subkey,
                        const struct request_crypto_handshake *endpoints);
 
 /*
- * Encrypts one record into `ciphertext`, which needs REQUEST_CRYPTO_TAG_BYTES of extra space.
+ * Encrypts one record into `ciphertext`, which needs REQUEST_CRYPTO_AUTH_TAG_BYTES of extra space.
  * `sequence` is the nonce and must never be reused with the same key.
  */
 void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t sequence,

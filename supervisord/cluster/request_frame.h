@@ -76,7 +76,10 @@ request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
 
 void request_frame_encode_header(const struct request_frame_header *header,
                                  uint8_t bytes[REQUEST_FRAME_HEADER_BYTES]);
-/* Returns REQUEST_FRAME_BAD_LENGTH if the body is longer than `body_max`. */
+/*
+ * Parses a message header. Returns REQUEST_FRAME_BAD_LENGTH if the body is longer than
+ * `max_body_bytes`.
+ */
 enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
                                                           size_t max_body_bytes,
                                                           struct request_frame_header *ret_header);

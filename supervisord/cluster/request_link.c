@@ -78,7 +78,7 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
     link->output.has_message_to_send = true;
 }
 
-/* Sending encrypted records. */
+/* Encryption and sending of the outgoing message. */
 
 static const struct request_crypto_key *get_send_key(const struct request_link *link)
 {

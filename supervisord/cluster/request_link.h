@@ -25,7 +25,7 @@ struct request_link_keys {
 enum request_link_event {
     /*
      * No progress is possible until the socket has one of the events from
-     * request_link_poll_events().
+     * request_link_get_poll_events().
      */
     REQUEST_LINK_WOULD_BLOCK,
     /*

@@ -130,7 +130,10 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
     if (body_copy)
         memcpy(body_copy, body, body_bytes);
     entry->is_answered = true;
-    /* Age the entry from its reply, so that a slow request is not the first to be evicted. */
+    /*
+     * Restart the entry's age when the reply is stored. The oldest entry is evicted first, so the
+     * reply to a slow request would otherwise be evicted too early.
+     */
     entry->updated_at = now;
     entry->result = result;
     entry->reply_body = body_copy;
@@ -164,7 +167,7 @@ static struct loop *get_event_loop(const struct request_server *server)
     return server->context->loop;
 }
 
-/* Connection handling. */
+/* Closing incoming connections, and counting the rejected ones. */
 
 static void connection_free(struct request_connection *connection)
 {
@@ -215,7 +218,7 @@ static void drop_connection(struct request_connection *connection,
     connection_free(connection);
 }
 
-/* Sending replies. */
+/* Sending replies to other nodes' requests. */
 
 /* Starts sending the reply. Returns whether the connection is still open. */
 static bool send_reply(struct request_connection *connection, int32_t result, const uint8_t *body,
@@ -269,7 +272,7 @@ void request_server_send_reply(struct request_server *server, uint64_t call_id, 
         (void)send_reply(connection, result, body, body_bytes);
 }
 
-/* Handling requests. */
+/* Passing received requests to their handler or answering them from the cache. */
 
 /*
  * Makes this connection the one that gets the reply to request `call_id`, and closes the client's
@@ -428,7 +431,7 @@ static void handle_connection_timeout(struct loop_timer *timer, struct monotime 
     drop_connection(timer->owner, REQUEST_FRAME_TIMED_OUT);
 }
 
-/* Accepting connections. */
+/* The listening socket, and accepting connections from other nodes. */
 
 /*
  * Returns whether there is a slot for a new connection from `source`. If the limit is reached, the

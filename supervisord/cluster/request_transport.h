@@ -55,7 +55,7 @@ void request_transport_set_handshake_timeout(struct request_transport *transport
 const struct request_counters *
 request_transport_get_counters(const struct request_transport *transport);
 
-/* Returns the outcome's name for metrics, for example "repeated". */
+/* Returns the name of a request outcome as used in metrics, for example "done" or "failed". */
 const char *request_transport_outcome_name(enum request_outcome outcome);
 
 /* Returns the type's name for the journal and metrics, for example "bundle-offer". */

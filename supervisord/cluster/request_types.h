@@ -53,7 +53,7 @@ typedef void request_handler_fn(void *owner, const struct incoming_request *call
 
 /*
  * Outcome of an outgoing request. A `result` of 0 or more comes from the other node (an enum
- * world_result for a command). A negative `result` explains why there is no reply:
+ * world_command_result for a command). A negative `result` explains why there is no reply:
  * - -ETIMEDOUT, -ECONNREFUSED, -EHOSTUNREACH, -EOPNOTSUPP
  * - -EPROTO: closed without a reply; the peer does not list this node, or has another cluster key
  * - -EPROTONOSUPPORT: the peer uses another major version
