@@ -8,8 +8,8 @@
 
 #define CONFIG_PUBLISH_TIMEOUT_NS (20 * NS_PER_S)
 /*
- * Timeout for rereading a registry's configuration files. regha-launcher allows 2 s per read, and
- * first waits for a read in progress.
+ * Timeout for regha-launcher to reread a registry's configuration files. One read may take up to 2
+ * s, and it may have to wait for an earlier read to finish.
  */
 #define CONFIG_FILE_READ_TIMEOUT_NS (10 * NS_PER_S)
 
@@ -40,7 +40,7 @@ static int request_config_file_read(struct command_call *call, command_handler *
 
 /*
  * Returns the command's registry if regha-launcher has finished rereading its configuration files.
- * Otherwise returns NULL and sets `ret_result` to COMMAND_PENDING or an error result.
+ * Otherwise returns NULL and sets `ret_result` to COMMAND_RESULT_PENDING or an error result.
  */
 static struct world_registry *get_registry_if_config_read_done(struct command_call *call,
                                                                int *ret_result)

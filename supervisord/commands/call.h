@@ -48,7 +48,7 @@ struct command_context {
 struct command_call;
 struct forwarded_command;
 
-/* Returns an enum world_result, COMMAND_PENDING or COMMAND_NO_REPLY. */
+/* Returns an enum world_command_result, COMMAND_RESULT_PENDING or COMMAND_RESULT_NO_REPLY. */
 typedef int command_handler(struct command_call *call);
 
 /* Which node executes the command. */
@@ -76,8 +76,8 @@ struct command_definition {
     bool is_mutating;
     enum command_target_node target_node;
     /*
-     * The command's handler. NULL for a `show` command, which prints `topic` and accepts -j for
-     * JSON.
+     * The command's handler. NULL for a `show` command, which prints `show_topic` and accepts -j
+     * for JSON.
      */
     command_handler *handler;
     enum show_topic show_topic;
@@ -132,8 +132,9 @@ struct command_call {
 };
 
 /*
- * Marks the command as pending and returns COMMAND_PENDING, for the handler to return. The final
- * result comes from `poll_result`, or is WORLD_RESULT_TIMEOUT after `timeout_ns`.
+ * Marks the command as pending and returns COMMAND_RESULT_PENDING, which the command's handler must
+ * return. `poll_handler` is then called repeatedly until it returns the final result. After
+ * `timeout_ns` the command fails with WORLD_COMMAND_TIMEOUT.
  */
 __attribute__((format(printf, 4, 5))) int command_call_set_pending(struct command_call *call,
                                                                    command_handler *poll_handler,

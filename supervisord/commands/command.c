@@ -27,8 +27,8 @@ static size_t match_command_name(const char *command_name, const struct parsed_c
         const size_t input_length = count < command->count ? strlen(command->args[count]) : 0;
 
         /*
-         * Two-letter words cannot be abbreviated, so "show g" matches only "show guard" and not
-         * "show gc".
+         * A command word of up to two letters must be typed in full. For example, "show g" is not
+         * accepted for "show gc".
          */
         if (input_length == 0 || input_length > length ||
             ((require_full_words || length <= 2) && input_length < length) ||
@@ -159,7 +159,7 @@ static const struct command_definition *find_command_by_abbreviation(struct comm
     return NULL;
 }
 
-/* Executing the command. */
+/* Checking permissions, running a command, and recording its result. */
 
 static void count_command_result(struct command_context *context, size_t command_index, int result)
 {

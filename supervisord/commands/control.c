@@ -220,7 +220,7 @@ get_client_permission_level(int fd, const struct control_socket_groups *groups, 
     return control_get_user_permission_level(peer_credentials.uid, group_ids, count, groups);
 }
 
-/* Accepting and limiting sessions. */
+/* Accepting client connections and limiting their number. */
 
 /* Retry delay while accept() fails because no file descriptor is free. */
 #define ACCEPT_RETRY_DELAY_NS  (100 * NS_PER_MS)

@@ -42,8 +42,8 @@ control_get_user_permission_level(uid_t uid, const gid_t *groups, size_t count,
 
 #define CONTROL_CLIENTS_MAX 32
 /*
- * Number of connection slots that only root may use. As many further slots may be used only by root
- * and operators.
+ * The last this many connection slots are reserved for root. The same number of slots before them
+ * is reserved for root and operators.
  */
 #define CONTROL_RESERVED_CLIENT_SLOTS 4
 

@@ -49,7 +49,7 @@ int command_node_pause(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is neither a node nor a span; write a span as in 30m",
                                    call->arguments[0]);
-    /* If the end time overflows, the pause lasts until it is resumed. */
+    /* A duration so long that its end time overflows is treated as a pause without a time limit. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
         until_ns = OPERATOR_PAUSE_FOREVER;
@@ -90,7 +90,7 @@ int command_node_disable_probe(struct command_call *call)
                              "is not asked and counts for nothing until it is enabled");
 }
 
-/* The drain and maint commands. */
+/* The `drain` and `maint` (maintenance) commands, which move all virtual routers off this node. */
 
 static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
 {
@@ -261,8 +261,9 @@ int command_node_drain(struct command_call *call)
     if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_MODE_READY)
         return start_draining_node(call, OPERATOR_MODE_DRAINED, flags);
     /*
-     * "drain --once" runs before shutdown and lasts only until the next restart. It must not
-     * replace an existing drain or maintenance mode, so just wait for that one to complete.
+     * `drain --once` is run before shutdown, and its effect ends at the next restart. If an
+     * operator has already set drain or maintenance mode, keep that mode, and only wait until no
+     * virtual router is Active and no registry runs here.
      */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);

@@ -10,7 +10,7 @@ struct forwarded_command {
     struct command_call *call; /* NULL if the client's connection has closed. */
     char node_name[SETTINGS_NAME_BYTES];
     bool is_answered;
-    int result; /* An enum world_result, or a negative errno if there was no reply. */
+    int result; /* An enum world_command_result, or a negative errno if there was no reply. */
 };
 
 int command_remote_find_node(const struct world *world, const char *name)

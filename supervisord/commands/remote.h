@@ -19,8 +19,8 @@
 #define COMMAND_REMOTE_MAX_PENDING_COMMANDS 16 /* Maximum number of forwarded commands at a time. */
 
 /*
- * Forwards the command to the node with index `node`. Returns the result for the command handler to
- * return.
+ * Forwards the command to the node with index `node`. Returns COMMAND_RESULT_PENDING, or an error
+ * result if the request could not be sent.
  */
 int command_remote_forward(struct command_call *call, int node);
 

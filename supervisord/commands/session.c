@@ -131,7 +131,7 @@ static void queue_error_reply(struct session *session, const char *message)
     queue_reply(session, text, (size_t)bytes, WORLD_COMMAND_USAGE_ERROR);
 }
 
-/* Queues the command's reply. Does nothing for COMMAND_PENDING and COMMAND_NO_REPLY. */
+/* Queues the command's reply. Does nothing for COMMAND_RESULT_PENDING and COMMAND_RESULT_NO_REPLY. */
 static void queue_reply_if_command_done(struct session *session, int result)
 {
     if (result >= 0)
@@ -182,8 +182,8 @@ static void throttle_session(struct session *session, struct monotime started_at
 }
 
 /*
- * Returns when this session may run its next command. After each command, all sessions pause for as
- * long as it ran, so commands use at most half of reghad's time.
+ * Returns the earliest time at which this session may run its next command. After each command, all
+ * sessions pause for as long as that command took, so commands use at most half of reghad's time.
  */
 static struct monotime get_earliest_next_command_time(const struct session *session)
 {
@@ -281,7 +281,10 @@ static struct monotime compute_phase_deadline(const struct session *session, str
                                                           : timeouts->line_read_timeout_ns);
 }
 
-/* Registers the I/O events and the deadline of the next phase. */
+/*
+ * Determines what the session waits for next (input, output, a pending command or the rate limit),
+ * and sets its I/O events and timer accordingly.
+ */
 static void update_session_phase(struct session *session, struct monotime now)
 {
     static const unsigned events[] = {

@@ -49,7 +49,9 @@ struct session_params {
 /* Returns NULL if out of memory. */
 struct session *session_new(struct loop *loop, const struct session_params *params,
                             struct monotime now);
-/* Closes the connection and frees the session, without sending a reply or calling on_end(). */
+/*
+ * Closes the connection and frees the session, without sending a reply or calling on_session_end().
+ */
 void session_free(struct session *session);
 
 #endif

@@ -57,8 +57,9 @@ static int parse_switchover_options(struct command_call *call, struct switchover
 }
 
 /*
- * Finds a virtual router by name and returns the router that represents its sync group (the
- * leader), or NULL if there is no such router.
+ * Finds a virtual router by name. Virtual routers that fail over together form a sync group, and
+ * one of them, the group's leader, stores the group's state. Returns that leader, or NULL if the
+ * name is unknown.
  */
 static struct world_router *find_sync_group_leader(const struct world *world, const char *name)
 {
@@ -126,8 +127,9 @@ static const char *get_handover_blocked_reason(const struct command_call *call,
         world_candidate_takeover_blocker(world, router, node, is_forced, call->now);
 
     /*
-     * A switchover also rejects a node whose registry configuration differs. A drain does not,
-     * because the virtual router would then fail over to that node anyway, but unprepared.
+     * An unforced switchover also rejects a target whose registry configuration differs from this
+     * node's. A drain accepts such a target, because the drained node must give up the virtual
+     * router in any case, and a planned handover is better than a failover.
      */
     return !reason && !is_forced && world_candidate_config_differs(world, router, node)
                ? "its registry would run with another configuration"
@@ -288,7 +290,7 @@ int command_switch_force_failover(struct command_call *call)
 
 /*
  * Returns true if `node` has taken over: it is seen as Active and reports all registries of the
- * sync group as ready. A forced handover needs only the first.
+ * sync group as ready. After a forced handover, being seen as Active is enough.
  */
 static bool is_takeover_confirmed(const struct world *world, const struct world_router *router,
                                   const struct world_node *node)
