@@ -15,7 +15,7 @@
 
 /*
  * Validates the configuration file at `path` and returns the exit status. Errors and warnings go to
- * `err`. Normally `out` receives a summary with the ports to open. With `should_dump`, `out`
+ * `err`. Normally `out` receives a summary with the ports to open. With `should_dump_config`, `out`
  * receives the effective configuration and the summary goes to `err`.
  */
 int configtest_run(const char *path, bool should_dump_config, FILE *out, FILE *err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * drain_order - checks the systemd ordering that makes regha-drain.service finish before the local
- * MinIO stops at shutdown.
+ * shutdown_order - checks the systemd ordering that makes regha-drain.service finish before the
+ * local MinIO stops at shutdown.
  *
  * regha-drain.service has After=minio.service. A MinIO with another unit name, or in a container,
  * is stopped in parallel unless a drop-in adds its unit to After=. The registry would then lose its
