@@ -50,8 +50,8 @@ static void add_address_labels_without_prefix(const struct field_context *ctx,
 }
 
 /*
- * True for a virtual router's first address. Metrics that describe the whole router are exported
- * only with that address, so that they appear once.
+ * True if the current address is the first one of its virtual router. The table has one row per
+ * address, so per-router metrics use this condition to be exported only once.
  */
 FIELD_DEFINE_NUMBER_GETTER(is_first_address_of_router, world_router,
                            ctx->index == 0 && object->has_address_status)

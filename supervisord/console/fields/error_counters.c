@@ -82,9 +82,9 @@ static const struct error_counter_group {
                                 get_registry_exit_cause_name, REGISTRY_EXIT_KILLED_BY_LAUNCHER,
                                 REGISTRY_EXIT_CAUSE_COUNT)}}},
     /*
-     * Two drop reasons are skipped, VRRP_HEARTBEAT_WRONG_RECEIVER and
-     * VRRP_HEARTBEAT_UNVERIFIED_SENDER. They are not errors: they occur after every restart, until
-     * both nodes have learned that the restart happened.
+     * Two ranges of drop reasons are listed, to leave out VRRP_HEARTBEAT_WRONG_RECEIVER and
+     * VRRP_HEARTBEAT_UNVERIFIED_SENDER. Such drops are normal for a short time after either node
+     * restarts, so they are not errors.
      */
     {"node", &node_field_table,
      .counters = {{"frames rejected",

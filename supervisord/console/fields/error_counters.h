@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * fields/errors - collects the error counters for `show errors`, and the snapshot of them that
- * `clear counters` saves.
+ * fields/error_counters - collects the error counters for `show errors`, and the snapshot of them
+ * that `clear counters` saves.
  */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_ERROR_COUNTERS_H
 #define SUPERVISORD_CONSOLE_FIELDS_ERROR_COUNTERS_H

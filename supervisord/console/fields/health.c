@@ -30,7 +30,7 @@ static const struct field health_issue_fields[] = {
 
 /*
  * Table of health issues for JSON and the status page. The text form of `show health` uses
- * health_write() instead.
+ * health_write_issues() instead.
  */
 const struct field_table health_issue_field_table = {
     .title = "Troubles",

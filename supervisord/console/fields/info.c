@@ -131,7 +131,7 @@ static void write_request_samples_for_direction(
 static void write_request_counter_samples(const struct metric *metric, struct metric_labels *labels,
                                           const struct field_context *ctx)
 {
-    (void)labels; /* Unused, because write_request_direction_samples() builds its own labels. */
+    (void)labels; /* Unused, because write_request_samples_for_direction() builds its own labels. */
     write_request_samples_for_direction(metric, "asked",
                                         ctx->world->request_counters->outgoing_counts);
     write_request_samples_for_direction(metric, "served",

@@ -133,9 +133,10 @@ FIELD_DEFINE_NUMBER_GETTER(did_last_storage_write_succeed, probe_state,
                            convert_access_result_to_field_value(object->write_access))
 
 /*
- * Returns whether the storage is readable (or writable, for the other caller), or FIELD_NO_VALUE if
- * the probe does not test that. S3 and file probes test the access directly and supply
- * `direct_result`. A MinIO probe counts only if it queries the health endpoint `check`.
+ * Returns 1 if the probe shows that one kind of storage access (reading or writing) works, 0 if it
+ * fails, and FIELD_NO_VALUE if the probe does not test it. For S3 and file probes the answer is
+ * `last_access_result`. For a MinIO probe it is the probe's health, provided that the probe queries
+ * the health endpoint `check`.
  */
 static int64_t get_storage_access_result(const struct field_context *ctx,
                                          enum probe_minio_check check, int64_t last_access_result)

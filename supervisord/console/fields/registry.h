@@ -13,9 +13,10 @@ void fields_registry_add_metric_label(const struct field_context *ctx,
 #define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_MEMBER_NONZERO(world_registry, has_launcher_status)
 
 /*
- * Writes the state of the registry's replicated configuration: "awaited" (not available yet), "own
- * files" (none published, so the local files apply), or "confirmed" or "unconfirmed" by a majority
- * of the nodes.
+ * Writes the state of the registry's configuration, which is replicated between the nodes:
+ * - "awaited": this node does not have the configuration yet;
+ * - "own files": no configuration was published, so the local files apply;
+ * - "confirmed" or "unconfirmed": whether a majority of the nodes confirms the configuration.
  */
 void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *out);
 

@@ -104,8 +104,8 @@ static void write_state_transition_samples(const struct metric *metric,
 }
 
 /*
- * Returns the last planned handover of the virtual router from this node, or NULL. A sync group
- * stores its handover in one of its routers, the leader.
+ * Returns the last planned handover of the virtual router from this node, or NULL. The routers of a
+ * sync group are handed over together, so the handover is stored only in the router `group_leader`.
  */
 FIELD_DEFINE_STRUCT_GETTER(get_last_handover, world_router,
                            object->group_leader->handover.phase == HANDOVER_NONE

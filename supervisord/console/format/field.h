@@ -8,8 +8,8 @@
  * help sentence. Three renderers read the rows: field_table_write() produces text, JSON and HTML,
  * metrics.c produces Prometheus samples, and manual/main.c produces the lists in regha-metrics(7).
  *
- * A renderer starts an iterator and calls the table's for_each_object(), which calls field_visit()
- * for every object. That calls back into the renderer, which gets the values with field_read(). The
+ * A renderer starts an iterator and calls the table's for_each_object(), which calls field_visit_object()
+ * for every object. That calls back into the renderer, which gets the values with field_read_value(). The
  * objects are never modified, and nothing is kept between iterations.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_FIELD_H
@@ -40,7 +40,11 @@ struct field_context {
     /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
     uint64_t open_fd_count, max_open_fds;
     const void *object; /* The current object; its type depends on the table. */
-    size_t index;       /* Selects an element of the object, such as one of its addresses. */
+    /*
+     * Index of the current element if the table has several rows per object, such as one per
+     * address.
+     */
+    size_t index;
 };
 
 enum field_kind {
@@ -48,7 +52,7 @@ enum field_kind {
     FIELD_KIND_OPTIONAL_STRING, /* String; empty means no value. */
     FIELD_KIND_DIGEST,  /* Hash in hex, shortened in text and HTML output; empty means no value. */
     FIELD_KIND_ADDRESS, /* IP address without its prefix length. */
-    /* Enum value, shown as the string that the field's enum_name() callback returns. */
+    /* Enum value, shown as the string that the field's get_enum_name() callback returns. */
     FIELD_KIND_ENUM,
     FIELD_KIND_LIST, /* Space-separated list. */
     /* Array with one counter per enum value; only nonzero counters are shown. */
@@ -62,8 +66,8 @@ enum field_kind {
 
     FIELD_KIND_FLAG,
     /*
-     * Enum value, or "unknown" if there is none. Its metric has one Prometheus series per possible
-     * state.
+     * Enum value that represents a state; shown as "unknown" if the field has no value. Its metric
+     * has one Prometheus series per possible state, with the value 1 for the current state.
      */
     FIELD_KIND_STATE,
 
@@ -99,8 +103,9 @@ struct field_metric {
     enum metric_type type;
     const char *name; /* NULL if the field is not exported as a metric. */
     /*
-     * Names of the Prometheus labels in addition to those of the table, such as "device, mac". The
-     * value of the last label is the field's state name, counter name or text.
+     * Names of the metric's Prometheus labels in addition to those of the table, such as "device,
+     * mac". If the field's value is a string or an enum name, it is exported as the last of these
+     * labels.
      */
     const char *label_names;
     /* Condition for exporting the metric. If set, it is used instead of the field's `valid_if`. */
@@ -109,7 +114,7 @@ struct field_metric {
     void (*add_labels)(const struct field_context *ctx, struct metric_labels *labels);
     /*
      * Optional callbacks for custom metric output. write_samples() writes the samples of one
-     * object; write_extra_samples() writes samples that belong to no object.
+     * object; write_global_samples() writes samples that belong to no object.
      */
     void (*write_samples)(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx);
@@ -136,7 +141,7 @@ struct field {
     /* Optional: writes a string or list value, instead of reading the member at `location`. */
     void (*write_text)(const struct field_context *ctx, FILE *out);
     const char *(*get_enum_name)(int value);
-    /* Range of the enum values that enum_name() accepts; `enum_end` is exclusive. */
+    /* Range of the enum values that get_enum_name() accepts; `enum_end` is exclusive. */
     int enum_first, enum_end;
     int percentile;
     /* Text shown for the timestamp INT64_MAX, which means forever. */
@@ -173,17 +178,17 @@ struct field_table {
     bool is_keepalived_compat;
 };
 
-/* Result of field_read(). */
+/* Result of field_read_value(). */
 struct field_value {
     bool has_value;
     /* Numeric value. For elapsed times and percentiles it is a duration in nanoseconds. */
     int64_t number;
-    const char *text; /* For strings and lists; valid until the next field_read(). */
+    const char *text; /* For strings and lists; valid until the next field_read_value(). */
 };
 
 /*
  * Starts an iteration over a table's objects. Returns 0 or -ENOMEM. `ctx->object` is ignored,
- * because field_visit() sets it for each object.
+ * because field_visit_object() sets it for each object.
  */
 int field_iterator_start(struct field_iterator *iterator, const struct field_context *ctx);
 /* Ends the iteration. Returns -ENOMEM if any string could not be built during it, otherwise 0. */
@@ -196,7 +201,7 @@ void field_visit_object(struct field_iterator *iterator, const void *object, siz
 
 /*
  * Returns true if the field has a value for the current object. That requires that `condition` is
- * met and that get_container(), if set, does not return NULL.
+ * met and that the field's get_containing_struct(), if set, does not return NULL.
  */
 bool field_has_value(const struct field_context *ctx, const struct field *field,
                      const struct field_condition *condition);
@@ -225,9 +230,9 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
 /*
  * Macros for writing the rows of a field table.
  *
- *     {"priority", "PRIORITY", FIELD_MEMBER(NUMBER, world_router, status.priority),
- *      .valid_if = FIELD_IF_SET(world_router, has_vrrp_status),
- *      FIELD_GAUGE("regha_vrrp_priority"),
+ *     {"priority", "PRIORITY", FIELD_FROM_MEMBER(NUMBER, world_router, status.priority),
+ *      .valid_if = FIELD_IF_MEMBER_NONZERO(world_router, has_vrrp_status),
+ *      FIELD_GAUGE_METRIC("regha_vrrp_priority"),
  *      .help = "Priority that the virtual router advertises."},
  *
  * This row describes a number in each virtual router that is valid once `has_vrrp_status` is true. It
@@ -310,7 +315,7 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
 
 /*
  * Defines the function `wrapper_name`, which takes an int and calls the enum-to-string `function`.
- * Use it as a field's enum_name() callback.
+ * Use it as a field's get_enum_name() callback.
  */
 #define FIELD_DEFINE_ENUM_NAME_FN(wrapper_name, function, type)                                    \
     static const char *wrapper_name(int value)                                                     \

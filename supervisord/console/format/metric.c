@@ -83,8 +83,9 @@ void metric_add_label(struct metric_labels *labels, const char *name, const char
 }
 
 /*
- * Lines are assembled from pieces because fprintf() is three times slower, and a thousand probes
- * produce 30,000 lines. The stream is not shared, so it needs no locking.
+ * Output lines are written piece by piece instead of with fprintf(), which is three times slower.
+ * Speed matters because a thousand probes produce 30,000 lines. Only one thread uses the stream, so
+ * it needs no locking.
  */
 static void write_text(FILE *out, const char *text)
 {

@@ -9,8 +9,9 @@
 #include "supervisord/world/readiness.h"
 
 /* Time after startup during which unreachable peers are not reported. */
-#define PEER_STARTUP_GRACE_NS          (10 * NS_PER_S)
-#define CLOCK_SKEW_NOTICE_THRESHOLD_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
+#define PEER_STARTUP_GRACE_NS (10 * NS_PER_S)
+/* Clock skew between nodes is reported from this value on; less is harmless. */
+#define CLOCK_SKEW_NOTICE_THRESHOLD_NS (30 * NS_PER_S)
 /*
  * Clock skew that degrades the node's health. S3 rejects requests once the skew reaches 15 minutes.
  */
@@ -81,8 +82,8 @@ static void check_for_saved_regha_nft_tables(struct health_report *report)
 }
 
 /*
- * Reports a missing cluster key. This is more severe if there are registries, because the secret
- * that they have in common is computed from the key.
+ * Reports a missing cluster key. It degrades the node's health only if registries are configured,
+ * because the secret that the registries of all nodes must have in common is computed from the key.
  */
 static void check_for_missing_cluster_key(struct health_report *report)
 {

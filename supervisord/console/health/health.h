@@ -2,7 +2,7 @@
 /*
  * health/health - lists the health issues of this node.
  *
- * Each call of health_list_issues() inspects all of reghad's state: this node, its processes,
+ * Each call of health_for_each_issue() inspects all of reghad's state: this node, its processes,
  * virtual routers, registries and probes, the other nodes and the storage servers. An issue has a
  * message and a hint where to look next. The most severe issue determines the node's health. No
  * state is kept and no network request is made. `show health`, /health, the status page, the

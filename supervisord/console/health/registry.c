@@ -8,8 +8,8 @@
 #include "supervisord/world/vip_health.h"
 
 /*
- * For this long after startup, it is not reported that this host has no connections to a storage
- * server.
+ * Missing connections from this host to a storage server are not reported during this time after
+ * startup.
  */
 #define STORAGE_CONNECTION_STARTUP_GRACE_NS (60 * NS_PER_S)
 #define INCONCLUSIVE_PROBE_STARTUP_GRACE_S  30
@@ -83,7 +83,7 @@ static void check_probe_health(struct health_report *report, const struct probe_
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64];
 
     /*
-     * A probe of a registry's virtual address is reported by check_client_reachability() instead.
+     * A probe of a registry's virtual address is reported by check_vip_reachability() instead.
      */
     if (world_vip_health_find_probed_registry(report->world, probe->params.name))
         return;
@@ -285,8 +285,8 @@ static void check_registry_operator_override(struct health_report *report, const
 }
 
 /*
- * Reports that the registry did not work with a newly rolled out configuration. The issue remains
- * until the configuration files change or the registry works with that configuration.
+ * Reports that the registry did not work after a new configuration was published. The issue remains
+ * until the configuration files change or the registry works with the new configuration.
  */
 static void check_for_failed_config_trial(struct health_report *report,
                                           const struct world_registry *registry)

@@ -2,8 +2,8 @@
 /*
  * health/report - collects the health issues of one severity level.
  *
- * health_list_issues() makes one pass over all objects for each level, most severe first. The
- * checks call health_report_set_object() for each object and health_report_add() for each problem.
+ * health_for_each_issue() makes one pass over all objects for each level, most severe first. The
+ * checks call health_report_set_current_object() for each object and health_report_add_issue() for each problem.
  * Issues of other levels are ignored in that pass.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_REPORT_H
@@ -12,7 +12,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/world/world.h"
 
-/* Severity of a health issue. The values are also the return values of health_write(). */
+/* Severity of a health issue. The values are also the return values of health_write_issues(). */
 enum health_level {
     HEALTH_NOTICE, /* Informational; the node is still healthy. */
     /*
@@ -39,7 +39,8 @@ struct health_issue {
 struct health_report {
     const struct world *world;
     struct monotime now;
-    enum health_level level; /* Issues of other levels are ignored. */
+    /* The severity that this pass collects; issues of other severities are ignored. */
+    enum health_level level;
     void (*on_issue)(void *owner, const struct health_issue *issue);
     void *owner;
     const char *object_kind, *object_name; /* The object that subsequent issues refer to. */
@@ -58,8 +59,8 @@ health_report_add_issue(const struct health_report *report, enum health_level le
                         const char *hint, const char *format, ...);
 
 /*
- * Formats the time since `at_ns` as "for 3 m 12 s", or returns "since reghad started" if `at_ns` is
- * not set.
+ * Formats the time since `start_ns` as "for 3 m 12 s", or returns "since reghad started" if
+ * `start_ns` is not set.
  */
 const char *health_report_format_time_since(int64_t start_ns, struct monotime now,
                                             char text[DISPLAY_DURATION_TEXT_BYTES + 8]);

@@ -153,9 +153,9 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 }
 
 /*
- * Reports virtual addresses without self-fencing, which makes the kernel drop their traffic if this
- * node stops sending adverts. Fencing is briefly absent after a change of state, interface or
- * ruleset, so recent changes are ignored.
+ * Reports virtual addresses that lack self-fencing. Self-fencing makes the kernel drop an address's
+ * traffic if this node stops sending adverts. It is briefly absent after a change of state,
+ * interface or ruleset, so nothing is reported right after a change.
  */
 static void check_for_missing_self_fencing(struct health_report *report,
                                            const struct world_router *router)
@@ -180,8 +180,8 @@ static void check_for_missing_self_fencing(struct health_report *report,
  */
 static const struct {
     /*
-     * The counters of both reasons are added up. If there is only one reason, the second is
-     * VRRP_ACCEPTED, whose counter is always 0.
+     * The drop counters of these two reasons are reported as one sum. A row that needs only one
+     * reason uses VRRP_ACCEPTED as the second, because that counter is always 0.
      */
     enum vrrp_drop_reason drop_reason, second_drop_reason;
     /* `message` is the end of the sentence "N adverts for VRID N ...". */
@@ -201,9 +201,10 @@ static const struct {
 };
 
 /*
- * Reports that this Active router rejects adverts because of mismatched settings. Only an Active
- * router sends adverts, so this is a split brain. If the sender is keepalived, which sends no regha
- * heartbeats, there is no other sign of it.
+ * Reports that this Active router is rejecting another router's adverts because their settings
+ * differ. Only Active routers send adverts, so both routers are Active (split brain).
+ * check_split_brain() relies on regha's heartbeats, so it misses this case if the other router is
+ * keepalived.
  */
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)

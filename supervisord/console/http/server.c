@@ -73,7 +73,8 @@ struct http_server {
     struct loop *loop;
     const struct world *world;
     int64_t request_timeout_ns;
-    struct monotime now; /* Time of the current loop callback. */
+    /* Current time, saved before libmicrohttpd runs so that its callbacks can use it. */
+    struct monotime now;
     struct listener *listeners[LISTENER_COUNT];
 };
 
@@ -99,7 +100,10 @@ static struct MHD_Response *make_microhttpd_response(const struct http_page_resp
                "form-action 'none'; frame-ancestors 'none'");
     if (page_response->allowed_methods)
         add_header(response, "Allow", page_response->allowed_methods);
-    /* Close the connection after an error response. 503 is a normal result of a health check. */
+    /*
+     * Close the connection after an error response. Status 503 is exempt, because it is a normal
+     * result of a health check.
+     */
     if (page_response->status >= 400 && page_response->status != 503)
         add_header(response, "Connection", "close");
     return response;
@@ -228,7 +232,10 @@ static struct monotime shut_down_expired_connections(struct listener *listener, 
         if (client->fd < 0)
             continue;
         if (monotime_is_deadline_reached(client->deadline, now)) {
-            /* Libmicrohttpd then sees EOF and closes the socket. */
+            /*
+             * Only shut the socket down, because libmicrohttpd owns it. The library sees EOF and
+             * closes it.
+             */
             (void)shutdown(client->fd, SHUT_RDWR);
             client->deadline = MONOTIME_NEVER;
         }
