@@ -60,9 +60,9 @@ static bool allow_node_source_addresses(struct vrrp_params *params,
 void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_params *params)
 {
     /*
-     * With IPv6, the source address of adverts depends on the configured transport. The reported
-     * addresses are always allowed, so that adverts are still accepted from a node that has not
-     * applied a change of transport yet.
+     * An IPv6 node's advert source address changes when the router is switched between multicast
+     * and unicast. The nodes do not all reload at the same moment, so always accept the source
+     * addresses that each node reports.
      */
     const bool should_add_sources = params->accept_any_source || params->family == AF_INET6;
     bool are_all_sources_known = true;

@@ -162,8 +162,9 @@ int core_check_config(struct core *core, FILE *out)
     if (r < 0)
         return r;
     /*
-     * Settings that regha-launcher's allowlist forbids are printed, but do not make the file
-     * invalid. A reload is still refused until root extends the allowlist.
+     * regha-launcher only accepts settings that are on a root-owned allowlist. Violations are
+     * printed here but do not fail the check, although a reload is refused until root extends the
+     * allowlist.
      */
     (void)allowlist_check(settings, core->allowlist_path, out);
     settings_free(settings);
@@ -171,8 +172,8 @@ int core_check_config(struct core *core, FILE *out)
 }
 
 /*
- * Logs why the computed defaults cannot be updated now. A repeated reason is not logged again,
- * because the update is retried every second while the node waits for its address.
+ * Logs why the default settings cannot be recomputed now. The same reason is logged only once,
+ * because the attempt is repeated every second while this node's address is missing from the host.
  */
 static void log_defaults_update_postponed(struct core *core, const char *reason,
                                           struct monotime now)
@@ -276,8 +277,8 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     boot_ruleset_poll(&core->world.boot_ruleset, now);
     reports_expire_stale_vrrp_states(core, now);
     /*
-     * Force a reconciliation on every tick, which also refreshes the status sent to the other
-     * nodes.
+     * Recompute the desired state once per second even if nothing changed. This also refreshes the
+     * status sent to the other nodes.
      */
     core->needs_reconcile = true;
     notify_systemd_status(core);

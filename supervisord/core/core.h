@@ -4,7 +4,7 @@
  * timers.
  *
  * The other files in this directory each perform one step on struct core:
- * - assemble.c creates the routers, registries and nodes named in the settings;
+ * - runtime_state.c creates the routers, registries and nodes named in the settings;
  * - the status handlers record what the other processes and the probes report;
  * - inputs/ collects the failover policy's inputs for a virtual router;
  * - reconcile.c evaluates the inputs and sends the desired state to regha-vrrp and regha-launcher.

@@ -131,8 +131,8 @@ static bool build_registry_hook_message(const struct world *world,
 }
 
 /*
- * Sends a hook message if it has changed or `send_all` is set. Returns the number of messages sent
- * (0 or 1), or -1 if the channel is lost.
+ * Sends a hook message if it has changed or `resend_unchanged` is set. Returns the number of
+ * messages sent (0 or 1), or -1 if the channel is lost.
  */
 static int send_hook_message_if_changed(struct core *core, const struct registry_hook_goal *message,
                                         struct world_hook_tracker *hooks, bool resend_unchanged)

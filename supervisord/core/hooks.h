@@ -15,8 +15,8 @@ struct core;
 
 /*
  * Sends regha-launcher the state of each virtual router and registry that has hooks. Unchanged
- * states are sent only if `send_all` is set. Returns the number of messages sent, or -1 if the
- * channel is lost.
+ * states are sent only if `resend_unchanged` is set. Returns the number of messages sent, or -1 if
+ * the channel is lost.
  */
 int hooks_send_states_to_launcher(struct core *core, bool resend_unchanged);
 

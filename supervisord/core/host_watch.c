@@ -10,8 +10,12 @@ static bool have_networks_changed(const struct settings *settings)
     struct networks *networks;
     struct err err;
 
+    /*
+     * The scan is retried at the next network change, or in a second if this node's address is
+     * missing.
+     */
     if (networks_new(&networks, &err) < 0)
-        return false; /* The scan is retried at the next network change or periodic tick. */
+        return false;
     const bool is_different = networks_exclude_vips(networks, settings) == 0 &&
                               networks_hash(networks) != settings->networks_hash;
     networks_free(networks);

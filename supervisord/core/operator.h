@@ -4,7 +4,7 @@
  *
  * Each setter changes the in-memory state immediately and schedules a write to
  * /var/lib/regha/operator. `has_unsaved_overrides` is set until that write succeeds. The failover
- * policy (policy/role.h) acts on the overrides.
+ * policy (policy/failover.h) acts on the overrides.
  */
 #ifndef SUPERVISORD_CORE_OPERATOR_H
 #define SUPERVISORD_CORE_OPERATOR_H

@@ -240,8 +240,8 @@ static struct monotime get_stored_peer_probe_success_time(const struct world_nod
 }
 
 /*
- * Records for each probe of a peer node since when it has continuously succeeded there while
- * failing on this node. This indicates that the failure is local.
+ * Detects probes that fail on this node but succeed on a peer node, which indicates a local fault.
+ * For each such probe, records the time at which this difference was first seen.
  */
 static void update_peer_probe_success_times(const struct probe_set *local_probes,
                                             struct world_node *node,
@@ -485,7 +485,7 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
 
 /*
  * Updates whether the configuration of registry `i` differs from the cluster's (drift), and logs a
- * new difference. Returns when to check again.
+ * new difference. Returns the time of the next check.
  */
 static struct monotime update_config_drift(struct world *world, size_t i, struct monotime now)
 {

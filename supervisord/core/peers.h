@@ -39,7 +39,7 @@ void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *st
 
 /*
  * Refreshes this node's own entry in the node list. Flags a registry whose configuration has
- * differed from the cluster's for a few seconds (drift). Returns when to check again.
+ * differed from the cluster's for a few seconds (drift). Returns the time of the next check.
  */
 struct monotime peers_check_config_drift(struct core *core, struct monotime now);
 

@@ -25,9 +25,9 @@
 /* Sending the desired state to regha-vrrp and regha-launcher. */
 
 /*
- * Builds the desired state of a virtual router for regha-vrrp. `yield` asks an Active node to
- * remove the virtual addresses before it resigns, so that they are free when another node takes
- * over.
+ * Builds the desired state of a virtual router for regha-vrrp. `is_handing_over` makes an Active
+ * node remove the virtual addresses before it resigns, so that they are free when another node
+ * takes over.
  */
 static struct vrrp_goal build_router_desired_state(const struct core *core,
                                                    const struct world_router *router)
@@ -170,9 +170,9 @@ static void send_empty_desired_state(struct core *core)
 }
 
 /*
- * Sends the changes of the desired state, and clears `needs_full_goal_resend`. A process that has just
- * connected gets its complete desired state. At startup nothing is sent until the processes have
- * reported their current state.
+ * Sends the changes of the desired state, and clears `needs_full_state_resend`. A process that has
+ * just connected gets its complete desired state. At startup nothing is sent until the processes
+ * have reported their current state.
  */
 static void send_desired_state_changes(struct core *core, struct monotime now)
 {
@@ -230,8 +230,8 @@ static void log_failover_decision(struct core *core, struct world_router *router
 }
 
 /*
- * Whether the virtual router may be handed over to this node. A healthy node stays eligible while
- * it merely keeps out of a handover between two other nodes.
+ * Whether the virtual router may be handed over to this node. That requires a healthy node. A
+ * handover in progress between two other nodes does not make this node ineligible.
  */
 static bool is_eligible_as_successor(const struct failover_decision *verdict)
 {
@@ -312,8 +312,8 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
 }
 
 /*
- * Takes over the read-only mode of registries that were already running when reghad started. Such a
- * registry stays read-only until the storage has been probed.
+ * At reghad's startup, records which running registries are already read-only. Such a registry
+ * stays read-only until the storage has been probed.
  */
 static void adopt_existing_readonly_mode(struct world_router *router,
                                          const struct collected_failover_inputs *failover_inputs)
@@ -407,7 +407,8 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
 }
 
 /*
- * Writes to `registry->reason` a human-readable explanation of why the registry runs or is stopped.
+ * Writes to `registry->run_decision_reason` a human-readable explanation of why the registry runs
+ * or is stopped.
  */
 static void describe_why_registry_runs_or_stops(const struct core *core,
                                                 struct world_registry *registry,
@@ -543,8 +544,8 @@ static void restart_registry_if_cache_setting_differs(struct core *core,
 }
 
 /*
- * The virtual routers of a group fail over together, so the policy is evaluated only for one of
- * them, the group leader. This copies its result to `router`.
+ * The virtual routers of a sync group fail over together, so the failover policy is evaluated for
+ * only one of them (`group_leader`). This copies that router's result to `router`.
  */
 static void copy_sync_group_failover_decision(struct world_router *router)
 {

@@ -4,7 +4,7 @@
  * other processes. Identifiers call a desired state a "goal".
  *
  * It runs at the end of each event loop iteration in which something changed:
- * - the failover policy (policy/role.h) decides whether this node may be Active;
+ * - the failover policy (policy/failover.h) decides whether this node may be Active;
  * - the run policy (policy/run_policy.h) decides which registries run;
  * - changes of the desired state are sent to regha-vrrp and regha-launcher.
  *
@@ -22,8 +22,8 @@
 
 /*
  * Evaluates all virtual routers and registries, and sends the changes of the desired state. A
- * process that has just connected gets its complete desired state. Clears `is_dirty` and
- * `needs_full_goal_resend`.
+ * process that has just connected gets its complete desired state. Clears `needs_reconcile` and
+ * `needs_full_state_resend`.
  */
 void reconcile_run(struct core *core, struct monotime now);
 

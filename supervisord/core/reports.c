@@ -20,8 +20,9 @@
 /* Minimum interval between log messages about the same conflicting host. */
 #define ADDRESS_CONFLICT_LOG_INTERVAL_NS (60 * 10 * NS_PER_S)
 /*
- * How long router states stay valid after regha-vrrp exits. regha-net needs 3 s to notice the exit,
- * a virtual address then expires within 9 s, and the rest is a margin.
+ * How long the last reported VRRP states stay valid after regha-vrrp exits. By then this node has
+ * lost its virtual addresses: regha-net notices the exit within 3 s, and the addresses expire at
+ * most 9 s later.
  */
 #define ROUTER_STATUS_EXPIRY_NS (15 * NS_PER_S)
 
@@ -69,8 +70,8 @@ static void handle_process_stats(struct core *core, enum world_process_kind proc
 /* Reports from regha-vrrp. */
 
 /*
- * Runs the probes through the router's virtual address now, because results for the previous Active
- * node do not apply to the new Active node.
+ * Immediately runs the probes that connect to the router's virtual address, because their results
+ * for the previous Active node do not apply to the new one.
  */
 static void run_vip_probes_now(struct core *core, const struct world_router *router,
                                struct monotime now)
@@ -93,8 +94,8 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
     else if (router->has_vrrp_status && router->status.state == VRRP_ACTIVE)
         router->left_active_at = now;
     /*
-     * While the state is Initialize, the router's role is still unknown: a restarted regha-vrrp
-     * reports only later whether it resumes as Active.
+     * Initialize does not count as a known state, because a restarted regha-vrrp reports only later
+     * whether it resumes as Active.
      */
     router->is_initial_state_known |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active_address, &status->active_address))
@@ -184,7 +185,7 @@ static void log_address_conflict(struct world *world, const struct vrrp_address_
 
 /*
  * Records that another host uses a virtual address. A new host is logged at once, and the same host
- * at most every CONFLICT_LOG_INTERVAL_NS.
+ * at most every ADDRESS_CONFLICT_LOG_INTERVAL_NS.
  */
 static void handle_address_conflict(struct world *world, const struct vrrp_address_conflict *report,
                                     struct monotime now)
@@ -427,7 +428,7 @@ void reports_handle_launcher_message(void *owner, struct channel_message *messag
 
 /*
  * Ends the measurement of the failover time for virtual router `name`. The time is added to the
- * histogram only if `is_measurable` is set.
+ * histogram only if `is_duration_known` is set.
  */
 static void record_failover_duration(struct core *core, const char *name, struct monotime ready_at,
                                      bool is_duration_known)

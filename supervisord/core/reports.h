@@ -3,8 +3,8 @@
  * reports - records the status messages of the other regha processes and the probe results in
  * reghad's state, the journal and the counters.
  *
- * Nothing is decided here. The handlers set `is_dirty`, so that reconcile_run() evaluates the new
- * state at the end of the event loop iteration.
+ * Nothing is decided here. The handlers set `needs_reconcile`, so that reconcile_run() evaluates
+ * the new state at the end of the event loop iteration.
  */
 #ifndef SUPERVISORD_CORE_REPORTS_H
 #define SUPERVISORD_CORE_REPORTS_H

@@ -13,8 +13,8 @@
 #include "supervisord/world/sync_group.h"
 
 /*
- * Frees the routers, registries and nodes of the state `world` that the state `kept_world` does not
- * reuse. Registries are zeroed first, because their environment variables may contain secrets.
+ * Frees the routers, registries and nodes that are in `state` but not in `state_to_keep`.
+ * Registries are zeroed first, because their environment variables may contain secrets.
  */
 static void free_unused_objects(const struct world *state, const struct world *state_to_keep)
 {
@@ -99,8 +99,8 @@ static void *alloc_pointer_array(size_t count)
 }
 
 /*
- * Fills the new runtime state `next_world` with the routers, registries and nodes named in
- * `settings`. Existing objects are reused unchanged, and missing ones are allocated.
+ * Fills `new_state` with the routers, registries and nodes named in `settings`. Existing objects
+ * are reused unchanged, and missing ones are allocated.
  */
 static bool reuse_or_allocate_objects(const struct world *world, const struct settings *settings,
                                       struct world *new_state)
@@ -156,9 +156,10 @@ static void abort_handover(struct world_router *router, const char *reason)
 }
 
 /*
- * Messages between nodes identify a virtual router by its VRID, but two configured routers may have
- * the same VRID. This gives each such duplicate an alias to use instead: the highest unused number.
- * All nodes with the same settings compute the same aliases.
+ * regha's own messages between nodes identify a virtual router by its VRID, but two configured
+ * routers may have the same VRID. Each such duplicate gets the highest unused number as an alias
+ * for these messages; VRRP adverts keep the real VRID. All nodes with the same settings compute the
+ * same aliases.
  */
 static void assign_vrid_aliases(const struct world *world)
 {
@@ -187,9 +188,9 @@ static void assign_vrid_aliases(const struct world *world)
 }
 
 /*
- * A sync group keeps its failover policy state in one router, its leader. This copies the state to
- * the other routers of the group, so that it survives if the new settings make another router the
- * leader.
+ * The failover state of a sync group is stored in only one of its routers, `group_leader`. Copies
+ * that state to the group's other routers, so that it is not lost if the new settings select a
+ * different `group_leader`.
  */
 static void copy_sync_group_state(const struct world *new_state)
 {
@@ -200,8 +201,8 @@ static void copy_sync_group_state(const struct world *new_state)
             router->eligibility_history = router->group_leader->eligibility_history;
         router->eligibility_history.has_failure_expired = false;
         /*
-         * `cause_index` identifies a probe or registry by its position, which the new settings may
-         * have changed.
+         * Clear `cause_index`: it is an index into the probes or registries, and the new settings
+         * may have reordered them.
          */
         router->eligibility_history.last_verdict.cause_index = -1;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * assemble - rebuilds reghad's runtime state (struct world) from new settings.
+ * runtime_state - rebuilds reghad's runtime state (struct world) from new settings.
  *
  * Virtual routers, registries, probes and nodes are matched by name. A matched object keeps its
  * state and counters, even if its other settings have changed.
@@ -17,7 +17,7 @@
 int runtime_state_rebuild_from_settings(struct core *core, struct settings *settings,
                                         struct err *err);
 
-/* Frees the objects and settings that assemble_state_from_settings() has installed. */
+/* Frees the objects and settings that runtime_state_rebuild_from_settings() has installed. */
 void runtime_state_free(struct core *core);
 
 #endif

@@ -126,14 +126,17 @@ static void log_breaker_change(struct world *world, const struct breaker_inputs 
 #define SUSPECT_PEER_PROBE_INTERVAL_NS (100 * NS_PER_MS)
 #define SECOND_PROBE_ATTEMPT_DELAY_NS  (75 * NS_PER_MS)
 #define FAILED_PEER_PROBE_INTERVAL_NS  (500 * NS_PER_MS)
-/* A peer that has not answered for longer than this is probed only every SLOW_PROBE_INTERVAL_NS. */
+/*
+ * A storage peer that has not answered for longer than this is probed only every
+ * FAILED_PEER_PROBE_INTERVAL_NS.
+ */
 #define FAST_PROBING_DURATION_NS (5 * NS_PER_S)
 /* The kernel rules that cut off a peer expire, so they are renewed four times per lifetime. */
 #define BLOCK_RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_BLOCK_LIFETIME_NS / 4)
 /*
- * Delay before a starting reghad first sends the breaker states to regha-net, so that a peer that
- * was blocked before the restart stays blocked meanwhile. If a breaker opens, the states are sent
- * at once.
+ * A starting reghad waits this long before it first sends the breaker states to regha-net. All its
+ * breakers start closed, so an earlier update would unblock a storage peer that was blocked before
+ * the restart. If a breaker opens, the states are sent at once.
  */
 #define FIRST_BREAKER_UPDATE_DELAY_NS KERNEL_BREAKER_BLOCK_LIFETIME_NS
 /*
@@ -150,8 +153,8 @@ struct monitored_storage_peer {
     struct monotime last_recorded_reply_at;
     struct breaker_latency_history response_times;
     /*
-     * Since when the peer is suspected of having failed; 0 if it is not. Restarts when the peer's
-     * state changes.
+     * Time at which the storage peer came under suspicion of having failed; 0 if it is not
+     * suspected. Reset to the current time whenever its state changes.
      */
     struct monotime suspect_since;
     enum breaker_reason logged_reason;

@@ -161,7 +161,7 @@ static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *
             (!oldest || attempt->started_at.ns < oldest->started_at.ns))
             oldest = attempt;
     }
-    /* No attempt is older than another, so evict the one in the first slot. */
+    /* All attempts started at the same time, so evict the one in the first slot. */
     if (!oldest)
         oldest = &probe->attempts[0];
     close_attempt(oldest);
@@ -169,8 +169,8 @@ static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *
 }
 
 /*
- * Counts a new attempt as unanswered until a response arrives. An attempt without a route to the
- * host counts too.
+ * Counts a new connection attempt as unanswered until a response arrives. An attempt that fails
+ * with "no route to host" counts too.
  */
 static void count_unanswered_attempt(struct breaker_probe *probe, struct monotime now)
 {

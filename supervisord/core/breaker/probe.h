@@ -29,7 +29,7 @@ struct breaker_probe_attempt {
 };
 
 /*
- * Results of the connection attempts. The fields are documented in struct breaker_peer
+ * Results of the connection attempts. The fields are documented in struct breaker_peer_probe_status
  * (policy/breaker.h). A timestamp of 0 means never.
  */
 struct breaker_probe_results {

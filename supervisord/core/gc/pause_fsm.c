@@ -47,7 +47,8 @@ struct gc_pause_fsm {
     struct monotime syn_drop_confirmed_at;
     /* Serial number of the status query to regha-launcher; 0 if no query was sent yet. */
     uint32_t launcher_query_serial;
-    uint32_t exit_count_before_pause; /* The registry's exit count before the pause. */
+    /* How often the registry process had exited before the pause. */
+    uint32_t exit_count_before_pause;
     /* The requester that waits for a reply; its `on_reply` is NULL if nobody waits. */
     struct gc_pause_fsm_requester requester;
     struct gc_pause_marker marker_file;

@@ -3,9 +3,9 @@
  * gc/pause_fsm - the state machine that pauses and resumes this node's registry for a garbage
  * collector on any node.
  *
- *     RUNNING -> HOLDING -> STOPPING -> PAUSED -> RESUMING -> RUNNING
+ *     RUNNING -> DROPPING_SYNS -> STOPPING -> PAUSED -> RESUMING -> RUNNING
  *
- * - HOLDING: regha-net starts to delay new connections by dropping their SYNs (SYN hold).
+ * - DROPPING_SYNS: regha-net starts to delay new connections by dropping their SYNs (SYN hold).
  * - STOPPING: the registry finishes its requests.
  * - RESUMING: new connections stay delayed until the registry is ready again.
  *
@@ -14,7 +14,8 @@
  *
  * This module only sets `gc_pause` in reghad's state; reconcile_run() sends the resulting desired
  * state. The launcher never starts a stopped registry by itself, so the node stays paused while
- * reghad is down. After a restart, reghad restores the pause from a marker file (gc/marker.h).
+ * reghad is down. After a restart, reghad restores the pause from a marker file
+ * (gc/pause_marker.h).
  */
 #ifndef SUPERVISORD_CORE_GC_PAUSE_FSM_H
 #define SUPERVISORD_CORE_GC_PAUSE_FSM_H

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/marker - persists a garbage collection pause in a marker file, so that the node stays paused
- * across a restart or reboot.
+ * gc/pause_marker - persists a garbage collection pause in a marker file, so that the node stays
+ * paused across a restart or reboot.
  *
- * The file contains the collector's request to extend the pause (GC_REQUEST_EXTEND_PAUSE) in its wire
- * format. A child process writes and removes the file.
+ * The file contains the collector's request to extend the pause (GC_REQUEST_EXTEND_PAUSE) in its
+ * wire format. A child process writes and removes the file.
  */
 #ifndef SUPERVISORD_CORE_GC_PAUSE_MARKER_H
 #define SUPERVISORD_CORE_GC_PAUSE_MARKER_H

@@ -187,7 +187,7 @@ static void log_handover_phase_change(struct core *core, struct world_router *ro
 }
 
 /*
- * Logs that the handover has switched to another successor, because the previous successor was not
+ * Logs that the handover has switched to another target node, because the previous target was not
  * ready in time or became unhealthy.
  */
 static void log_handover_target_change(struct core *core, struct world_router *router,
@@ -291,8 +291,8 @@ static enum handover_involvement find_local_part_in_peer_handover(const struct w
             continue;
         *ret_is_forced = peer_router->flags & PEER_STATUS_HANDOVER_FORCED;
         /*
-         * The peer names itself as the successor: it handed the router to this node, could not
-         * reach the registry through the virtual address, and now takes the router back.
+         * The peer names itself as the handover target, so it is reverting its handover to this
+         * node. It does that if it cannot reach the registry through the virtual address.
          */
         if (router->status.state == VRRP_ACTIVE &&
             peer_router->handover_target_hash == peer_status_hash_name(node->settings.name))

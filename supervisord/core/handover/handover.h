@@ -49,7 +49,7 @@ int core_handover_choose_successor(const struct core *core, const struct world_r
                                    int target, struct monotime now);
 
 /*
- * Advances the router's handover. Records in `gathered_inputs` whether this node is giving up the
+ * Advances the router's handover. Records in `failover_inputs` whether this node is giving up the
  * router, receiving it or uninvolved.
  */
 void core_handover_advance(struct core *core, struct world_router *router,

@@ -46,8 +46,8 @@ bool core_preempt_uses_plain_vrrp(const struct core *core, const struct world_ro
     const struct world_router *group_leader = router->group_leader;
 
     /*
-     * No handover is offered to a node that is not eligible for one, so such a node can preempt
-     * only by VRRP election.
+     * The Active node never hands over to an ineligible (for example unhealthy) node, so such a
+     * node can preempt only by plain VRRP.
      */
     return core->heartbeat_key_count == 0 || !sync_group_has_any_registry(world, group_leader) ||
            !router->is_eligible || is_non_cluster_router_active(world, group_leader);

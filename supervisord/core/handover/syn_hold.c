@@ -53,8 +53,8 @@ bool syn_hold_is_needed_for_handover(const struct core *core, const struct world
 }
 
 /*
- * Whether the router's handover delays new connections now. The routers of a group move together,
- * so the handover state is kept in one of them, the group leader.
+ * Whether the router's handover delays new connections now. The routers of a sync group move
+ * together, so only one of them (`group_leader`) stores the handover state.
  */
 static bool should_drop_syns_for_handover(const struct world_router *router)
 {
@@ -121,9 +121,9 @@ bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_goal *a,
 }
 
 /*
- * Returns when to repeat the request to delay new connections:
+ * Returns the time at which the request to delay new connections is repeated:
  * - immediately once the registry has exited;
- * - SYN_HOLD_RESEND_INTERVAL_NS after a request that regha-net has answered;
+ * - SYN_DROP_REQUEST_INTERVAL_NS after a request that regha-net has answered;
  * - after a quarter of the kernel rule's lifetime while a reply is outstanding.
  */
 static struct monotime compute_next_send_time(const struct core *core)
@@ -136,8 +136,8 @@ static struct monotime compute_next_send_time(const struct core *core)
             core->world.routers[i]->handover.registries_stopped_at.ns >= syn_hold->sent_at.ns)
             return syn_hold->sent_at;
     /*
-     * While the registry is stopped for garbage collection, the request only has to be renewed;
-     * nothing waits for the replies.
+     * While the registry is stopped for garbage collection, regha-net's replies are not needed. The
+     * request is repeated only often enough to keep the kernel rule from expiring.
      */
     const bool should_poll_quickly =
         is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);

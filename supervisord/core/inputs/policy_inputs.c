@@ -34,8 +34,8 @@ _Static_assert((int)FAILOVER_NODE_DRAINED == OPERATOR_MODE_DRAINED &&
                "what people say means the same in both");
 
 /*
- * Checks whether `probe` succeeds on other nodes. If it fails on this node, also records since when
- * another node has had successes that are newer than the local failure.
+ * Records whether `probe` succeeds on another node. If the probe fails on this node, also records
+ * the earliest time at which another node was seen to succeed during that failure.
  */
 static void add_peer_probe_results(struct cluster_wide_probe_state *cluster_probe,
                                    const struct world *world, const char *probe,
@@ -88,7 +88,7 @@ collect_cluster_wide_probe_state(const struct core *core, const struct probe_sta
 
 /*
  * Whether the registry has been running and passing its readiness probe for at least
- * MIN_HEALTHY_DURATION_NS. A restart alone does not make it healthy.
+ * REGISTRY_MIN_HEALTHY_DURATION_NS. A restart alone does not make it healthy.
  */
 static bool is_registry_healthy(const struct world *world, const struct world_registry *registry,
                                 struct monotime now)

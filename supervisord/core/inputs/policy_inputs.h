@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * inputs/policy_inputs - collects the inputs of the failover policy (policy/role.h) for one virtual
+ * inputs/policy_inputs - collects the inputs of the failover policy (policy/failover.h) for one virtual
  * router, and describes them as text.
  *
  * It does not modify struct core. The nodes' clocks are unrelated, so another node reports how long
@@ -27,8 +27,8 @@ struct collected_failover_inputs {
 };
 
 /*
- * Collects the failover policy's inputs for a group of virtual routers that fail over together.
- * `router` must be the one that represents the group (the group leader).
+ * Collects the failover policy's inputs for a sync group: virtual routers that fail over together.
+ * `router` must be the router that represents the group (`group_leader`).
  */
 void policy_inputs_gather(const struct core *core, const struct world_router *router,
                           struct monotime now, struct collected_failover_inputs *ret_inputs);

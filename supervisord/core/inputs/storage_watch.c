@@ -71,8 +71,9 @@ void storage_watch_handle_peer_status(struct core *core, const struct peer_statu
 }
 
 /*
- * Runs the cluster-wide storage probes immediately when another probe first fails or succeeds, if
- * that probe tests a part of the storage or depends on the storage.
+ * A change in a related probe may indicate a change in the storage, so the cluster-wide storage
+ * probes are run immediately. A probe is related if it tests one part of the storage or a service
+ * that depends on the storage.
  */
 void storage_watch_handle_probe_result(struct core *core, const struct probe_state *state,
                                        struct monotime now)

@@ -22,7 +22,10 @@
  */
 void storage_watch_init(struct core *core);
 
-/* Immediately runs all probes with the scope "shared", whose results the nodes compare. */
+/*
+ * Immediately runs all probes whose results the nodes compare with each other (setting `scope` is
+ * "shared").
+ */
 void storage_watch_run_probes_now(struct core *core, struct monotime now);
 
 /*
@@ -43,14 +46,14 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
                                        struct monotime now);
 
 /*
- * Whether a probe that is UP here should run again because it fails on a peer. The peer concludes
- * that the fault is its own only if the probe has succeeded here after it began to fail there; see
- * role_storage_fails_only_locally().
+ * Whether a probe that is UP on this node should run again because it fails on a peer node. The
+ * peer needs a success from this node that is newer than its own failure, to conclude that the
+ * fault is local to the peer; see storage_policy_fails_only_locally().
  */
 bool storage_watch_should_reprobe_for_peer(const struct world *world,
                                            const struct probe_state *state, struct monotime now);
 
-/* Call every second. */
+/* Reruns the probes that must not wait for their normal interval. Call every second. */
 void storage_watch_rerun_due_probes(struct core *core, struct monotime now);
 
 #endif

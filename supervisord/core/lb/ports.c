@@ -16,7 +16,7 @@
  * report the port runs an older version or another configuration.
  */
 #define PEER_PORT_REPORT_TIMEOUT_NS (3 * NS_PER_S)
-/* Replaces PEER_REPORT_WAIT_NS for a node that reports that it is still starting. */
+/* Replaces PEER_PORT_REPORT_TIMEOUT_NS for a node that reports that it is still starting. */
 #define STARTING_PEER_PORT_REPORT_TIMEOUT_NS (30 * NS_PER_S)
 /*
  * Time that a previously isolated node needs to check with test packets that it can forward to all
@@ -178,8 +178,8 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
 }
 
 /*
- * Whether the node's reghad has been down for a long time. Such a node still forwards packets, but
- * to an outdated list of nodes.
+ * Whether the node's reghad has been down for a long time. That node's kernel still forwards
+ * load-balanced packets, but its list of target nodes is no longer updated.
  */
 static bool is_peer_daemon_down_too_long(const struct world *world, const struct world_node *node,
                                          struct monotime now)
@@ -323,7 +323,8 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
                               evaluate_node_lb_state(world, lb_port, node, now), now);
     }
     /*
-     * Evaluate the fallback nodes last, because they get connections only if no regular node does.
+     * Evaluate the fallback-only nodes last, because they get connections only if no other node
+     * does.
      */
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (lb_port->nodes[i].port_status.is_fallback_only)
@@ -378,8 +379,9 @@ static struct world_lb_node *find_node(struct world_lb_port *lb_port, uint32_t i
 }
 
 /*
- * Builds the state of a load-balanced port, keeping any previous state. A port added by a reload
- * does not wait for the other nodes' reports, because it has no kernel rules to preserve.
+ * Builds the state of a load-balanced port, keeping any previous state. At startup a port waits for
+ * the other nodes' reports, so as not to disturb existing kernel rules. A port added by a reload
+ * has no rules yet and does not wait.
  */
 static void build_lb_port(struct core *core, const struct settings_lb_port *settings,
                           struct world_lb_port *lb_port, struct monotime now)

@@ -26,7 +26,10 @@ int launcher_request_config_reread(struct core *core, struct world_registry *reg
 {
     struct registry_read_config_request request = {.request_id = 0};
 
-    /* Continue from the launcher's serial number, which may be higher if reghad has restarted. */
+    /*
+     * A restarted reghad counts its requests from 0 again, so skip the serial numbers that the
+     * launcher has already seen.
+     */
     if (registry->config_reread_serial < registry->status.config_read_request_id)
         registry->config_reread_serial = registry->status.config_read_request_id;
     memcpy(request.name, registry->settings.params.name, sizeof(request.name));

@@ -21,8 +21,8 @@ int launcher_send_request_with_fd(struct core *core, const struct wire_layout *l
 
 /*
  * Makes regha-launcher reread a registry's configuration files now. The request and its effects are
- * complete once `read_serial` in the registry's status reaches `*ret_serial`. Returns -ENOTCONN if
- * the launcher is unavailable.
+ * complete once `config_read_request_id` in the registry's status reaches `*ret_serial`. Returns
+ * -ENOTCONN if the launcher is unavailable.
  */
 int launcher_request_config_reread(struct core *core, struct world_registry *registry,
                                    uint32_t *ret_serial, struct err *err);

@@ -18,7 +18,8 @@ struct override_file {
     struct loop *loop;
     char path[OVERRIDE_FILE_PATH_BYTES];
     struct child_job child_process;
-    bool has_unwritten_changes; /* `state` has changed since the writing child process started. */
+    /* `overrides` has changed since the writing child process started. */
+    bool has_unwritten_changes;
     bool has_failed; /* The last write failed, and on_done() has been called with the error. */
     struct loop_timer retry_timer;
     struct operator_overrides overrides;
@@ -44,8 +45,8 @@ void override_file_init(struct override_file *writer, struct loop *loop, const c
 void override_file_fini(struct override_file *writer); /* Waits for a running write to finish. */
 
 /*
- * Schedules a write of `state`. on_done() is called later, and one call covers all states submitted
- * until then.
+ * Schedules a write of `overrides`. on_done() is called later, and one call covers all writes
+ * scheduled until then.
  */
 void override_file_schedule_write(struct override_file *writer,
                                   const struct operator_overrides *overrides, struct monotime now);

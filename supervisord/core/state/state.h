@@ -4,8 +4,8 @@
  * nodes (struct world), and its connections to other processes and nodes.
  *
  * core.c owns, opens and closes the struct. Everything runs on one event loop. A message, probe
- * result, timer or command only changes the state and sets `is_dirty`. At the end of the loop
- * iteration, reconcile_run() evaluates the state once and sends the desired state to the other
+ * result, timer or command only changes the state and sets `needs_reconcile`. At the end of the
+ * loop iteration, reconcile_run() evaluates the state once and sends the desired state to the other
  * processes.
  */
 #ifndef SUPERVISORD_CORE_STATE_STATE_H
@@ -90,7 +90,7 @@ struct core {
     bool has_ever_sent_lb_state;
     struct peer_status sent_status; /* The status last sent to the other nodes. */
     struct monotime status_sent_at;
-    /* Wall clock minus monotonic clock at the last periodic tick; used to detect clock jumps. */
+    /* Wall clock minus monotonic clock, sampled every second to detect clock jumps. */
     int64_t wall_clock_offset_ns;
     struct monotime probes_started_at; /* When reghad started its health probes. */
     /* The startup wait is over, so desired state may be sent to the other processes. */
@@ -111,7 +111,7 @@ struct core {
     char settings_update_postponed_reason[160];
     /* Triggers an evaluation of reghad's state even if no event occurs. */
     struct loop_timer evaluation_timer;
-    struct loop_timer once_per_second_timer; /* Fires every second. */
+    struct loop_timer once_per_second_timer; /* Drives the periodic checks. */
     struct loop_timer
         readiness_poll_timer; /* Runs the readiness probe frequently while a registry starts. */
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
