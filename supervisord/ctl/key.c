@@ -20,8 +20,9 @@
  * Size of the key as hexadecimal text, plus one byte for the newline in the file or the NUL in
  * memory.
  */
-#define KEY_TEXT_BYTES     (2 * CLUSTER_KEY_BYTES + 1)
-#define FINGERPRINT_BYTES  16 /* The shortest output of crypto_generichash(). */
+#define KEY_TEXT_BYTES (2 * CLUSTER_KEY_BYTES + 1)
+/* Size of the key's fingerprint; the smallest hash size that crypto_generichash() supports. */
+#define FINGERPRINT_BYTES  16
 #define KEY_FILE_BYTES_MAX 4096
 
 static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)

@@ -29,8 +29,8 @@ struct ctl_response_part {
 };
 
 /*
- * Gets the part at `*ret_offset` and advances the offset past it. Returns 1, or 0 if no part is
- * left.
+ * Gets the next part of the response, starting at `*ret_offset`, and advances the offset past it.
+ * Returns 1, or 0 if no part is left.
  */
 int ctl_response_next_part(const char *response, size_t *ret_offset,
                            struct ctl_response_part *ret_part);

@@ -167,10 +167,13 @@ static void write_wrapped_cell(struct line cell, size_t indent, size_t max_width
     }
 }
 
-/* A range of columns that is printed as one block, preceded by the first column. */
+/*
+ * A table that is too wide for the terminal is printed in several parts. This is the range of
+ * columns in one part; the table's first column is repeated before it.
+ */
 struct visible_column_range {
     size_t first_column, end_column; /* `end_column` is exclusive. */
-    size_t terminal_width;           /* Width of the terminal. */
+    size_t terminal_width;
 };
 
 static size_t get_remaining_width(const struct visible_column_range *range, size_t used_width)
@@ -205,7 +208,7 @@ static void write_line(const struct table *table, const struct visible_column_ra
 }
 
 /*
- * Returns the exclusive end of the block of columns that starts at column `from`. The block has as
+ * Returns the exclusive end of the range of columns that starts at `start_column`. The range has as
  * many columns as fit beside the repeated first column, and at least one.
  */
 static size_t find_last_fitting_column_end(const struct table *table, size_t start_column,
